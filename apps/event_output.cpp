@@ -65,6 +65,9 @@ Json describe(const LeaderLost& e) {
     return {
         {"event", "leader_lost"}, {"leader", e.leader.hex()}, {"term", e.term}, {"epoch", e.epoch}};
 }
+Json describe(const LeaseChanged& e) {
+    return {{"event", "lease"}, {"held", e.held}, {"epoch", e.epoch}, {"term", e.term}};
+}
 Json describe(const QuorumLost& e) {
     return {{"event", "quorum_lost"}, {"size", e.size}, {"alive", e.alive}};
 }
@@ -340,6 +343,9 @@ void add_status(Json& reply, const GroupStatus& status) {
     reply["state"] = to_string(status.state);
     reply["leader"] = id_or_null(status.leader);
     reply["lease"] = status.lease;
+    // Not in answers to questions from outside: it is a time of the member's own machine.
+    const Duration until = status.lease_until.time_since_epoch();
+    if (until != Duration::zero()) reply["lease_until_ns"] = until.count();
     reply["term"] = status.term;
     reply["epoch"] = status.epoch;
     reply["incarnation"] = id_or_null(status.incarnation);

@@ -23,6 +23,8 @@ public:
     void change_to(const MemberCommandOptions& wanted);
     /// Joins those of them that it was stopped in before.
     void join_waiting();
+    /// The sign of life that --component-timeout waits for. No handler runs: events are pulled.
+    void show_life() { coordinator_.dispatch(); }
     /// Stops in all of them.
     void stop();
 

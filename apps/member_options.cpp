@@ -28,6 +28,9 @@ OptionGroups member_options() {
         ("size", text("3"), "how many members the group is deployed with, 1 to 1000")
         ("max-voters", text("7"), "seats: the most Raft voters, 1 to 15, odd")
         ("role", text("member"), "member, observer (no part in founding, no seat) or witness (a seat, no data)");
+    all.add("Who leads").add_options()
+        ("priority", none(), "the member with the greatest leads, 0 to 255 (default: 0; of quorate run: 1)")
+        ("component-timeout", text("0"), "ms without a line on standard input before it hands leadership on; 0: never");
     all.add("How members find each other").add_options()
         ("listen", text("tcp://127.0.0.1:0"), "where to accept peers; port 0 picks one")
         ("advertise", none(), "what the others are told to connect to (default: what was bound)")
@@ -147,6 +150,14 @@ void take_clock(const Values& values, MemberOptions& member) {
     }
 }
 
+void take_leadership(const Values& values, MemberOptions& member) {
+    if (values.has("priority")) {
+        member.priority = static_cast<std::uint8_t>(number_in(values, "priority", 0, 255));
+    }
+    member.component_timeout =
+        std::chrono::milliseconds(number_in(values, "component-timeout", 0, 86'400'000));
+}
+
 void take_log(const Values& values, LogOptions& log) {
     const auto levels = parse_log_levels(values.text("log"));
     if (!levels) refuse("log", "is unusable: " + levels.error().message);
@@ -188,6 +199,7 @@ GroupOptions check_group(const Values& values, bool named = true) {
                           : role == "witness" ? Role::witness
                                               : Role::member;
     take_clock(values, options.member);
+    take_leadership(values, options.member);
     if (named) take_group_name(values, options);
     take_data_directory(values, options);
     take_spec(values, options.spec);

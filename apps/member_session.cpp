@@ -169,6 +169,7 @@ void MemberSession::take_line(const LineSplitter::Line& line) {
     constexpr std::string_view mark = "\xef\xbb\xbf";
     if (commands_ == 0 && text.starts_with(mark)) text.erase(0, mark.size());
     ++commands_;
+    groups_.show_life();
     GroupSession* group = groups_.only_one();
     std::string problem;
     const bool addressed = text.starts_with('@');

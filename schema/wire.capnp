@@ -264,6 +264,7 @@ struct AppendReply {
   promise @7 :Bool;
   priority @8 :UInt8;
   rawNs @9 :Int64;              # the sender's CLOCK_MONOTONIC_RAW; 0: not told
+  declines @10 :Bool;           # the sender doesn't want to lead
 }
 
 struct InstallSnapshot {

@@ -59,6 +59,8 @@ struct CoordinatorOptions {
     LogOptions log = {};
     RealTime real_time = {};
     bool autoreply = MemberOptions{}.autoreply;
+    Duration component_timeout = MemberOptions{}.component_timeout;
+    bool keeps_lease = MemberOptions{}.keeps_lease;
 
     /// The same, as join_group() takes it.
     MemberOptions member() const;
@@ -142,7 +144,7 @@ public:
     /// coordinator; the next call handles the events that their requests cause. dispatch() lets an
     /// exception from a handler pass; the other events wait. Returns how many events were handled:
     /// 0 after the timeout, when a signal interrupted the wait, when events of a pulled group wait,
-    /// and when called from a handler.
+    /// and when called from a handler. It is the component's sign of life (component_timeout).
     std::size_t dispatch(Duration timeout = Duration::zero());
 
     /// Readable (POLLIN) while events of any group wait for dispatch() or next_event();

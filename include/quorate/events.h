@@ -7,6 +7,7 @@
 // Tokens of two groups don't compare.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -74,9 +75,8 @@ struct MemberJoined { MemberId id; std::string name; Role role = Role::member; }
 struct MemberChanged { MemberId id; std::string name; std::vector<Property> properties; };
 enum class Departure : std::uint8_t { left, lost };
 struct MemberLeft { MemberId id; std::string name; Departure reason = Departure::left; };
-/// A member leads. If it is this one, the event comes before am_leader() is true: the lease begins with
-/// the first round that a quorum acknowledges and, after a leader that failed, not before that one's
-/// lease must have ended. The event may still come while this member leaves the group.
+/// A member leads. If it is this one, it may not act alone yet: LeaseChanged tells when it may. The
+/// event may still come while this member leaves the group.
 struct LeaderElected {
     MemberId leader;
     std::string name;
@@ -87,6 +87,10 @@ struct LeaderElected {
     ElectionTrigger trigger = ElectionTrigger::unknown;
 };
 struct LeaderLost { MemberId leader; std::uint64_t term = 0; std::uint64_t epoch = 0; };
+/// This member may act alone from now on (`held`), or no longer. The two take turns. A lease begins when
+/// that of every former leader has ended, and this member has applied all that they decided. An event
+/// may have waited: ask am_leader() before each act.
+struct LeaseChanged { bool held = false; std::uint64_t epoch = 0; std::uint64_t term = 0; };
 struct QuorumLost { std::uint32_t size = 0; std::uint32_t alive = 0; };
 struct QuorumRegained { std::uint32_t size = 0; std::uint32_t alive = 0; };
 struct Evicted { IncarnationId incarnation; };
@@ -249,7 +253,7 @@ using Event = std::variant<Started, Joined, MemberJoined, MemberLeft, LeaderElec
                            EventsLost, Message, MessageToLeader, MessageToMember, VoteRequest,
                            VoteResult, RequestDone, Refused, Left, ActionDue, ActionMissed,
                            ActionCancelled, SecurityNotice, Seats, MessagesLost, Question,
-                           MemberChanged, News, Replay, DiskChanged>;
+                           MemberChanged, News, Replay, DiskChanged, LeaseChanged>;
 
 std::string_view to_string(Role role);
 std::string_view to_string(Voting kind);
@@ -288,6 +292,9 @@ struct GroupStatus {
     Lateness loop_lateness;
     std::uint32_t may_fail = 0;  ///< as in Seats
     std::string beacon_problem;  ///< why the beacon doesn't work; empty while it does, or is off
+    /// With `lease`: it doesn't run out before this time. Each heartbeat moves that on. Handing leadership
+    /// on ends it sooner (but see MemberOptions::keeps_lease), and so does a suspension of the machine.
+    std::chrono::steady_clock::time_point lease_until = {};
     bool operator==(const GroupStatus&) const = default;
 };
 

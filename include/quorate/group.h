@@ -218,6 +218,16 @@ public:
     /// unknown_member.
     Request transfer_leadership(MemberId to, Completion done = {});
 
+    /// The component has stopped acting, and another one should go on. This member gives its lease up,
+    /// hands leadership on to the best voter, and takes no lease for `pause` (0 to 24 h). It may be called
+    /// at any member; a later call replaces the pause. Done: the lease is given up. Don't act in between.
+    ///
+    ///   if (!output.works()) plant.resign(10s);
+    Request resign(Duration pause, Completion done = {});
+
+    /// Changes MemberOptions::priority, until this member leaves.
+    Request set_priority(std::uint8_t priority, Completion done = {});
+
     /// Changes how many members the group is deployed with (GroupSpec::size), through the log.
     /// Done: the group has that size, status().size shows it, and members with the new size may
     /// join.
@@ -316,6 +326,7 @@ public:
     void on_member_left(Handler<MemberLeft> handler);
     void on_leader_elected(Handler<LeaderElected> handler);
     void on_leader_lost(Handler<LeaderLost> handler);
+    void on_lease(Handler<LeaseChanged> handler);
     void on_quorum_lost(Handler<QuorumLost> handler);
     void on_quorum_regained(Handler<QuorumRegained> handler);
     void on_evicted(Handler<Evicted> handler);

@@ -164,6 +164,15 @@ struct MemberOptions {
     /// While this member leads: how long a container stays in the registry after the last of its children has gone.
     /// At most 24 h.
     Duration container_grace = {};
+    /// A component that has not called Coordinator::dispatch() for so long counts as hung: its member gives
+    /// the lease up, hands leadership on, and takes no lease until the next call. Waiting inside of
+    /// dispatch() counts as life. A component that polls a descriptor, or pulls its events, calls
+    /// dispatch() that often all the same. At most 24 h; 0: never.
+    Duration component_timeout = {};
+    /// For a component that needs time to stop acting. No other member gets the lease before the last
+    /// GroupStatus::lease_until, unless this component resigns or leaves. So LeaseChanged warns of a
+    /// hand-over, and Group::resign() lets it go on.
+    bool keeps_lease = false;
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 

@@ -88,6 +88,10 @@ std::optional<Error> find_problem_in_bounds(const MemberOptions& options) {
         options.container_grace > std::chrono::hours(24)) {
         return Error{ErrorCode::bad_argument, "container_grace must be 0 to 24 h"};
     }
+    if (options.component_timeout < Duration::zero() ||
+        options.component_timeout > std::chrono::hours(24)) {
+        return Error{ErrorCode::bad_argument, "component_timeout must be 0 to 24 h"};
+    }
     if (options.clock_error && options.clock == ActionClock::group) {
         return Error{
             ErrorCode::bad_argument,

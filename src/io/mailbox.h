@@ -91,6 +91,16 @@ struct TransferLeadership {
     RequestId request = 0;
     MemberId to;
 };
+/// Group::resign().
+struct Resign {
+    RequestId request = 0;
+    Duration pause{};
+};
+/// Group::set_priority().
+struct SetPriority {
+    RequestId request = 0;
+    std::uint8_t priority = 0;
+};
 /// Group::retry(): an ordered message whose outcome stayed unknown, once more. It is applied once
 /// all the same.
 struct RetryOrdered {
@@ -155,7 +165,7 @@ struct LeaveGroup {
 using Command = std::variant<SendToGroup, SendOrdered, SendToLeader, SendToMember, StartPoll,
                              SendVote, TransferLeadership, LeaveGroup, RetryOrdered, RequestAction,
                              CallOffAction, ActionWoke, AskForSize, Sync, Ask, Answer,
-                             SendTransaction, Publish, Subscribe, SetProperty>;
+                             SendTransaction, Publish, Subscribe, SetProperty, Resign, SetPriority>;
 
 /// Whether the component gets it whatever else waits: it doesn't count against the bound.
 inline bool must_arrive(const Event& event) {
@@ -172,6 +182,9 @@ public:
     bool post(Event event) { return accept(event); }
     /// The same without a copy: what is taken is moved from, what is refused stays as it was.
     virtual bool accept(Event& event) = 0;
+    /// When the component last gave a sign of life (CLOCK_MONOTONIC); base::never while it waits
+    /// for events.
+    virtual base::Nanos component_silent_since() const { return base::never; }
     /// Makes a new status visible to the component's status calls. Never blocks.
     virtual void publish(const GroupStatus& status) = 0;
     /// Makes a new lease end visible (Moment::elapsed; base::long_ago: none): am_leader() reads it.

@@ -14,7 +14,7 @@ void Raft::tick_election(Moment now) {
     if (role_ == Role::leader || now.monotonic < following_.election_deadline) return;
     arm_election_timer(now);
     leader_ = {};
-    if (!following_.succession) start_pre_vote(now, Trigger::timeout);
+    if (!following_.succession && !lets_others_first(now)) start_pre_vote(now, Trigger::timeout);
 }
 
 void Raft::tick_succession(Moment now) {
@@ -27,9 +27,14 @@ void Raft::tick_succession(Moment now) {
     following_.succession->next = now.monotonic + std::max(options_.heartbeat / 5, Nanos{1});
     if (role_ == Role::pre_candidate && trigger_ == Trigger::leader_dead) {
         ask_for_pre_votes(now);
-    } else {
+    } else if (!lets_others_first(now)) {
         start_pre_vote(now, Trigger::leader_dead);
     }
+}
+
+/// A member that declines to lead leaves the others the time for two elections.
+bool Raft::lets_others_first(Moment now) const {
+    return declines_ && now.monotonic < following_.leader_heard + 2 * options_.election_max;
 }
 
 /// A voter that is being removed goes on as one until it knows that it is agreed: it may be the one
@@ -128,10 +133,6 @@ void Raft::become_leader(Moment now) {
     leading_.own_sent = leading_.last_asked = base::long_ago;
     leading_.heartbeat_deadline = now.monotonic + options_.heartbeat;
     leading_.quorum_deadline = now.monotonic + options_.election_max;
-    // Later only where a hand-over has just failed: that one is not tried again at once.
-    const Nanos prefer_at = now.monotonic + 2 * options_.election_max;
-    leading_.prefer_at =
-        leading_.prefer_at == base::never ? prefer_at : std::max(leading_.prefer_at, prefer_at);
     leading_.round_due = true;
     leading_.progress.clear();
     sync_progress(Start::replicate);

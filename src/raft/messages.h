@@ -101,6 +101,7 @@ struct AppendReply {
     bool promise = false;
     Nanos sent{};
     std::uint8_t priority = 0;  ///< the sender's wish to lead (section 3.10): the greatest should
+    bool declines = false;      ///< … or that it has none (Raft::set_wish())
 };
 
 /// A chunk of the state for a follower that the log no longer reaches (section 5.3, figure 5.3).

@@ -156,8 +156,17 @@ public:
     /// the target up to date, waits until it may campaign, gives up the lease for good in this
     /// term, sends TimeoutNow. When the target is not ready within election_max, nothing has
     /// changed; when it has not taken over within another one, this leader campaigns anew. Errors:
-    /// not_leader; unknown_member if the target is no voter (or there is no other).
+    /// not_leader; unknown_member if the target is no voter, or declines (or there is no other).
     Result<> transfer_leadership(Moment now, MemberId target = {});
+    /// Replaces Options::priority. A member that `declines` hands on to any voter that doesn't, and
+    /// is not handed leadership. It still campaigns where nobody else wins: its log may be the only
+    /// one that holds all that is committed.
+    void set_wish(std::uint8_t priority, bool declines) {
+        options_.priority = priority;
+        declines_ = declines;
+    }
+    /// No TimeoutNow leaves before `until` (Moment::elapsed): the owner relies on its lease.
+    void keep_lease_until(Nanos until) { lease_kept_until_ = until; }
     /// Campaign at once (the founder, right after a founding). Ignored unless a voter.
     void campaign(Moment now, Trigger trigger);
     /// This member's process seems to be gone for good: its farewell, its endpoint refused a
@@ -252,6 +261,10 @@ public:
     /// Leader: whether it has committed an entry of its own term.
     bool established() const;
     bool handing_on() const { return leading_.transfer.has_value(); }
+    /// Leader: the voter that should lead in its place, and can take over now; else none.
+    MemberId preferred(Moment now) const;
+    /// Leader: whether all that former leaders have committed was given out to be applied.
+    bool is_up_to_date() const { return established() && handed_out_ >= leading_.first_own_index; }
     const Log& log() const { return log_; }
 
 private:
@@ -269,6 +282,7 @@ private:
     void tick_election(Moment now);
     void tick_succession(Moment now);
     bool is_needed() const;
+    bool lets_others_first(Moment now) const;
     bool may_campaign(Moment now, Term handed_on) const;
     void start_pre_vote(Moment now, Trigger trigger);
     void ask_for_pre_votes(Moment now);
@@ -358,6 +372,8 @@ private:
     // ---- transfer.cpp ----
     void on_timeout_now(Moment now, MemberId from, const TimeoutNow& order);
     bool may_take_over(Moment now, MemberId id) const;
+    /// How much a member wants to lead: its priority, or less than any if it declines.
+    int wish_of(MemberId id) const;
     void hand_on_if_ready(Moment now);
     void tick_transfer(Moment now);
     void hand_on_to_preferred(Moment now);
@@ -413,6 +429,7 @@ private:
         Index commit_told = 0;
         std::uint32_t rank = 0;
         std::uint8_t priority = 0;
+        bool declines = false;
         struct InFlight {
             Index before = 0;
             Index last = 0;
@@ -453,6 +470,8 @@ private:
     MemberId leader_;
     Index commit_index_ = 0;
     Trigger trigger_ = Trigger::none;
+    bool declines_ = false;
+    Nanos lease_kept_until_ = base::long_ago;
     Promise promise_;
     FormerLeases former_leases_;
     /// When somebody was proven dead (Moment::elapsed), and in which term of this member's.
@@ -499,9 +518,9 @@ private:
         bool awaits_former_leases = false;  ///< … no lease yet
         Nanos former_leases_end = base::never;  ///< CLOCK_MONOTONIC: when to look again
         std::optional<Transfer> transfer;
-        Nanos prefer_at = base::never;  ///< when to look for a voter of a greater priority
-        MemberId preferred;             ///< the last one that was handed on to, until it leads
-        Nanos prefer_pause{};           ///< before that is tried again
+        MemberId preferred;    ///< the last one that was handed on to, until it leads
+        Nanos preferred_at{};  ///< CLOCK_MONOTONIC: when
+        Nanos prefer_pause{};  ///< from then until the next try
         std::size_t uncommitted_bytes = 0;
         Pace pace;
         bool held_back = false;  ///< somebody, by the pace, when everybody was last sent something

@@ -120,6 +120,7 @@ Raft::Taken Raft::take_entries(Moment now, MemberId from, const Append& append) 
 /// request.
 void Raft::reply_to_leader(Moment now, MemberId from, AppendReply answer) {
     answer.priority = options_.priority;
+    answer.declines = declines_;
     answer.promise = !withholding(now);
     if (answer.promise) {
         promise_to(now, from);

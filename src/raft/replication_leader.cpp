@@ -1,6 +1,7 @@
 // A leader's side of AppendEntries: rounds, pipelines, acknowledgements, commit (sections 3.5, 3.6,
 // 6.2, 10.2.1).
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/check.h"
@@ -39,7 +40,6 @@ void Raft::tick_leader(Moment now) {
         leading_.round_due = true;
         leading_.heartbeat_deadline = now.monotonic + options_.heartbeat;
         leading_.pace.note_round(now.monotonic);
-        hand_on_to_preferred(now);
     }
     if (now.monotonic >= leading_.former_leases_end) await_former_leases(now);
 }
@@ -57,6 +57,7 @@ Nanos Raft::quorum_heard_at(Moment now) const {
 }
 
 void Raft::flush_leader(Moment now) {
+    hand_on_to_preferred(now);
     hand_on_if_ready(now);
     confirm_reads(now);
     if (leading_.round_due) rank_successors();
@@ -72,7 +73,8 @@ void Raft::flush_leader(Moment now) {
     step_down_if_removed(now);
 }
 
-/// The order of succession: the fullest logs first, then the greatest wish to lead.
+/// The order of succession: the fullest logs first, then the greatest wish to lead. Who declines
+/// comes last.
 void Raft::rank_successors() {
     const Configuration& now = configuration();
     leading_.ranking.clear();  // and its room is used again: this is done for every heartbeat
@@ -83,9 +85,8 @@ void Raft::rank_successors() {
     std::for_each(now.voters.begin(), now.voters.end(), rank);
     std::for_each(now.outgoing.begin(), now.outgoing.end(), rank);
     const auto merit = [&](const MemberId& id) {
-        const auto found = leading_.progress.find(id);
-        return std::pair(match_index(id),
-                         found == leading_.progress.end() ? 0 : found->second.priority);
+        const int wish = wish_of(id);
+        return std::tuple(wish >= 0, match_index(id), wish);
     };
     std::sort(leading_.ranking.begin(), leading_.ranking.end(),
               [&](const MemberId& a, const MemberId& b) {
@@ -236,6 +237,7 @@ void Raft::on_append_reply(Moment now, MemberId from, const AppendReply& reply) 
     progress.heard = now.monotonic;
     if (fresh(now, reply.sent)) progress.heard_promptly = now.monotonic;
     progress.priority = reply.priority;
+    progress.declines = reply.declines;
     progress.promises = reply.promise;
     if (reply.promise && of_this_term) {
         progress.promised_sent = std::max(progress.promised_sent, reply.sent);

@@ -25,10 +25,14 @@ Result<> Raft::transfer_leadership(Moment now, MemberId target) {
                          "leadership goes to a voter that is no witness: name one"};
         }
         if (target == options_.self) return Done{};
+        if (wish_of(target) < 0) {
+            return Error{ErrorCode::unknown_member,
+                         "that member has resigned, or its component is silent: name another"};
+        }
     } else {
-        // The best one: heard most lately among those that hold the most.
+        // Of those that can take over the most wanted; then who holds most, and was heard last.
         const auto merit = [&](MemberId id) {
-            return std::tuple(!is_dead(id), may_take_over(now, id), caught_up(now, id),
+            return std::tuple(!is_dead(id), may_take_over(now, id), caught_up(now, id), wish_of(id),
                               match_index(id), heard_at(id));
         };
         for (const MemberId& id : voters) {
@@ -52,10 +56,17 @@ bool Raft::may_take_over(Moment now, MemberId id) const {
            fresh(now, found->second.promised_sent);
 }
 
+int Raft::wish_of(MemberId id) const {
+    if (id == options_.self) return declines_ ? -1 : options_.priority;
+    const auto found = leading_.progress.find(id);
+    if (found == leading_.progress.end()) return 0;
+    return found->second.declines ? -1 : found->second.priority;
+}
+
 void Raft::hand_on_if_ready(Moment now) {
     if (!leading_.transfer || leading_.transfer->ordered) return;
     if (match_index(leading_.transfer->target) != log_.last_index()) return;
-    if (!may_take_over(now, leading_.transfer->target)) return;
+    if (!may_take_over(now, leading_.transfer->target) || now.elapsed < lease_kept_until_) return;
     // From here on another may lead, so the lease is over for good in this term (rule 5).
     leading_.handed_on = true;
     leading_.transfer->ordered = true;
@@ -79,31 +90,39 @@ void Raft::tick_transfer(Moment now) {
 ///
 /// Who needs the state gets it first, if that doesn't take too long: only this leader has kept the
 /// log that comes after it, so the next one would begin it anew.
-void Raft::hand_on_to_preferred(Moment now) {
-    if (now.monotonic < leading_.prefer_at || leading_.transfer || change_in_progress() ||
-        !established())
-        return;
-    const Nanos patience = longest_restoring * options_.election_max;
-    if (restores_somebody(now) && now.monotonic < leading_.prefer_at + patience) return;
-    MemberId preferred;
-    std::uint8_t greatest = options_.priority;
+///
+/// While the leader declines, nobody acts: it waits for no state, and hardly between its tries.
+MemberId Raft::preferred(Moment now) const {
+    MemberId best;
+    const int own = wish_of(options_.self);
+    const auto merit = [&](MemberId id) { return std::pair(wish_of(id), heard_at(id)); };
     for (const MemberId& id : configuration().voters) {
-        const auto found = leading_.progress.find(id);
-        if (found == leading_.progress.end() || configuration().is_witness(id) || is_dead(id))
-            continue;
-        if (found->second.priority <= greatest || !caught_up(now, id)) continue;
-        if (!may_take_over(now, id)) continue;
-        greatest = found->second.priority;
-        preferred = id;
+        if (wish_of(id) <= own || configuration().is_witness(id) || is_dead(id)) continue;
+        if (!caught_up(now, id) || !may_take_over(now, id)) continue;
+        if (!best || merit(id) > merit(best)) best = id;
     }
-    if (!preferred) return;
-    if (preferred != leading_.preferred)
-        leading_.prefer_pause = shortest_pause * options_.election_max;
-    leading_.preferred = preferred;
-    leading_.prefer_at = now.monotonic + leading_.prefer_pause;
+    if (!best || change_in_progress() || !established()) return {};
+    Nanos due = leading_.since.monotonic;
+    if (leading_.preferred) {
+        const Nanos pause = declines_ ? 2 * options_.election_max : leading_.prefer_pause;
+        due = std::max(due, leading_.preferred_at + pause);
+    }
+    if (!declines_ && restores_somebody(now)) due += longest_restoring * options_.election_max;
+    return now.monotonic >= due ? best : MemberId{};
+}
+
+/// Not while the lease is kept: a transfer stops proposals, and the owner may have last ones.
+void Raft::hand_on_to_preferred(Moment now) {
+    if (leading_.transfer || now.elapsed < lease_kept_until_) return;
+    const MemberId next = preferred(now);
+    if (!next) return;
     leading_.prefer_pause =
-        std::min(2 * leading_.prefer_pause, longest_pause * options_.election_max);
-    (void)transfer_leadership(now, preferred);
+        next == leading_.preferred
+            ? std::min(2 * leading_.prefer_pause, longest_pause * options_.election_max)
+            : shortest_pause * options_.election_max;
+    leading_.preferred = next;
+    leading_.preferred_at = now.monotonic;
+    (void)transfer_leadership(now, next);
 }
 
 void Raft::on_timeout_now(Moment now, MemberId from, const TimeoutNow& order) {

@@ -54,6 +54,11 @@ void Raft::on_election_request(Moment now, MemberId from, const ElectionRequest&
         arm_election_timer(now);
     }
     reply(from, answer);
+    // Whom this member lets go first can't win without its entries: it wins, and hands them on.
+    if (declines_ && answer.refusal == VoteRefusal::log_behind && role_ == Role::follower) {
+        start_pre_vote(now,
+                       is_dead(following_.last_leader) ? Trigger::leader_dead : Trigger::timeout);
+    }
 }
 
 void Raft::on_election_reply(Moment now, MemberId from, const ElectionReply& reply) {

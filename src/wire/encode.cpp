@@ -235,6 +235,7 @@ struct RaftWriter {
         to.setNeedsSnapshot(m.needs_snapshot);
         to.setPromise(m.promise);
         to.setPriority(m.priority);
+        to.setDeclines(m.declines);
         to.setRawNs(frame.raw.count());
         to.setSentNs(m.sent.count());
     }

@@ -81,6 +81,7 @@ raft::AppendReply FrameReader::append_reply(capn::AppendReply::Reader source) co
     read.needs_snapshot = source.getNeedsSnapshot();
     read.promise = source.getPromise();
     read.priority = source.getPriority();
+    read.declines = source.getDeclines();
     read.sent = time(source.getSentNs());
     return read;
 }

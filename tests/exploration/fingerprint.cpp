@@ -105,6 +105,7 @@ public:
         add(reply.needs_snapshot);
         add(reply.promise);
         add(reply.priority);
+        add(reply.declines);
         elapsed(reply.sent);
     }
     void add(const InstallSnapshot& install) {

@@ -94,7 +94,9 @@ MemberOptions CoordinatorOptions::member() const {
             .security = security,
             .log = log,
             .real_time = real_time,
-            .autoreply = autoreply};
+            .autoreply = autoreply,
+            .component_timeout = component_timeout,
+            .keeps_lease = keeps_lease};
 }
 
 Coordinator::Impl::Impl(CoordinatorOptions options) : options_(std::move(options)) {
@@ -171,6 +173,7 @@ std::size_t Coordinator::Impl::dispatch(Duration timeout) {
     const base::Nanos now = group::read_monotonic();
     const base::Nanos deadline = timeout >= base::never - now ? base::never : now + timeout;
     while (handled == 0 && !pulled_events_wait()) {
+        for (const auto& group : groups_) group->impl_->show_life(true);
         pollfd ready{watch_.get(), POLLIN, 0};
         const group::Woken woken = group::wait_until({&ready, 1}, deadline);
         handled = dispatch_all();
@@ -180,6 +183,8 @@ std::size_t Coordinator::Impl::dispatch(Duration timeout) {
 }
 
 std::size_t Coordinator::Impl::dispatch_all() {
+    // To all groups first: a handler of any of them may hang.
+    for (const auto& group : groups_) group->impl_->show_life(false);
     std::size_t handled = 0;
     // By number: handlers may join further groups meanwhile.
     for (std::size_t i = 0; i < groups_.size(); ++i) handled += groups_[i]->impl_->dispatch();

@@ -79,6 +79,9 @@ void Group::on_leader_elected(Handler<LeaderElected> handler) {
 void Group::on_leader_lost(Handler<LeaderLost> handler) {
     impl().handlers().set(std::move(handler));
 }
+void Group::on_lease(Handler<LeaseChanged> handler) {
+    impl().handlers().set(std::move(handler));
+}
 void Group::on_quorum_lost(Handler<QuorumLost> handler) {
     impl().handlers().set(std::move(handler));
 }

@@ -13,6 +13,7 @@ Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
     published_.set_lease(base::long_ago);
     published_.session().show(0, base::long_ago);
     published_.set_commit(0);
+    published_.set_silent_since(group::read_monotonic());
     published_.group_time().set({});
     const GroupSpec spec = options.spec;
     const MemberOptions member = options.member;
@@ -26,6 +27,12 @@ Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
     if (serves_clients_) thread_->mailbox().push(io::ClientRequests{});
     stage_ = Stage::inside;
     return Done{};
+}
+
+void Group::Impl::show_life(bool waits) {
+    // No lock: only this thread writes the options.
+    if (options_.component_timeout == Duration::zero()) return;
+    published_.set_silent_since(waits ? base::never : group::read_monotonic());
 }
 
 std::size_t Group::Impl::dispatch() {

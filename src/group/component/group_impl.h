@@ -96,6 +96,8 @@ public:
     Request leave(bool stays_member);
     /// Runs the handlers of what waits now.
     std::size_t dispatch();
+    /// The component lives now; `waits`: and until the next call, as it waits for events.
+    void show_life(bool waits);
     group::ServingBackend serving_backend();
     /// What keeps this member from holding a registry, whatever it waits for.
     std::optional<Error> find_why_never() const;

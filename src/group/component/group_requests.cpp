@@ -259,6 +259,17 @@ Request Group::transfer_leadership(MemberId to, Completion done) {
     return impl().issue(io::TransferLeadership{0, to}, std::move(done));
 }
 
+Request Group::resign(Duration pause, Completion done) {
+    if (pause < Duration::zero() || pause > std::chrono::hours(24)) {
+        return Error{ErrorCode::bad_argument, "the pause of who resigns must be 0 to 24 h"};
+    }
+    return impl().issue(io::Resign{0, pause}, std::move(done));
+}
+
+Request Group::set_priority(std::uint8_t priority, Completion done) {
+    return impl().issue(io::SetPriority{0, priority}, std::move(done));
+}
+
 Request Group::retry(RequestId request, Completion done) {
     return impl().retry(request, std::move(done));
 }
@@ -321,14 +332,19 @@ group::ActionTime Group::Impl::action_clock() const {
 /// withdrawn before the next one.
 GroupStatus Group::Impl::status() const {
     std::shared_ptr<const GroupStatus> published = published_.status();
-    bool lease = am_leader();
+    base::Nanos until = published_.lease_until();
     for (auto later = published_.status(); later != published; later = published_.status()) {
         published = std::move(later);
-        lease = am_leader();
+        until = published_.lease_until();
     }
     GroupStatus status = *published;
     status.commit_index = std::max(status.commit_index, published_.commit_index());
-    status.lease = lease && status.state == State::leader;
+    // In this order, a caller that is held up is told too little of its lease.
+    const auto now = std::chrono::steady_clock::now();
+    const base::Nanos elapsed = group::read_elapsed();
+    status.lease = elapsed < until && status.state == State::leader;
+    // Leases run by an unslewed clock. A time service may slow the steady one by up to a tenth.
+    if (status.lease) status.lease_until = now + (until - elapsed) / 10 * 9;
     status.loop_lateness = published_.lateness();
     return status;
 }

@@ -26,10 +26,12 @@ bool needs_a_leader(const io::Command& command) {
 }
 
 /// Changes of the registry wait in the Proposer, also between leaders. What is to be asked for
-/// again was asked for inside.
+/// again was asked for inside. A member's wish to lead is its own affair.
 bool waits_for_a_way_in(const io::Command& command) {
     return needs_a_leader(command) && !std::holds_alternative<io::SendTransaction>(command) &&
-           !std::holds_alternative<io::RetryOrdered>(command);
+           !std::holds_alternative<io::RetryOrdered>(command) &&
+           !std::holds_alternative<io::Resign>(command) &&
+           !std::holds_alternative<io::SetPriority>(command);
 }
 }  // namespace
 
@@ -191,6 +193,17 @@ struct GroupLoop::Impl::Commands {
         loop.inside_->leadership_transfer.begin(command.request, command.to, deadline);
     }
 
+    void operator()(io::Resign& command) const {
+        loop.board_.withdraw_lease();
+        loop.leadership_.resign(command.pause);
+        context.done(command.request);
+    }
+
+    void operator()(io::SetPriority& command) const {
+        context.options.member.priority = command.priority;
+        context.done(command.request);
+    }
+
     void operator()(io::ActionWoke& command) const {
         if (loop.inside_ && command.found == io::ActionWoke::Found::in_time) {
             loop.inside_->replica.note_act(command.actual);
@@ -204,6 +217,7 @@ struct GroupLoop::Impl::Commands {
             return;
         }
         loop.leaving_.begin(command.request, command.stays_member && loop.store_ != nullptr);
+        loop.leadership_.release();
         if (loop.inside_) loop.inside_->session_lease.withdraw();
         if (loop.founding_.is_under_way()) loop.founding_.abandon("this member leaves");
         loop.joining_.stop();

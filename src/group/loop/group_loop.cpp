@@ -141,6 +141,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     context_.measurements.turn_began(now(), next_deadline_);
     if (inside_) inside_->replica.begin_turn();
     notice_lateness();
+    leadership_.on_turn();
     for (const io::Written& written : inputs.written) {
         if (!disk_.take(written)) {
             finish();
@@ -314,10 +315,11 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
     if (context_.outbox.replays()) next = std::min(next, now() + context_.timing().heartbeat / 10);
     if (inside_) {
         if (inside_->replica.has_more() && !disk_.is_full()) return now();
-        next = std::min(
-            {next, group_.raft->next_deadline(), inside_->polls.next_deadline(group_.leads()),
-             inside_->syncs.next_deadline(), inside_->session_lease.next_deadline(),
-             inside_->session_keeper.next_deadline(), inside_->client_keeper.next_deadline()});
+        next = std::min({next, group_.raft->next_deadline(), leadership_.next_deadline(),
+                         inside_->polls.next_deadline(group_.leads()),
+                         inside_->syncs.next_deadline(), inside_->session_lease.next_deadline(),
+                         inside_->session_keeper.next_deadline(),
+                         inside_->client_keeper.next_deadline()});
     }
     return std::max(next, now());
 }

@@ -28,7 +28,6 @@ raft::Options GroupLoop::Impl::raft_options(Nanos withhold_until) {
     options.clock_drift = member.clock_drift;
     options.withhold_until = withhold_until;
     options.seed = context_.random.next();
-    options.priority = member.priority;
     options.max_append_bytes = append_bytes;
     options.max_in_flight = appends_in_flight;
     options.max_uncommitted_bytes = member.uncommitted_bytes;
@@ -101,6 +100,7 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
     promises_.forget_founding();
     promises_.heard_of(group_.epoch());
     watch_.entered();
+    leadership_.on_turn();
     for (const MemberRecord& member : group_.roster()) meet(member);
     inside_.emplace(
         context_, group_, peers_, post_, detection_, watch_, sizes_, action_clocks_, proposer_,
@@ -163,7 +163,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     sizes_.take_along();
     // The id is gone for good: who waits for it needn't.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
-        if (id == context_.self || peers_.is_dead(id)) continue;
+        if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept()) continue;
         post_.send_to(id, wire::Farewell{group_.term()});
     }
     watch_.tell_leader_lost();
@@ -284,7 +284,7 @@ void GroupLoop::Impl::finish() {
 
 void GroupLoop::Impl::say_farewell() {
     if (context_.is_leaderless()) return leaderless_.say_farewell();
-    if (!inside_) return;
+    if (!inside_ || leadership_.is_kept()) return;
     const raft::Configuration& configuration = group_.raft->configuration();
     const wire::Farewell farewell{group_.term()};
     // The log tells the others; only those whose votes it may cost a moment need another word.

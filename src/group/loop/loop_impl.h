@@ -133,6 +133,7 @@ private:
     Access access_{context_, peers_, post_, transport_};
     Detection detection_;
     QuorumWatch watch_;
+    Leadership leadership_{context_, group_, mailbox_};
     Sizes sizes_{context_, group_};
     Founding founding_;
     Joining joining_;
@@ -169,7 +170,7 @@ private:
     Observation observation_{context_,   group_,     peers_, post_,
                              transport_, detection_, watch_, mailbox_};
     SeatWatch seats_{context_, group_, peers_, detection_, watch_};
-    StatusBoard board_{context_, group_, transport_, watch_, seats_, mailbox_};
+    StatusBoard board_{context_, group_, transport_, watch_, seats_, leadership_, mailbox_};
     Inspections inspections_;
     Links links_{context_,       group_,    peers_,   post_,       transport_,
                  introductions_, messages_, joining_, inspections_};

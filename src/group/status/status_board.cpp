@@ -44,7 +44,7 @@ void StatusBoard::write(GroupStatus& status) const {
     status.incarnation = group_.incarnation();
     status.commit_index = raft ? raft->commit_index() : 0;
     status.quorum = raft && watch_.has_quorum();
-    status.lease = raft && context_.time.elapsed < raft->lease_until();
+    status.lease = context_.time.elapsed < leadership_.lease_until();
     status.may_fail = seats_.may_fail();
     status.members.resize(group_.roster().size());
     auto member = status.members.begin();
@@ -60,11 +60,16 @@ void StatusBoard::write(GroupStatus& status) const {
 }
 
 void StatusBoard::withdraw_lease(Nanos until) {
-    if (until < lease_) mailbox_.publish_lease(lease_ = until);
+    if (until < lease_) show_lease(until);
+}
+
+void StatusBoard::show_lease(Nanos until) {
+    mailbox_.publish_lease(lease_ = until);
+    leadership_.shown(until);
 }
 
 void StatusBoard::publish() {
-    const Nanos lease = group_.raft ? group_.raft->lease_until() : base::long_ago;
+    const Nanos lease = leadership_.lease_until();
     withdraw_lease(lease);
     const raft::Index commit = group_.raft ? group_.raft->commit_index() : 0;
     if (commit != commit_) mailbox_.publish_commit(commit_ = commit);
@@ -75,7 +80,7 @@ void StatusBoard::publish() {
         show();
     }
     // Behind the status that has its token: who reads both never pairs it with another.
-    if (lease != lease_) mailbox_.publish_lease(lease_ = lease);
+    if (lease != lease_) show_lease(lease);
 }
 
 /// Outside of an incarnation there is nothing that the group holds. Who is about to be let in is

@@ -11,6 +11,7 @@
 #pragma once
 
 #include "group/core/post.h"
+#include "group/membership/leadership.h"
 #include "group/membership/quorum_watch.h"
 #include "group/status/seat_watch.h"
 #include "io/mailbox.h"
@@ -23,12 +24,14 @@ State state_of(const Context& context, const GroupState& group);
 class StatusBoard {
 public:
     StatusBoard(Context& context, const GroupState& group, const io::Transport& transport,
-                const QuorumWatch& watch, SeatWatch& seats, io::Mailbox& mailbox)
+                const QuorumWatch& watch, SeatWatch& seats, Leadership& leadership,
+                io::Mailbox& mailbox)
         : context_(context),
           group_(group),
           transport_(transport),
           watch_(watch),
           seats_(seats),
+          leadership_(leadership),
           mailbox_(mailbox) {}
 
     GroupStatus status() const;
@@ -42,6 +45,7 @@ private:
     void write(GroupStatus& status) const;
     void notice_other_token();
     void show_registry();
+    void show_lease(Nanos until);
     void show();
 
     Context& context_;
@@ -49,6 +53,7 @@ private:
     const io::Transport& transport_;
     const QuorumWatch& watch_;
     SeatWatch& seats_;
+    Leadership& leadership_;
     io::Mailbox& mailbox_;
     GroupStatus shown_;   ///< the last one
     GroupStatus former_;  ///< the one before; its room is used again

@@ -55,6 +55,7 @@ public:
 
     // ---- the worker's side: one thread ----
     bool accept(Event& event) override;
+    base::Nanos component_silent_since() const override { return published_.silent_since(); }
     void publish(const GroupStatus& status) override { published_.set_status(status); }
     void publish_lease(base::Nanos lease_until) override { published_.set_lease(lease_until); }
     void publish_commit(std::uint64_t commit_index) override {

@@ -61,6 +61,14 @@ public:
         lease_until_.store(until.count(), std::memory_order_release);
     }
 
+    /// The component's word to the worker (io::Mailbox::component_silent_since()).
+    base::Nanos silent_since() const {
+        return base::Nanos(silent_since_.load(std::memory_order_relaxed));
+    }
+    void set_silent_since(base::Nanos since) {
+        silent_since_.store(since.count(), std::memory_order_relaxed);
+    }
+
     std::uint64_t commit_index() const { return commit_index_.load(std::memory_order_relaxed); }
     void set_commit(std::uint64_t index) { commit_index_.store(index, std::memory_order_relaxed); }
 
@@ -158,6 +166,7 @@ private:
     ClientsFeed clients_;
     PublishedSession session_;
     LatestValue<std::vector<std::string>> watched_paths_;
+    std::atomic<std::int64_t> silent_since_{0};
     std::atomic<bool> watched_{false};
     std::atomic<bool> news_{false};
     std::atomic<bool> look_later_{false};

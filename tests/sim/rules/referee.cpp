@@ -107,7 +107,9 @@ void Referee::given(Process& process, const io::Command& command) {
                                             "change registry",
                                             "publish",
                                             "subscribe",
-                                            "set property"};
+                                            "set property",
+                                            "resign",
+                                            "set priority"};
     if (std::holds_alternative<io::ActionWoke>(command)) return;
     const char* name = names[command.index()];
     std::visit([&](const auto& each) { requests_.accepted(process.life, each.request, name, now); },

@@ -38,7 +38,8 @@ struct ShownBoard : AmongOthers {
 
     ShownThings shown;
     SeatWatch seats{context, known, peers, detection, watch};
-    StatusBoard board{context, known, transport, watch, seats, shown};
+    Leadership leadership{context, known, shown};
+    StatusBoard board{context, known, transport, watch, seats, leadership, shown};
 };
 
 TEST(StatusBoard, ShowsALeaseBehindTheStatusThatHasItsToken) {

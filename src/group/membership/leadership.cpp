@@ -1,0 +1,78 @@
+#include "group/membership/leadership.h"
+
+#include <algorithm>
+
+namespace quorate::group {
+
+Nanos Leadership::hung_at() const {
+    const Nanos timeout = context_.options.member.component_timeout;
+    if (timeout == Nanos{0}) return base::never;
+    // One that waits for events now may hang over the next of them.
+    return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
+}
+
+void Leadership::on_turn() {
+    if (const bool hung = context_.now() >= hung_at(); hung != hung_) {
+        hung_ = hung;
+        context_.story(hung ? "its component is silent: it declines to lead"
+                            : "its component shows life again");
+    }
+    declines_ = hung_ || context_.now() < resigned_until_;
+    tell();  // a lease may have run out
+    tell_raft();
+}
+
+void Leadership::release() {
+    kept_until_ = base::long_ago;
+    tell_raft();
+}
+
+void Leadership::resign(Nanos pause) {
+    resigned_until_ = context_.now() + pause;
+    declines_ = true;  // for this turn at least
+    release();
+}
+
+void Leadership::tell_raft() const {
+    if (!group_.raft) return;
+    group_.raft->set_wish(context_.options.member.priority, declines_);
+    group_.raft->keep_lease_until(kept_until_);
+}
+
+Nanos Leadership::lease_until() const {
+    if (!group_.leads() || declines_) return base::long_ago;
+    const Raft& raft = *group_.raft;
+    // Who acts reads the registry first, and only a member of the roster is shown that.
+    if (!context_.joined || !raft.is_up_to_date()) return base::long_ago;
+    // A kept lease has to run out before another member can lead, so it is renewed no more.
+    const bool yields = context_.options.member.keeps_lease &&
+                        (context_.leaving || raft.handing_on() || raft.preferred(context_.time));
+    return yields ? base::long_ago : raft.lease_until();
+}
+
+void Leadership::shown(Nanos until) {
+    shown_until_ = until;
+    if (context_.options.member.keeps_lease) kept_until_ = std::max(kept_until_, until);
+    tell();
+}
+
+void Leadership::tell() {
+    const bool held = context_.time.elapsed < shown_until_;
+    if (held == told_.held) return;
+    told_ = held ? LeaseChanged{true, group_.epoch(), group_.term()}
+                 : LeaseChanged{false, told_.epoch, told_.term};
+    context_.outbox.post(told_);
+}
+
+/// A member that doesn't lead loses nothing by finding out with its next heartbeat.
+Nanos Leadership::next_deadline() const {
+    if (!group_.leads()) return base::never;
+    Nanos next = hung_ ? base::never : hung_at();
+    if (told_.held || is_kept()) {
+        const Nanos end = told_.held ? shown_until_ : kept_until_;
+        next = std::min(next, context_.now() + (end - context_.time.elapsed));
+    }
+    return next;
+}
+
+}  // namespace quorate::group
