@@ -1,6 +1,7 @@
 // How much may wait for other members. Plain values.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 
 namespace quorate::net {
@@ -12,6 +13,8 @@ struct LinkLimits {
     std::size_t link_messages = 16384;   ///< frames waiting on one link
     std::size_t link_bytes = 256 << 20;  ///< their bytes; one frame may always wait
     std::size_t frame_bytes = 64 << 20;  ///< longer ones are refused
+    /// How long most dials wait for a host that has been silent.
+    std::chrono::nanoseconds redial_after = std::chrono::seconds(1);
 };
 
 /// Knocks at forged endpoints cost a connection each.

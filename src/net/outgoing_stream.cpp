@@ -15,7 +15,6 @@ namespace quorate::net {
 
 namespace {
 
-constexpr base::Nanos dial_for = std::chrono::seconds(1);
 constexpr base::Nanos open_within = std::chrono::seconds(5);
 constexpr int most_unsent = 128 * 1024;
 constexpr std::size_t frames_at_once = 128;
@@ -31,7 +30,7 @@ std::size_t length_of(const io::OutgoingFrame& frame) {
 }  // namespace
 
 bool OutgoingStream::dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism,
-                          base::Nanos now) {
+                          base::Nanos now, base::Nanos patience) {
     hang_up();
     socket_ = Fd(::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!socket_) return false;
@@ -43,7 +42,7 @@ bool OutgoingStream::dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechani
     (void)connect(socket_.get(), to.get(), to.length);
     opening_.emplace(std::move(mechanism), zmtp::Opening::Part::dials);
     state_ = State::dialling;
-    due_ = now + dial_for;
+    due_ = now + patience;
     return true;
 }
 
@@ -71,9 +70,9 @@ OutgoingStream::News OutgoingStream::give_up(News news) {
 
 OutgoingStream::News OutgoingStream::go_on(short revents, base::Nanos now) {
     if (state_ == State::resting) return News::none;
+    if (state_ == State::dialling && revents != 0) return connected(now);
     if (now >= due_) return give_up(News::unanswered);
     if (revents == 0) return News::none;
-    if (state_ == State::dialling) return connected(now);
     if (state_ == State::opening) return read_opening();
     if ((revents & ~POLLOUT) != 0) {
         // A member says nothing here: it has gone, or somebody else's program keeps in touch.

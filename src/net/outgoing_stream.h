@@ -49,8 +49,10 @@ public:
     /// The system takes no more at the moment.
     bool is_full() const { return paused_; }
 
+    static constexpr base::Nanos longest_dial = std::chrono::seconds(1);
     /// False: the system had no socket to give.
-    bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now);
+    bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
+              base::Nanos patience = longest_dial);
     bool rests() const { return state_ == State::resting; }
     bool is_open() const { return state_ == State::open; }
     void hang_up();

@@ -18,6 +18,7 @@ constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
 /// Soon at first, for members that start together; calm towards those that stay away.
 constexpr base::Nanos first_pause = std::chrono::milliseconds(10);
 constexpr base::Nanos longest_pause = std::chrono::milliseconds(250);
+constexpr std::size_t rounds_a_long_dial = 64;
 /// Coming to terms with keys takes a tenth of a millisecond or more, and timers have to be looked
 /// at.
 constexpr std::size_t openings_at_once = 8;
@@ -140,7 +141,12 @@ void StreamLinks::names_resolved() {
 void StreamLinks::dial(Link& link, base::Nanos now) {
     auto mechanism = make_mechanism(link, now);
     if (mechanism == nullptr) return;  // there is no key to try now
-    if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now)) {
+    // TCP itself tries again after a second. Short dials find a host sooner when its link is back;
+    // a long one, at first and now and then, finds it behind a slow link.
+    const bool is_long = (link.rounds + (link.heard ? 1 : 0)) % rounds_a_long_dial == 0;
+    const base::Nanos patience = is_long ? OutgoingStream::longest_dial : limits_.redial_after;
+    link.dialled_at = now;
+    if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now, patience)) {
         link.dial_at = now + longest_pause;
     }
 }
@@ -154,7 +160,7 @@ void StreamLinks::take(Link& link, OutgoingStream::News news, base::Nanos now) {
             return;
         case News::open:
             link.heard = true;
-            link.tried = 0;
+            link.tried = link.rounds = 0;
             link.open_since = now;
             link.search.fits();
             link.stream.write(share_of_each());
@@ -186,7 +192,9 @@ void StreamLinks::try_next_address(Link& link, base::Nanos now) {
     link.dial_at = now;
     if (++link.tried < link.addresses.size()) return;
     link.tried = 0;
-    link.dial_at += lengthen(link.pause);
+    ++link.rounds;
+    // Waiting for a silent host was pause enough.
+    if (now < link.dialled_at + limits_.redial_after) link.dial_at += lengthen(link.pause);
     if (link.give_up_at != base::never) link.give_up_at = now;  // nobody hears its last words
 }
 

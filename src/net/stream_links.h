@@ -83,6 +83,8 @@ private:
         bool heard = false;  ///< somebody has answered
         base::Nanos opened{};
         base::Nanos open_since{};  ///< the connection
+        base::Nanos dialled_at{};
+        std::size_t rounds = 0;  ///< in which all addresses were dialled in vain
         base::Nanos dial_at = base::long_ago;
         base::Nanos pause = std::chrono::milliseconds(10);  ///< until all are tried again
         base::Nanos follow_name_at = base::long_ago;

@@ -38,7 +38,8 @@ public:
           prober_(resolver_),
           links_({.link_messages = options.link_messages,
                   .link_bytes = options.link_bytes,
-                  .frame_bytes = options.frame_bytes},
+                  .frame_bytes = options.frame_bytes,
+                  .redial_after = options.redial_after},
                  resolver_, curve_.get()),
           beacon_(std::move(beacon)) {}
 

@@ -41,8 +41,9 @@ struct TcpOptions {
     Surroundings surroundings = {};            ///< tell which address is bound by a wildcard
     std::size_t link_messages = 16384;         ///< frames waiting for one peer's link
     std::size_t link_bytes = 256 << 20;        ///< their bytes; one frame may always wait
-    std::size_t frame_bytes = 64 << 20;        ///< longer frames are neither sent nor taken
-    Security security = {};                    ///< CURVE on every connection; see docs/security.md
+    base::Nanos redial_after = std::chrono::seconds(1);  ///< as in LinkLimits
+    std::size_t frame_bytes = 64 << 20;  ///< longer frames are neither sent nor taken
+    Security security = {};              ///< CURVE on every connection; see docs/security.md
 };
 
 class TcpTransport final : public io::Transport {

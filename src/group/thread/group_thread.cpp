@@ -32,7 +32,7 @@ Result<> check_real_time(const RealTime& wanted) {
     return wanted.lock_memory ? lock_memory() : Result<>(Done{});
 }
 
-net::TcpOptions network_options(const MemberOptions& member) {
+net::TcpOptions network_options(const MemberOptions& member, const Timing& timing) {
     net::TcpOptions options;
     options.security = member.security;
     options.listen = member.listen;
@@ -40,6 +40,9 @@ net::TcpOptions network_options(const MemberOptions& member) {
     options.surroundings = net::surroundings_of(member);
     options.link_messages = member.link_messages;
     options.link_bytes = member.link_bytes;
+    // An answer that takes longer than election_min counts for nothing (rule 1).
+    options.redial_after = std::clamp<base::Nanos>(
+        timing.election_min, std::chrono::milliseconds(50), options.redial_after);
     return options;
 }
 
@@ -66,7 +69,7 @@ public:
         auto key_watch = shared.key_watch.get(options.member.security);
         if (!key_watch) return key_watch.error();
         auto opened =
-            net::TcpTransport::open(network_options(options.member),
+            net::TcpTransport::open(network_options(options.member, options.spec.timing),
                                     shared.beacons.connect(options), std::move(*key_watch));
         if (!opened) return opened.error();
         transport_ = std::move(*opened);
