@@ -98,6 +98,14 @@ struct Standing {
   otherSize @9 :UInt32;         # inside: growing to it; outside: before a growth; 0: none
   onlyJoins @10 :Bool;          # others have its data: it founds no group
   unused @11 :Bool;             # durable: nobody has said anything in its incarnation
+  inheritance @12 :LogEnd;      # the sender keeps the registry for the next incarnation
+}
+
+# How far a member's log has come.
+struct LogEnd {
+  epoch @0 :UInt64;
+  term @1 :UInt64;
+  index @2 :UInt64;
 }
 
 struct Contact {
@@ -378,6 +386,7 @@ struct AppMessage {
 
 struct Farewell {
   term @0 :UInt64;
+  clean @1 :Bool;               # no fault makes it go: whoever stays keeps the registry
 }
 
 # ---- questions from outside (quorate status, members, watch, elections) ----

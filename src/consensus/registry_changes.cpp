@@ -89,4 +89,16 @@ void StateMachine::find_orphaned_locks() {
     }
 }
 
+registry::Registry data_without_members(StateMachine machine, std::uint64_t last) {
+    const std::vector<MemberRecord> members = machine.roster();
+    for (const MemberRecord& member : members) {
+        machine.apply(++last, encode(Leave{member.id, Departure::left}));
+    }
+    const Clients clients = machine.clients();
+    for (const auto& [session, client] : clients.all()) {
+        machine.apply(++last, encode(CloseClient{client.server, {session, client.link, 0}}));
+    }
+    return machine.registry();
+}
+
 }  // namespace quorate::consensus

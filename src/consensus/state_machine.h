@@ -366,4 +366,8 @@ private:
     Clients clients_;
 };
 
+/// The registry that another incarnation can begin with: without the nodes that go with members or
+/// clients. `last`: the end of the log.
+registry::Registry data_without_members(StateMachine machine, std::uint64_t last);
+
 }  // namespace quorate::consensus

@@ -61,6 +61,13 @@ void Raft::campaign(Moment now, Trigger trigger) {
     }
 }
 
+void Raft::lead_as_founder(Moment now) {
+    hard_state_ = {hard_state_.term + 1, options_.self};
+    trigger_ = Trigger::founding;
+    promise_to(now, options_.self);
+    become_leader(now);
+}
+
 /// Pre-vote (section 9.6): the term rises only where an election can be won.
 void Raft::start_pre_vote(Moment now, Trigger trigger) {
     if (role_ == Role::candidate || !may_campaign(now, 0)) return;

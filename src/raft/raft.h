@@ -169,6 +169,9 @@ public:
     void keep_lease_until(Nanos until) { lease_kept_until_ = until; }
     /// Campaign at once (the founder, right after a founding). Ignored unless a voter.
     void campaign(Moment now, Trigger trigger);
+    /// Leads the next term without an election. Only for a founder that alone has the state of its
+    /// incarnation: the others get it from this leader, so none of them can campaign in its term.
+    void lead_as_founder(Moment now);
     /// This member's process seems to be gone for good: its farewell, its endpoint refused a
     /// connection, or another id answers there (rule 7). Lifts stickiness towards it; if it led,
     /// campaigns after its place in the order of succession.

@@ -103,6 +103,8 @@ MemberId Raft::preferred(Moment now) const {
     }
     if (!best || change_in_progress() || !established()) return {};
     Nanos due = leading_.since.monotonic;
+    // Of one that lacks entries it takes some rounds to tell whether it keeps up.
+    if (!declines_ && match_index(best) < commit_index_) due += 2 * options_.election_max;
     if (leading_.preferred) {
         const Nanos pause = declines_ ? 2 * options_.election_max : leading_.prefer_pause;
         due = std::max(due, leading_.preferred_at + pause);

@@ -81,20 +81,6 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     return founding;
 }
 
-/// All that was held by a member, or by a client of one, went with it.
-registry::Registry data_without_members(consensus::StateMachine machine, raft::Index last) {
-    const std::vector<consensus::MemberRecord> members = machine.roster();
-    for (const consensus::MemberRecord& member : members) {
-        machine.apply(++last, consensus::encode(consensus::Leave{member.id, Departure::left}));
-    }
-    const consensus::Clients clients = machine.clients();
-    for (const auto& [session, client] : clients.all()) {
-        const consensus::CloseClient close{client.server, {session, client.link, 0}};
-        machine.apply(++last, consensus::encode(close));
-    }
-    return machine.registry();
-}
-
 Result<> write_beginning(const std::string& path, const DataLabel& label, base::Random& random,
                          const io::LogStore::Write& beginning) {
     auto folder = RealFolder::lock(path);
@@ -167,7 +153,7 @@ Result<std::string> recover_data(const std::string& path) {
     const raft::Term term = std::max(found.stored.hard_state.term, found.stored.base->term) + 1;
     const MemberId self = founding->roster[0].id;
     consensus::StateMachine beginning(std::move(*founding));
-    beginning.take_registry(data_without_members(*machine, last));
+    beginning.take_registry(consensus::data_without_members(*machine, last));
     auto snapshot = std::make_shared<raft::Snapshot>();
     snapshot->index = last;
     snapshot->term = term - 1;

@@ -27,6 +27,7 @@ using consensus::write_id;
 
 /// The frame's own fields, and those of any body that has no lists or payloads.
 constexpr std::size_t frame_words = 64;
+constexpr std::size_t log_end_words = 4;
 constexpr std::size_t contact_words = 5;
 /// What is each receiver's own stands before all lists and payloads, so well within that.
 constexpr std::size_t own_bytes = 4096;
@@ -40,7 +41,7 @@ std::size_t words_of(const Introduction& self) {
     return words_of(self.name) + words_of(self.endpoint);
 }
 std::size_t words_of(const Standing& standing) {
-    return words_of(standing.leader_endpoint);
+    return words_of(standing.leader_endpoint) + log_end_words;
 }
 std::size_t words_of(const base::PublicKey& key) {
     return key ? key.bytes.size() / 8 : 0;
@@ -146,6 +147,12 @@ void write(capn::Standing::Builder to, const Standing& standing) {
     to.setOtherSize(standing.other_size);
     to.setCompany(standing.company);
     to.setOnlyJoins(standing.only_joins);
+    if (standing.inheritance) {
+        auto end = to.initInheritance();
+        end.setEpoch(standing.inheritance->epoch);
+        end.setTerm(standing.inheritance->term);
+        end.setIndex(standing.inheritance->index);
+    }
     to.setUnused(standing.unused);
     if (!standing.leader_endpoint.empty()) to.setLeaderEndpoint(as_text(standing.leader_endpoint));
 }
@@ -349,7 +356,11 @@ struct Writer {
             messages[i].setQuestion(m.messages[i].question);
         }
     }
-    void operator()(const Farewell& m) { body.initFarewell().setTerm(m.term); }
+    void operator()(const Farewell& m) {
+        auto to = body.initFarewell();
+        to.setTerm(m.term);
+        to.setClean(m.clean);
+    }
     void operator()(const Beacon& m) {
         auto to = body.initBeacon();
         write(to.initSelf(), m.self);

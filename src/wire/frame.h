@@ -43,6 +43,14 @@ struct Introduction {
     std::uint16_t level = consensus::newest_level;  ///< MemberRecord::level
 };
 
+/// How far a member's log has come. The greater one holds all that was committed of the smaller.
+struct LogEnd {
+    std::uint64_t epoch = 0;
+    std::uint64_t term = 0;
+    std::uint64_t index = 0;
+    auto operator<=>(const LogEnd&) const = default;
+};
+
 /// What a member knows of the incarnation it is in; all none or 0 while outside.
 struct Standing {
     IncarnationId incarnation;
@@ -58,6 +66,8 @@ struct Standing {
     bool only_joins = false;  ///< others have its data: it founds no group
     /// Of a durable group: nobody has said anything in its incarnation, as far as the sender knows.
     bool unused = false;
+    /// The sender keeps the registry for the next incarnation, as it was there.
+    std::optional<LogEnd> inheritance = {};
 };
 
 /// Another member's endpoint, passed on: one living contact is enough.
@@ -219,6 +229,7 @@ struct Properties {
 /// The sender is leaving for good; its id will not come back.
 struct Farewell {
     std::uint64_t term = 0;
+    bool clean = false;  ///< no fault makes it go: whoever stays keeps the registry
 };
 
 /// On the beacon address: a hint where to say Hello.

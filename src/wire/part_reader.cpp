@@ -76,6 +76,10 @@ Standing FrameReader::standing(capn::Standing::Reader source) const {
     read.other_size = source.getOtherSize();
     read.only_joins = source.getOnlyJoins();
     read.unused = source.getUnused();
+    if (source.hasInheritance()) {
+        const auto end = source.getInheritance();
+        read.inheritance = LogEnd{end.getEpoch(), end.getTerm(), end.getIndex()};
+    }
     read.leader_endpoint = endpoint_or_none(source.getLeaderEndpoint());
     require(read.incarnation || (!read.leader && !read.quorum && !read.lease),
             "a standing outside of any incarnation claims one");

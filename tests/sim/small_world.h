@@ -12,7 +12,8 @@ namespace quorate::sim {
 
 class SmallWorld {
 protected:
-    explicit SmallWorld(const Profile& profile) : profile_(profile) {}
+    explicit SmallWorld(const Profile& profile, std::uint64_t seed = 1)
+        : profile_(profile), seed_(seed) {}
 
     /// As many machines as members.
     static Profile group_of(std::uint32_t members, bool durable = false) {
@@ -25,11 +26,12 @@ protected:
 
 private:
     const Profile profile_;
+    const std::uint64_t seed_;
     const Story story_{false};
     Counters counters_;
 
 protected:
-    World world_{profile_, 1, story_, counters_};
+    World world_{profile_, seed_, story_, counters_};
 };
 
 }  // namespace quorate::sim

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/time.h"
@@ -14,11 +15,20 @@
 #include "consensus/state_machine.h"
 #include "raft/raft.h"
 #include "raft/types.h"
+#include "wire/frame.h"
 
 namespace quorate::group {
 
 using consensus::MemberRecord;
 using raft::Raft;
+
+/// What a member carries from one incarnation to the next (membership/inheritance.h).
+struct Inheritance {
+    /// The place of the next one's first state. Not 0: founders make that state by themselves.
+    static constexpr raft::Index index = 1;
+    registry::Registry registry;
+    wire::LogEnd as_of;
+};
 
 struct GroupState {
     // Both inside an incarnation, none outside.
@@ -26,7 +36,8 @@ struct GroupState {
     std::unique_ptr<consensus::StateMachine> machine;
     /// In a leaderless group: this member first, then in the order of their coming.
     std::vector<MemberRecord> members_met;
-    bool was_inside = false;  ///< of any incarnation, ever
+    bool was_inside = false;                 ///< of any incarnation, ever
+    std::optional<Inheritance> inheritance;  ///< until the next one has committed something
 
     void enter(std::unique_ptr<Raft> its_raft,
                std::unique_ptr<consensus::StateMachine> its_machine) {

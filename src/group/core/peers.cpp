@@ -68,6 +68,10 @@ bool Peers::mark_dead(MemberId id, bool said_farewell, Nanos now) {
     return true;
 }
 
+void Peers::mark_left(MemberId id) {
+    if (Peer* peer = look_up(id)) peer->left_cleanly = true;
+}
+
 void Peers::revive(MemberId id) {
     if (Peer* peer = look_up(id)) peer->dead = peer->said_farewell = false;
 }

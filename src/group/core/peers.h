@@ -37,6 +37,7 @@ struct Peer {
     bool dead = false;                   ///< proven (rule 7)
     Nanos dead_at{};                     ///< since when
     bool said_farewell = false;          ///< its id never comes back, unless it is durable
+    bool left_cleanly = false;           ///< it went by its own wish
     Nanos run_known_at = base::never;    ///< since when this member knows of its latest start
     bool located = true;                 ///< it has said where it is in that run, or the log has
     base::PublicKey key;  ///< the one it was first heard with; none where nobody has one
@@ -84,6 +85,7 @@ public:
     /// False: it was dead already.
     bool mark_dead(MemberId id, bool said_farewell, Nanos now);
     void revive(MemberId id);
+    void mark_left(MemberId id);
     /// A durable member, in a later run: whatever it had said or was proven before.
     void starts_again(MemberId id, std::uint64_t run, Nanos now);
     /// Nobody is known to be anywhere until it has said where it is.

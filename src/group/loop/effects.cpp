@@ -55,6 +55,7 @@ struct GroupLoop::Impl::Effects {
         context.membership_changed();
         loop.inside_->admission.left(member.id);
         loop.detection_.forget(member.id);
+        if (effect.reason == Departure::left) loop.peers_.mark_left(member.id);
         if (member.id == context.self) {
             context.joined = false;
             if (context.leaving) return;

@@ -159,7 +159,8 @@ void GroupLoop::Impl::hand_out(const wire::Header& from, const wire::Body& body)
         void operator()(const wire::Properties& m) {
             if (loop.context_.is_leaderless()) loop.leaderless_.shows(from.sender, m.all);
         }
-        void operator()(const wire::Farewell&) {
+        void operator()(const wire::Farewell& m) {
+            if (m.clean) loop.peers_.mark_left(from.sender);
             if (loop.context_.is_leaderless())
                 loop.leaderless_.part_with(from.sender, Departure::left);
             loop.detection_.prove_dead(from.sender, "it said farewell", raft::Proof::farewell);

@@ -4,6 +4,7 @@
 
 #include "base/drift.h"
 #include "group/loop/loop_impl.h"
+#include "group/membership/inheritance.h"
 
 namespace quorate::group {
 
@@ -192,6 +193,7 @@ void GroupLoop::Impl::settle() {
     if (group_.raft && group_.raft->next_deadline() <= now()) group_.raft->tick(context_.time);
     observation_.on_raft_step();
     if (inside_ && !disk_.is_full()) inside_->replica.go_on();
+    if (inside_ && group_.raft->commit_index() > Inheritance::index) group_.inheritance.reset();
     if (now() >= context_.housekeeping_at) on_heartbeat();
     if (now() >= questions_.next_deadline()) questions_.on_heartbeat();
     if (finished_) return;
@@ -267,7 +269,10 @@ void GroupLoop::Impl::on_heartbeat() {
         inside_->own_votes.on_heartbeat();
         inside_->expiry.on_heartbeat();
         inside_->admission.on_heartbeat();
-        if (const auto why = watch_.check_quorum()) give_up(*why);
+        if (const auto why = watch_.check_quorum()) {
+            group_.inheritance = inherit(context_, group_, peers_);
+            give_up(*why);
+        }
         if (watch_.has_quorum() && group_.leader()) detection_.reconsider();
     }
     if (is_overruled()) give_way_to(group_.leader());

@@ -164,7 +164,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     // The id is gone for good: who waits for it needn't.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
         if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept()) continue;
-        post_.send_to(id, wire::Farewell{group_.term()});
+        post_.send_to(id, wire::Farewell{group_.term(), group_.inheritance.has_value()});
     }
     watch_.tell_leader_lost();
     observation_.elections().left(now());
@@ -286,7 +286,7 @@ void GroupLoop::Impl::say_farewell() {
     if (context_.is_leaderless()) return leaderless_.say_farewell();
     if (!inside_ || leadership_.is_kept()) return;
     const raft::Configuration& configuration = group_.raft->configuration();
-    const wire::Farewell farewell{group_.term()};
+    const wire::Farewell farewell{group_.term(), context_.leaving};
     // The log tells the others; only those whose votes it may cost a moment need another word.
     const bool told = !group_.has(context_.self);
     for (const MemberRecord& member : group_.roster()) {

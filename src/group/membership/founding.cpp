@@ -4,7 +4,9 @@
 #include <bit>
 
 #include "base/drift.h"
+#include "codec/snapshot_image.h"
 #include "consensus/seats.h"
+#include "group/membership/inheritance.h"
 #include "group/membership/outsiders.h"
 
 namespace quorate::group {
@@ -19,6 +21,19 @@ Nanos Founding::some_time() {
                                    2 * context_.timing().election_max);
 }
 
+/// A kept lease outlives its process. So the next one takes no part in a founding by all, which
+/// would end the wait after a start.
+bool Founding::may_have_kept_lease() const {
+    return context_.options.member.keeps_lease && promises_.withholds(context_.time);
+}
+
+bool Founding::waits_for_heir() const {
+    return std::any_of(peers_.all().begin(), peers_.all().end(), [&](const auto& each) {
+        return is_better_heir(context_, group_, each.first, each.second) &&
+               may_found(context_, peers_, each.second);
+    });
+}
+
 /// A member with data founds, since it can lead; a witness is invited, an observer comes later.
 void Founding::begin_if_possible() {
     const GroupSpec& spec = context_.options.spec;
@@ -30,7 +45,7 @@ void Founding::begin_if_possible() {
     const std::size_t members = visible.size() + 1 - witnesses;
     // At most half of those with a seat are witnesses.
     const std::size_t present = members + std::min(witnesses, members);
-    if (present < spec.founders()) {
+    if (present < spec.founders() || waits_for_heir()) {
         look_anew();
         return;
     }
@@ -40,6 +55,7 @@ void Founding::begin_if_possible() {
     }
     const bool all = present >= spec.size;
     const auto smaller = std::count_if(visible.begin(), visible.end(), [&](const MemberId& id) {
+        if (group_.inheritance) return false;  // all wait for this one
         return id < context_.self && peers_.find(id)->intro.role != Role::witness;
     });
     Nanos ready_at = majority_seen_at_;
@@ -47,6 +63,7 @@ void Founding::begin_if_possible() {
         ready_at = std::max(ready_at + context_.timing().election_max,
                             when_over(promises_.withhold_until()));
     }
+    if (may_have_kept_lease()) ready_at = std::max(ready_at, when_over(promises_.withhold_until()));
     if (smaller > 0) ready_at += delay_;
     ready_at = std::max({ready_at, retry_at_, when_over(promises_.until())});
     // Of many that try at once none is accepted by enough: the four smallest do, then the next
@@ -94,9 +111,12 @@ bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& 
     answer.self = post_.introduction();
     answer.sent = proposal.sent;
     answer.highest_epoch = promises_.highest_epoch();
-    const bool promised = promises_.keeps_from(proposal.founding, context_.time);
+    const bool promised =
+        promises_.keeps_from(proposal.founding, context_.time) || may_have_kept_lease();
+    const bool loses_data =
+        group_.inheritance && !(peer && is_better_heir(context_, group_, from.sender, *peer));
     answer.accepted = !group_.raft && !context_.leaving && !context_.only_joins && !own_ &&
-                      !promised && proposal.spec == context_.options.spec;
+                      !promised && !loses_data && proposal.spec == context_.options.spec;
     if (answer.accepted) {
         promises_.accept(proposal.founding, context_.time.raw + context_.timing().election_min);
         answer.waiting = promises_.withholds(context_.time);
@@ -157,6 +177,11 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     context_.story("founds " + own_->id.hex().substr(0, 8) + " with " +
                    std::to_string(founders.size()) + " members, epoch " +
                    std::to_string(done.founding.epoch));
+    if (group_.inheritance) {
+        // The others get the state from their leader, as founders do that missed FoundingDone.
+        enter(done, &*group_.inheritance);
+        return group_.raft->lead_as_founder(context_.time);
+    }
     for (const MemberRecord& member : founders) {
         if (member.id != context_.self) {
             post_.send(member.id, member.endpoint, done, IncarnationId{});
@@ -206,6 +231,11 @@ void Founding::founded(const wire::FoundingDone& done) {
         ++context_.drops.stale;
         return;
     }
+    enter(done, nullptr);
+}
+
+void Founding::enter(const wire::FoundingDone& done, const Inheritance* inheritance) {
+    const consensus::Founding& founding = done.founding;
     auto machine = std::make_unique<consensus::StateMachine>(founding);
     const consensus::SeatPlan seats = consensus::founding_seats(founding);
     auto snapshot = std::make_shared<raft::Snapshot>();
@@ -213,7 +243,12 @@ void Founding::founded(const wire::FoundingDone& done) {
     snapshot->configuration.learners = seats.learners;
     snapshot->configuration.witnesses = seats.witnesses;
     snapshot->configuration.seats = seats.seats;
-    snapshot->state = machine->serialize();
+    if (inheritance != nullptr) {
+        machine->take_registry(inheritance->registry);
+        snapshot->index = Inheritance::index;
+        snapshot->term = 1;
+    }
+    snapshot->state = raft::State(std::make_shared<const codec::SnapshotImage>(*machine));
     const Nanos own = done.by_all ? base::long_ago : promises_.withhold_until();
     const Nanos withhold = promises_.withheld_in(founding.incarnation, own);
     if (done.by_all) promises_.stop_withholding(context_.time);

@@ -63,6 +63,10 @@ private:
     void propose(const std::vector<MemberId>& invited);
     std::vector<MemberRecord> choose_roster(bool by_all);
     void found(std::vector<MemberRecord> roster, bool by_all);
+    /// `inheritance`: what its registry begins with; null: nothing.
+    void enter(const wire::FoundingDone& done, const Inheritance* inheritance);
+    bool waits_for_heir() const;
+    bool may_have_kept_lease() const;
     Nanos age_limit() const;
     Nanos some_time();
     /// When a promise that lasts until `raw` is over, or was.

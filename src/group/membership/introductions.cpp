@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "group/membership/inheritance.h"
 #include "group/membership/outsiders.h"
 
 namespace quorate::group {
@@ -23,6 +24,8 @@ void Introductions::write_standing(wire::Standing& standing) const {
     standing.company = group_.members_met.size() > 1;
     standing.only_joins = context_.only_joins;
     standing.other_size = sizes_.other();
+    standing.inheritance =
+        watch_.has_quorum() ? std::nullopt : claim_of_heir(context_, group_, peers_);
     if (!group_.raft) return;
     const auto& growing = group_.machine->growing();
     standing.other_size = growing ? growing->size : 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "group/membership/inheritance.h"
 #include "group/membership/outsiders.h"
 #include "raft/quorum.h"
 
@@ -129,6 +130,15 @@ std::optional<std::string> QuorumWatch::check_quorum() {
         context_.story(seen_.has_quorum ? "has a quorum again" : "has lost its quorum");
     }
     tell_quorum();
+    std::optional<std::string> why = why_hopeless();
+    if (seen_.has_quorum || !claim_of_heir(context_, group_, peers_)) return why;
+    // An heir stays until it can found. Others that could found without it wait for it.
+    const std::size_t founders = count_founders(context_, peers_) + (why ? 1 : 0);
+    if (founders < context_.options.spec.founders()) return std::nullopt;
+    return "enough members are there to found the next one, with its registry";
+}
+
+std::optional<std::string> QuorumWatch::why_hopeless() const {
     const auto& refound_after = context_.options.spec.refound_after;
     if (context_.leaving || !refound_after) return std::nullopt;
     if (context_.options.spec.durable && !has_come_to_nothing()) return std::nullopt;

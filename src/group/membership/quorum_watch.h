@@ -69,6 +69,7 @@ public:
 
 private:
     bool hears_quorum() const;
+    std::optional<std::string> why_hopeless() const;
     bool has_come_to_nothing() const;
     std::uint32_t alive_count() const;
     bool decides_for_long(const wire::Standing& theirs);

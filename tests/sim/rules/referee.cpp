@@ -32,7 +32,7 @@ void Referee::ended(Process& process) {
     if (is_dismissed_) return;
     const Life life = process.life;
     gone_[watch(process).id] = scheduler_.now();
-    lease_.died(life);
+    if (!profile_.member.keeps_lease) lease_.died(life);
     locks_.died(life);
     registries_.died(life);
     reads_.died(life);
@@ -114,6 +114,11 @@ void Referee::given(Process& process, const io::Command& command) {
     const char* name = names[command.index()];
     std::visit([&](const auto& each) { requests_.accepted(process.life, each.request, name, now); },
                command);
+    if (std::holds_alternative<io::Resign>(command) ||
+        std::holds_alternative<io::LeaveGroup>(command)) {
+        lease_.died(process.life);
+        watch(process).lease_until = base::long_ago;
+    }
     if (const auto* ordered = std::get_if<io::SendOrdered>(&command)) {
         watch(process).ordered[ordered->request] = {ordered->data, {}};
         watch(process).asked.push_back(ordered->request);

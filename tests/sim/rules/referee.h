@@ -98,6 +98,7 @@ private:
         std::deque<std::pair<Nanos, raft::Index>> commits;
         raft::Index led_configuration = 0;  ///< the index of the latest, while it leads
         std::uint32_t led_seats = 0;        ///< and how many seats it has
+        bool told_of_lease = false;
         Nanos lease_until = base::long_ago;
         MemberId promised_to;
         const Process* process = nullptr;       ///< while it runs
@@ -175,6 +176,7 @@ private:
     void look_at_token(const Process& process, std::uint64_t epoch, raft::Term term,
                        MemberId sender) const;
     void told(Process&, const Split&);
+    void told(Process&, const LeaseChanged&);
     void told(Process&, const EventsLost&);
     void told(Process&, const MessagesLost&);
     void received(Process&, MemberId sender, const Payload& message);

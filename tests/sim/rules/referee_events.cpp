@@ -134,6 +134,17 @@ void Referee::take_turns(Process& process, bool lost) {
     seen.quorum_lost = lost;
 }
 
+void Referee::told(Process& process, const LeaseChanged& event) {
+    Watch& seen = watch(process);
+    if (std::exchange(seen.told_of_lease, event.held) == event.held && !seen.may_miss) {
+        broken("a lease begins and ends in turn", process.label() + " is told the same twice");
+    }
+    if (event.held && committed_.find(seen.incarnation, process.applied() + 1) != nullptr &&
+        committed_.find(seen.incarnation, process.applied() + 1)->term < event.term) {
+        broken("who may act has applied what former leaders decided", process.label() + " has not");
+    }
+}
+
 void Referee::told(Process& process, const Split& event) {
     ++counters_.splits;
     if (story_.on()) {

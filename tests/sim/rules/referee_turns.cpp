@@ -261,7 +261,12 @@ void Referee::note_commit(Watch& seen, raft::Index commit) const {
 void Referee::look_at_lease(Process& process) {
     Watch& seen = watch(process);
     const Nanos until = process.mailbox.lease_until();
+    if (!seen.may_miss && seen.told_of_lease != (process.clock.now().elapsed < until)) {
+        broken("a component is told when its lease begins and ends", process.label() + " is not");
+    }
     if (until == seen.lease_until) return;
+    // Its component may act for as long as it was ever shown, unless it says that it doesn't.
+    if (profile_.member.keeps_lease && until < seen.lease_until) return;
     seen.lease_until = until;
     lease_.holds(process.life, seen.incarnation, process.clock.when_elapsed(until),
                  scheduler_.now());

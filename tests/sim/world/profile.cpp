@@ -163,6 +163,10 @@ Profile draw_profile(std::uint64_t seed) {
     profile.keeps_nodes = seed % 6 == 5 || profile.writes_under_lock;
     profile.lists_access = seed % 11 == 3;
     profile.updates = seed % 5 == 1;
+    // Three seeds in eleven are of standbys; in two of them a component needs time to stop.
+    profile.resigns = seed % 11 < 3;
+    if (profile.resigns) profile.member.component_timeout = profile.spec.timing.election_max;
+    profile.member.keeps_lease = seed % 11 < 2;
     // One seed in four is of members that serve clients, too.
     if (seed % 4 == 1) profile.outside_clients = 1 + seed % 5;
     return profile;

@@ -59,6 +59,7 @@ struct Profile {
     std::uint32_t witnesses = 0;  ///< nodes 1 to this one
     std::uint32_t observers = 0;  ///< the last nodes
     bool beacon = true;
+    bool resigns = false;      ///< components resign now and then, and change their priorities
     bool preferences = false;  ///< members differ in their wish to lead
     /// Each machine's first process is of one version, and all after it are of the next.
     bool updates = false;

@@ -25,6 +25,8 @@ public:
         if (taken) waiting_.push_back(std::move(event));
         return taken;
     }
+    Nanos component_silent_since() const override { return silent_since_; }
+    void set_silent_since(Nanos since) { silent_since_ = since; }
     void publish(const GroupStatus& status) override { status_ = status; }
     void publish_lease(Nanos lease_until) override { lease_until_ = lease_until; }
     void publish_commit(std::uint64_t commit_index) override { commit_index_ = commit_index; }
@@ -63,6 +65,7 @@ private:
     Watch watch_;
     std::deque<Event> waiting_;
     GroupStatus status_;
+    Nanos silent_since_ = base::never;
     Nanos lease_until_ = base::long_ago;
     std::uint64_t commit_index_ = 0;
     registry::Tree registry_;

@@ -35,6 +35,10 @@ void Workload::ask(Process& process) {
     const std::uint64_t count = random_.one_in(10) ? 1 + random_.below(8) : 1;
     for (std::uint64_t i = 0; i < count; ++i) world_.submit(process, draw(process));
     if (++asked_ % 8 == 0) world_.submit(process, io::Sync{});
+    if (world_.profile().resigns && random_.one_in(40)) {
+        world_.submit(process, io::Resign{0, random_.between(0ms, 1s)});
+        world_.submit(process, io::SetPriority{0, static_cast<std::uint8_t>(random_.below(3))});
+    }
     if (asked_ % 4 == 1) world_.submit(process, change(process));
     if (asked_ % 4 != 3) return;
     const auto keeper = keepers_.find(process.life);

@@ -259,6 +259,7 @@ void World::ask_for_clients(Process& process, io::ClientRequests requests) {
 
 void World::set_reading(Process& process, bool reading) {
     process.reading = reading;
+    process.mailbox.set_silent_since(reading ? base::never : process.clock.now().monotonic);
     process.awake_since = process.clock.now().monotonic;
     if (reading) {
         let_component_read(process);

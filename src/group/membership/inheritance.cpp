@@ -1,0 +1,76 @@
+#include "group/membership/inheritance.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "codec/snapshot_image.h"
+#include "group/membership/outsiders.h"
+#include "raft/quorum.h"
+
+namespace quorate::group {
+
+namespace {
+
+/// Whether voters have left cleanly, and a quorum could be had if they had stayed.
+bool misses_leavers(const raft::Configuration& configuration, const Peers& peers) {
+    const auto has_left = [&](MemberId id) {
+        const Peer* peer = peers.find(id);
+        return peer != nullptr && peer->left_cleanly;
+    };
+    const bool any =
+        std::any_of(configuration.voters.begin(), configuration.voters.end(), has_left) ||
+        std::any_of(configuration.outgoing.begin(), configuration.outgoing.end(), has_left);
+    return any && raft::is_quorum(configuration,
+                                  [&](MemberId id) { return has_left(id) || !peers.is_dead(id); });
+}
+
+}  // namespace
+
+std::optional<wire::LogEnd> claim_of_heir(const Context& context, const GroupState& group,
+                                          const Peers& peers) {
+    const GroupSpec& spec = context.options.spec;
+    const bool founds = context.options.member.role == Role::member && !context.leaving;
+    if (!founds || spec.durable || !spec.refound_after) return std::nullopt;
+    if (group.inheritance) return group.inheritance->as_of;
+    if (!group.raft || group.machine->registry_changed_at() == 0) return std::nullopt;
+    if (!misses_leavers(group.raft->configuration(), peers)) return std::nullopt;
+    const raft::Log& log = group.raft->log();
+    return wire::LogEnd{group.epoch(), log.last_term(), log.last_index()};
+}
+
+std::optional<Inheritance> inherit(const Context& context, const GroupState& group,
+                                   const Peers& peers) {
+    const auto claim = claim_of_heir(context, group, peers);
+    if (!claim || group.inheritance) return group.inheritance;
+    consensus::StateMachine machine = *group.machine;
+    machine.record_registry_into(nullptr);
+    // The whole log: a leader may have committed more of it than it has told.
+    const raft::Log& log = group.raft->log();
+    for (raft::Index index = group.raft->handed_out() + 1; index <= log.last_index(); ++index) {
+        const raft::Entry& entry = log.at(index);
+        if (codec::changes_state(entry, Role::member)) machine.apply(index, entry.data);
+    }
+    return Inheritance{consensus::data_without_members(std::move(machine), log.last_index()),
+                       *claim};
+}
+
+bool is_better_heir(const Context& context, const GroupState& group, MemberId id,
+                    const Peer& peer) {
+    const auto& theirs = peer.standing.inheritance;
+    if (!theirs || !group.inheritance) return theirs.has_value();
+    const wire::LogEnd& ours = group.inheritance->as_of;
+    return *theirs == ours ? id < context.self : ours < *theirs;
+}
+
+std::size_t count_founders(const Context& context, const Peers& peers) {
+    const auto& all = peers.all();
+    return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {
+        const Peer& peer = each.second;
+        // Sizes that differ after a growth become the same only outside.
+        return answers(context, peers, peer) && peer.same_but_size &&
+               peer.intro.role != Role::observer &&
+               (!peer.standing.incarnation || peer.standing.inheritance);
+    }));
+}
+
+}  // namespace quorate::group

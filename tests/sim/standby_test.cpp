@@ -1,0 +1,187 @@
+// Controllers of which one may act: who has the lease when one hangs, resigns or leaves, and what
+// becomes of their set point. Each story is played with many seeds.
+#include <gtest/gtest.h>
+
+#include "tests/sim/small_world.h"
+
+namespace quorate::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+class Controllers : SmallWorld {
+public:
+    Controllers(std::uint64_t seed, std::uint32_t size, const MemberOptions& member = {})
+        : SmallWorld(profile_of(size, member), seed) {
+        world_.dismiss_referee();  // it knows only what a workload says
+        world_.on_event = [this](Process&, const Event& event) {
+            resets += std::holds_alternative<GroupReset>(event) ? 1 : 0;
+        };
+        world_.on_exit = [](Node) {};
+        for (Node node = 0; node < size; ++node) world_.start(node);
+        run_for(3s);
+    }
+    using SmallWorld::run_for;
+    World& world() { return world_; }
+
+    void ask(Node node, io::Command command) {
+        world_.submit(*world_.process(node), std::move(command));
+    }
+    void hang(Node node, bool hangs = true) { world_.set_reading(*world_.process(node), !hangs); }
+    /// Member 0 is wanted most, member 2 least.
+    void rank() {
+        ask(0, io::SetPriority{0, 2});
+        ask(1, io::SetPriority{0, 1});
+        run_for(1s);
+    }
+    void create(Node node, const char* path,
+                registry::Lifetime lifetime = registry::Lifetime::persistent) {
+        ask(node, io::SendTransaction{0, {registry::Create{.path = path, .lifetime = lifetime}}});
+        run_for(100ms);
+    }
+    bool sees(Node node, const char* path) {
+        return world_.process(node)->mailbox.registry().find(path) != nullptr;
+    }
+    std::optional<Node> acting() {
+        for (const Process* each : world_.processes()) {
+            if (each->clock.now().elapsed < each->mailbox.lease_until()) return each->node;
+        }
+        return std::nullopt;
+    }
+
+    int resets = 0;
+
+private:
+    static Profile profile_of(std::uint32_t size, const MemberOptions& member) {
+        Profile profile = group_of(size);
+        profile.member = member;
+        return profile;
+    }
+};
+
+void with_many_seeds(const std::function<void(std::uint64_t)>& story) {
+    for (std::uint64_t seed = 1; seed <= 40 && !testing::Test::HasFailure(); ++seed) {
+        SCOPED_TRACE(seed);
+        story(seed);
+    }
+}
+
+TEST(HungComponent, loses_the_lease_until_it_shows_life) {
+    with_many_seeds([](std::uint64_t seed) {
+        Controllers plant(seed, 3, {.component_timeout = 100ms});
+        plant.rank();
+        plant.hang(0);
+        plant.run_for(90ms);
+        EXPECT_EQ(plant.acting(), 0U);
+        plant.run_for(30ms);
+        EXPECT_EQ(plant.acting(), 1U);
+        plant.world().kill(1);
+        plant.run_for(200ms);
+        EXPECT_EQ(plant.acting(), 2U);
+        plant.hang(0, false);
+        plant.run_for(100ms);
+        EXPECT_EQ(plant.acting(), 0U);
+    });
+}
+
+TEST(HungComponent, everywhere_costs_the_group_no_data) {
+    with_many_seeds([](std::uint64_t seed) {
+        Controllers plant(seed, 3, {.component_timeout = 100ms});
+        plant.rank();
+        plant.create(0, "/setpoint");
+        for (const Node node : {2, 1}) plant.hang(node);
+        plant.run_for(1s);
+        plant.world().kill(0);
+        plant.run_for(30s);
+        EXPECT_EQ(plant.acting(), std::nullopt);
+        plant.hang(2, false);
+        plant.run_for(100ms);
+        EXPECT_EQ(plant.acting(), 2U);
+        EXPECT_TRUE(plant.sees(2, "/setpoint"));
+    });
+}
+
+TEST(ThirdMember, brings_the_standby_up_to_date_and_hands_on_at_once) {
+    with_many_seeds([](std::uint64_t seed) {
+        Controllers plant(seed, 3);
+        plant.rank();
+        plant.world().pause(1);
+        plant.run_for(2s);
+        plant.create(0, "/setpoint");
+        plant.world().kill(0);
+        plant.run_for(1s);
+        plant.world().resume(1);
+        plant.run_for(500ms);
+        EXPECT_EQ(plant.acting(), 1U);
+        EXPECT_TRUE(plant.sees(1, "/setpoint"));
+    });
+}
+
+TEST(LeavingLeader, hands_on_to_the_most_wanted) {
+    with_many_seeds([](std::uint64_t seed) {
+        Controllers plant(seed, 3);
+        plant.rank();
+        const GroupStatus& status = plant.world().process(1)->mailbox.status();
+        const std::uint64_t term = status.term;
+        plant.ask(0, io::LeaveGroup{});
+        plant.run_for(30ms);
+        EXPECT_EQ(plant.acting(), 1U);
+        EXPECT_EQ(status.term, term + 1) << "nobody has led in between";
+    });
+}
+
+TEST(KeptLease, holds_a_successor_off_until_it_ends_or_its_holder_resigns) {
+    with_many_seeds([](std::uint64_t seed) {
+        Controllers plant(seed, 3, {.keeps_lease = true});
+        plant.rank();
+        plant.ask(0, io::SetPriority{0, 0});
+        plant.run_for(60ms);
+        EXPECT_EQ(plant.acting(), std::nullopt);
+        const bool resigns = seed % 2 == 0;
+        if (resigns) plant.ask(0, io::Resign{});
+        plant.run_for(resigns ? 20ms : 110ms);
+        EXPECT_EQ(plant.acting(), 1U);
+    });
+}
+
+TEST(CleanLeaves, cost_no_data_while_a_member_stays) {
+    with_many_seeds([](std::uint64_t seed) {
+        const auto size = static_cast<Node>(2 + seed % 4);
+        const Node stay = seed % 3 == 0 ? size / 2 : 1;
+        Controllers plant(seed, size);
+        plant.create(size - 1, "/setpoint");
+        plant.create(0, "/present", registry::Lifetime::ephemeral);
+        for (Node node = stay; node < size; ++node) {
+            plant.ask(node, io::LeaveGroup{});
+            if (seed % 5 != 0) plant.run_for(500ms);
+        }
+        plant.run_for(30s);
+        EXPECT_EQ(plant.resets, 0);
+        EXPECT_EQ(plant.acting(), std::nullopt) << "it has no quorum";
+        EXPECT_TRUE(plant.sees(0, "/setpoint"));
+        for (Node node = stay; node < size; ++node) plant.world().start(node);
+        plant.run_for(3s);
+        EXPECT_TRUE(plant.acting());
+        for (Node node = 0; node < size; ++node) {
+            EXPECT_TRUE(plant.sees(node, "/setpoint"));
+            EXPECT_FALSE(plant.sees(node, "/present"));
+        }
+    });
+}
+
+TEST(CleanLeaves, let_a_pair_restart_in_turn) {
+    with_many_seeds([](std::uint64_t seed) {
+        Controllers plant(seed, 2);
+        plant.create(0, "/setpoint");
+        for (const Node node : {0, 1, 1, 0}) {
+            plant.ask(node, io::LeaveGroup{});
+            while (plant.world().process(node) != nullptr) plant.run_for(1ms);
+            plant.world().start(node, seed % 2 == 0);
+            plant.run_for(2s);
+            EXPECT_TRUE(plant.sees(node, "/setpoint"));
+        }
+    });
+}
+
+}  // namespace
+}  // namespace quorate::sim
