@@ -98,7 +98,9 @@ void ConfigFile::refuse(std::size_t line, const std::string& why) const {
 
 void ConfigFile::read_line(std::size_t number, const std::string& line) {
     if (line.empty() || is_comment(line)) return;
-    if (holds_placeholder(line)) refuse(number, placeholder_sentence);
+    // A shell command may well have one (`date +%s%N`), and Boost finds no fault with any.
+    const bool is_command = plain_name(line).starts_with("on-");
+    if (!is_command && holds_placeholder(line)) refuse(number, placeholder_sentence);
     if (line.find('\0') != std::string::npos) refuse(number, "this is no text");
     if (line.front() == '[') return begin_section(number, line);
     const std::size_t equals = line.find('=');

@@ -26,7 +26,7 @@ public:
     GroupSession& operator=(const GroupSession&) = delete;
 
     const GroupOptions& options() const { return options_; }
-    const Group& group() const { return group_; }
+    Group& group() const { return group_; }
     /// Where the metrics can be asked for: told right behind `started`.
     void set_metrics_url(const std::string& url) { metrics_url_ = url; }
 

@@ -61,6 +61,8 @@ public:
     bool broken() const { return failure_ != 0; }
     /// Why nothing can be written, as errno has it; 0 while it can.
     int failure() const { return failure_; }
+    /// Drops what waits, as if writing had failed with that errno.
+    void give_up(int error);
     /// Takes lines again, whether they can be written or not.
     void resume() { failure_ = 0; }
     /// How many lines were dropped, in all.
@@ -70,7 +72,6 @@ public:
 
 private:
     bool wait_writable(int milliseconds) const;
-    void give_up(int error);
 
     int own_ = -1;  ///< opened here, to be closed
     int fd_;

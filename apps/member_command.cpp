@@ -1,15 +1,20 @@
-// quorate member: options, signals, and the session.
+// quorate member and quorate run: options, signals, and the session.
 #include <signal.h>
 #include <unistd.h>
 
+#include <charconv>
 #include <iostream>
 #include <string>
+#include <system_error>
 
 #include "allowed_descriptors.h"
+#include "encoding.h"
 #include "ending_signals.h"
 #include "manual.h"
 #include "member_options.h"
 #include "member_session.h"
+#include "run/guard.h"
+#include "run/run_session.h"
 #include "subcommand.h"
 
 namespace quorate::apps {
@@ -19,22 +24,33 @@ namespace {
 /// Each other member that it talks to takes two of them, and the usual limit is 1024.
 constexpr unsigned long wanted_descriptors = 16'384;
 
-int run_session(const MemberCommandOptions& options, const Arguments& arguments) {
-    const int signals = take_over_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1});
+/// `make(coordinator, signals)` makes the session.
+template <class Make>
+int run_session(const std::string& subcommand, const std::string& name, const Make& make) {
+    const Descriptor signals(take_over_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1}));
     if (const auto problem = allow_descriptors(wanted_descriptors)) {
-        complain("member", *problem);
+        complain(subcommand, *problem);
         return exit_internal;
     }
-    Coordinator coordinator{CoordinatorOptions{.component = options.name}};
-    MemberSession session(options, coordinator, signals,
-                          [&] { return parse_member_options(arguments); });
+    Coordinator coordinator{CoordinatorOptions{.component = name}};
+    auto session = make(coordinator, signals.get());
     if (const auto problem = session.join()) {
-        complain("member", problem->message);
+        complain(subcommand, problem->message);
         return exit_code_of(*problem);
     }
-    const int code = session.run();
-    close(signals);
-    return code;
+    return session.run();
+}
+
+int run_program(const RunCommandOptions& options) {
+    const std::string& program = options.program.command.front();
+    if (!is_runnable(program)) {
+        complain("run", "PROGRAM " + quoted(program) + " is no file that can be run");
+        return exit_usage;
+    }
+    signal(SIGCHLD, SIG_DFL);  // where it is ignored, nobody is told how a child has ended
+    return run_session("run", options.member.name, [&](Coordinator& coordinator, int signals) {
+        return RunSession(options, coordinator, signals);
+    });
 }
 
 }  // namespace
@@ -46,10 +62,32 @@ int member_command(const Arguments& arguments) {
         return exit_usage;
     }
     if (const auto* options = std::get_if<MemberCommandOptions>(&parsed)) {
-        return run_session(*options, arguments);
+        return run_session("member", options->name, [&](Coordinator& coordinator, int signals) {
+            return MemberSession(*options, coordinator, signals,
+                                 [&] { return parse_member_options(arguments); });
+        });
     }
     std::cout << help_text(member_manual());
     return exit_ok;
+}
+
+int run_command(const Arguments& arguments) try {
+    if (arguments.size() == 2 && arguments[0] == guard_option) {
+        int line = -1;
+        std::from_chars(arguments[1].data(), arguments[1].data() + arguments[1].size(), line);
+        return be_guard(GuardLine(Descriptor(line)));
+    }
+    const auto parsed = parse_run_options(arguments);
+    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
+        complain("run", bad->sentence);
+        return exit_usage;
+    }
+    if (const auto* options = std::get_if<RunCommandOptions>(&parsed)) return run_program(*options);
+    std::cout << help_text(run_manual());
+    return exit_ok;
+} catch (const std::system_error& refused) {
+    complain("run", refused.what());
+    return exit_internal;
 }
 
 }  // namespace quorate::apps

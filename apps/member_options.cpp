@@ -272,16 +272,21 @@ OptionGroups doctor_options() {
 }  // namespace
 
 MemberUsage parse_member_options(const Arguments& arguments) {
-    return parse<MemberCommandOptions>(arguments, member_options().together(),
-                                       [](MemberCommandOptions& options, const Values& values,
-                                          const std::optional<ConfigFile>& config) {
-                                           options.groups.push_back(check_group(values));
-                                           options.groups.back().config = config;
-                                           take_process(values, options);
-                                           const bool only_one = options.groups.size() == 1;
-                                           for (GroupOptions& group : options.groups)
-                                               group.only_one = only_one;
-                                       });
+    return parse_member_options(arguments, member_options().together(), [](auto&&...) {});
+}
+
+MemberUsage parse_member_options(
+    const Arguments& arguments, const po::options_description& described,
+    const std::function<void(const Values&, GroupOptions&)>& take_more) {
+    const auto take = [&](MemberCommandOptions& options, const Values& values,
+                          const std::optional<ConfigFile>& config) {
+        options.groups.push_back(check_group(values));
+        options.groups.back().config = config;
+        take_more(values, options.groups.back());
+        take_process(values, options);
+        for (GroupOptions& group : options.groups) group.only_one = options.groups.size() == 1;
+    };
+    return parse<MemberCommandOptions>(arguments, described, take);
 }
 
 std::variant<DoctorCommandOptions, HelpWanted, BadUsage> parse_doctor_options(

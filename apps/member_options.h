@@ -1,12 +1,14 @@
 // The options of `quorate member`, from the command line and a configuration file, checked.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "config_file.h"
+#include "option_values.h"
 #include "quorate/quorate.h"
 #include "subcommand.h"
 
@@ -51,6 +53,12 @@ struct MemberCommandOptions {
 
 using MemberUsage = std::variant<MemberCommandOptions, HelpWanted, BadUsage>;
 MemberUsage parse_member_options(const Arguments& arguments);
+
+/// For a subcommand that has more options than `quorate member`: `take_more` reads those, once for
+/// each group, and may throw Unusable.
+MemberUsage parse_member_options(
+    const Arguments& arguments, const boost::program_options::options_description& described,
+    const std::function<void(const Values&, GroupOptions&)>& take_more);
 
 /// `quorate doctor` takes what `quorate member` takes, --group not required, and what it has to
 /// hear.

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <cerrno>
 #include <system_error>
 
 #include "option_words.h"
@@ -18,8 +19,12 @@ constexpr int last_errors_ms = 100;
 
 }  // namespace
 
-MemberOutput::MemberOutput(Style style, std::string group)
-    : style_(style), group_(std::move(group)), events_(STDOUT_FILENO), errors_(STDERR_FILENO) {}
+MemberOutput::MemberOutput(Style style, std::string group, std::string subcommand)
+    : style_(style),
+      group_(std::move(group)),
+      subcommand_(std::move(subcommand)),
+      events_(STDOUT_FILENO),
+      errors_(STDERR_FILENO) {}
 
 void MemberOutput::write(const std::string& group, const Json& described,
                          const std::vector<MemberInfo>& members) {
@@ -59,7 +64,7 @@ void MemberOutput::notice_failure() {
 
 void MemberOutput::complain(const std::string& sentence) {
     errors_.resume();
-    if (!errors_.full()) errors_.add("quorate member: " + in_options(sentence) + '\n');
+    if (!errors_.full()) errors_.add("quorate " + subcommand_ + ": " + in_options(sentence) + '\n');
     errors_.flush();
 }
 
@@ -67,6 +72,10 @@ void MemberOutput::flush() {
     events_.flush();
     if (events_.failure() != 0 && !failing_) notice_failure();
     errors_.flush();
+}
+
+void MemberOutput::drop_backlog() {
+    if (events_.overfull()) events_.give_up(ENOBUFS);
 }
 
 void MemberOutput::finish() {

@@ -14,18 +14,20 @@ namespace quorate::apps {
 class MemberOutput {
 public:
     /// `group`: whose line tells that lines were lost.
-    MemberOutput(Style style, std::string group);
+    MemberOutput(Style style, std::string group, std::string subcommand = "member");
 
     /// A line of that group. `members`: whom readable lines name.
     void write(const std::string& group, const Json& described,
                const std::vector<MemberInfo>& members = {});
     /// For people, as it is.
     void write_text(const std::string& lines) { tell(lines); }
-    /// "quorate member: SENTENCE" on standard error.
+    /// "quorate SUBCOMMAND: SENTENCE" on standard error.
     void complain(const std::string& sentence);
 
     /// Writes what goes without waiting.
     void flush();
+    /// For who can't let events wait: the lines of a reader that is far behind count as lost.
+    void drop_backlog();
     /// The last that is written: what waits, for a second at most.
     void finish();
 
@@ -42,6 +44,7 @@ private:
 
     const Style style_;
     const std::string group_;
+    const std::string subcommand_;
     LineWriter events_;
     LineWriter errors_;
     std::uint64_t accounted_ = 0;  ///< of the lines that events_ dropped

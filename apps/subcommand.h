@@ -53,6 +53,7 @@ ExitCode exit_code_of(const Error& error);
 using Arguments = std::vector<std::string>;
 
 int member_command(const Arguments& arguments);
+int run_command(const Arguments& arguments);
 int bench_command(const Arguments& arguments);
 int demo_command(const Arguments& arguments);
 int keygen_command(const Arguments& arguments);
@@ -70,6 +71,7 @@ int recover_command(const Arguments& arguments);
 /// What there is to say of each (manual.h).
 struct Manual;
 Manual member_manual();
+Manual run_manual();
 Manual bench_manual();
 Manual demo_manual();
 Manual keygen_manual();

@@ -7,6 +7,7 @@ namespace {
 constexpr Subcommand subcommand_table[] = {
     {"member", "join a group as one member, driven by standard input", member_command,
      member_manual},
+    {"run", "run a program at one member at a time: a hot standby", run_command, run_manual},
     {"demo", "watch a group live: founding, votes, the leader killed, its replacement",
      demo_command, demo_manual},
     {"keygen", "make a key pair for a member, or a deployment's token", keygen_command,

@@ -1,0 +1,349 @@
+#include "run/guard.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <spawn.h>
+#include <sys/ioctl.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <system_error>
+
+#include "ending_signals.h"
+#include "run/watchdog.h"
+#include "subcommand.h"
+
+namespace quorate::apps {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration no_deadline = Duration::max();
+constexpr Duration longest_hook = 10s;
+/// A killed process that hangs in the kernel runs none of its own code any more.
+constexpr Duration longest_death = 1s;
+/// A warm program that has ended leaves the machine to the hand-over before it starts again.
+constexpr Duration before_warm_restart = 50ms;
+
+/// Reads from top to bottom: each step waits by wait(), which keeps all that it knows up to date.
+class Guard {
+public:
+    Guard(GuardLine line, ProgramPlan plan) : line_(std::move(line)), plan_(std::move(plan)) {}
+
+    void run() {
+        if (plan_.owes_standby && !plan_.on_standby.empty())
+            await_on_standby(start_hook(plan_.on_standby));
+        while (!exits_ && line_.is_open()) {
+            if (next_turn_) {
+                take_turn();
+            } else if (program_ && program_->status) {
+                end_everything();
+            } else if (plan_.warm && !program_ && boot_time() >= restart_at_) {
+                start_program();
+            } else {
+                wait(plan_.warm && !program_ ? restart_at_ : no_deadline);
+            }
+        }
+        if (next_turn_) report(Report::released);
+        if (program_) stop_program();
+        end_everything();
+    }
+
+private:
+    using Report = GuardReport::Kind;
+
+    // ---- a turn ----
+
+    void take_turn() {
+        turn_ = *std::exchange(next_turn_, std::nullopt);
+        if (!may_act()) return report(Report::released);
+        set_in_charge(true);
+        const bool prepared = prepare();
+        if (prepared && may_act()) act();
+        const bool failed = may_act();  // the lease would have let it go on
+        if (!prepared || !program_ || program_->status) {
+            end_everything();
+        } else if (!plan_.warm || !stands_down()) {
+            stop_program();
+            end_everything();
+        }
+        set_in_charge(false);
+        stand_by(failed);
+    }
+
+    /// Runs --on-active. False: it has failed, or the lease is ending before it.
+    bool prepare() {
+        if (plan_.on_active.empty()) return true;
+        const Duration limit = start_hook(plan_.on_active);
+        while (!hook_->status && may_act() && boot_time() < limit) wait(std::min(limit, stop_at()));
+        if (hook_->status == 0) return true;
+        if (may_act())
+            trouble("--on-active has failed, or took more than 10 s: the lease is handed on");
+        return false;
+    }
+
+    void act() {
+        if (!program_) start_program();
+        tell_program("active " + std::to_string(turn_.epoch) + ' ' + std::to_string(turn_.term));
+        report(Report::active);
+        while (!program_->status && !hung_ && may_act()) wait(stop_at());
+    }
+
+    /// Tells a warm program to stand by. It is believed if it has read that in time.
+    bool stands_down() {
+        tell_program("standby");
+        if (exits_ || hung_) return false;
+        // Half of its time is for reading, the rest for its last act or for SIGTERM.
+        const Duration end = std::min(kill_at(), boot_time() + plan_.stop_within);
+        const Duration half = (boot_time() + end) / 2;
+        while (!program_->status && boot_time() < half) wait(half);
+        if (program_->status) return false;
+        int unread = 0;
+        if (ioctl(lines_->read.get(), FIONREAD, &unread) != 0 || unread > 0) {
+            trouble("the program has not read \"standby\" from QUORATE_FD in time: it is ended");
+            return false;
+        }
+        while (!program_->status && boot_time() < end) wait(end);
+        return !program_->status;
+    }
+
+    /// Runs --on-standby, and lets the lease go. A slow command holds the successor up only
+    /// briefly.
+    void stand_by(bool failed) {
+        if (!plan_.warm || program_) report(Report::standby);
+        if (plan_.on_standby.empty()) return report(Report::released, failed ? 1 : 0);
+        const Duration limit = start_hook(plan_.on_standby);
+        const Duration briefly = boot_time() + grace();
+        while (!hook_->status && boot_time() < briefly) wait(briefly);
+        report(Report::released, failed ? 1 : 0);
+        await_on_standby(limit);
+    }
+
+    void await_on_standby(Duration limit) {
+        while (!hook_->status && boot_time() < limit) wait(limit);
+        if (hook_->status == 0) return;
+        trouble("--on-standby has failed, or took more than 10 s");
+        hook_.reset();
+    }
+
+    bool may_act() const { return !revoked_ && !exits_ && boot_time() < stop_at(); }
+    Duration stop_at() const { return until_ - plan_.stop_within; }
+    Duration kill_at() const { return in_charge_ ? until_ - plan_.kill_within : no_deadline; }
+    Duration grace() const { return exits_ ? plan_.exit_within : plan_.stop_within; }
+
+    /// Invariant: while anything here may act, the fuse is set to a time before the lease's end.
+    void set_in_charge(bool in_charge) {
+        in_charge_ = in_charge;
+        fuse_.set(in_charge ? until_ - plan_.kill_within / 2 : Duration::zero());
+    }
+
+    // ---- processes ----
+
+    Job::Variables variables(bool with_token) const {
+        Job::Variables all{{"QUORATE_GROUP", plan_.group},
+                           {"QUORATE_MEMBER", plan_.member},
+                           {"QUORATE_ENDPOINT", plan_.endpoint}};
+        if (with_token) {
+            all["QUORATE_EPOCH"] = std::to_string(turn_.epoch);
+            all["QUORATE_TERM"] = std::to_string(turn_.term);
+        }
+        return all;
+    }
+
+    /// Returns when it has to be done. What the one before has left running ends here.
+    Duration start_hook(const std::string& command) {
+        hook_.emplace(std::vector<std::string>{"/bin/sh", "-c", command}, variables(in_charge_));
+        return boot_time() + longest_hook;
+    }
+
+    void start_program() {
+        Job::Variables all = variables(!plan_.warm);
+        if (plan_.alive_within > Duration::zero()) {
+            all.merge(watchdog_.emplace(plan_.start_within, plan_.alive_within).variables());
+        }
+        if (plan_.warm) lines_.emplace();
+        program_.emplace(plan_.command, all, lines_ ? lines_->read.get() : -1);
+        hung_ = false;
+        restart_at_ = boot_time() + between_starts;
+        report(Report::started, program_->pid());
+        if (in_charge_) return;
+        tell_program("standby");
+        report(Report::standby);
+    }
+
+    /// The pipe never fills: a program that doesn't read is ended with its turn.
+    void tell_program(std::string line) {
+        line += '\n';
+        if (lines_) (void)!write(lines_->write.get(), line.data(), line.size());
+    }
+
+    /// Asks it to end, and waits for its whole group: a shell may end before what it has started.
+    void stop_program() {
+        watchdog_.reset();
+        program_->signal(SIGTERM);
+        const Duration patience = boot_time() + grace();
+        while (!hung_ && program_->signal(0) && boot_time() < std::min(patience, kill_at())) {
+            wait(std::min(patience, kill_at()));
+        }
+    }
+
+    void end_everything() {
+        watchdog_.reset();
+        hook_.reset();
+        if (program_ && !program_->status) program_->signal(SIGKILL);
+        const Duration limit = boot_time() + longest_death;
+        bool left = descendants_.kill_all();
+        set_in_charge(false);  // the fuse would kill nobody else, and the search has to go on
+        while (left && boot_time() < limit) {
+            wait(boot_time() + 1ms);
+            left = descendants_.kill_all();
+        }
+        if (left) trouble("a process of the program is still there, a second after SIGKILL");
+        if (!program_) return;
+        report(Report::ended, program_->status.value_or(SIGKILL));
+        program_.reset();
+        restart_at_ = std::max(restart_at_, boot_time() + before_warm_restart);
+    }
+
+    // ---- what happens meanwhile ----
+
+    /// Until anything happens, or the deadline.
+    void wait(Duration deadline) {
+        if (watchdog_) deadline = std::min(deadline, watchdog_->deadline());
+        const itimerspec once{{}, deadline == no_deadline ? timespec{} : to_timespec(deadline)};
+        timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &once, nullptr);
+        std::array<pollfd, 4> all{{{timer_.get(), POLLIN, 0},
+                                   {line_.descriptor(), POLLIN, 0},
+                                   {children_.get(), POLLIN, 0},
+                                   {watchdog_ ? watchdog_->descriptor() : -1, POLLIN, 0}}};
+        poll(all.data(), all.size(), -1);
+        while (const auto order = line_.hear<GuardOrder>()) take(*order);
+        reap();
+        if (watchdog_ && !program_->status) watch();
+    }
+
+    void take(const GuardOrder& order) {
+        switch (order.kind) {
+            case GuardOrder::Kind::begin:
+                next_turn_ = order;
+                revoked_ = false;
+                plan_.member = order.member.hex();
+                [[fallthrough]];
+            case GuardOrder::Kind::renew:
+                until_ = order.until;
+                return set_in_charge(in_charge_);
+            case GuardOrder::Kind::revoke:
+                revoked_ = true;
+                return;
+            case GuardOrder::Kind::exit:
+                exits_ = true;
+                return;
+        }
+    }
+
+    void reap() {
+        signalfd_siginfo info{};
+        (void)!read(children_.get(), &info, sizeof info);
+        int status = 0;
+        for (pid_t ended = 0; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
+            if (hook_ && ended == hook_->pid()) hook_->status = status;
+            if (!program_ || ended != program_->pid()) continue;
+            program_->status = status;
+            watchdog_.reset();
+        }
+    }
+
+    void watch() {
+        const Duration now = boot_time();  // first: a guard that is held up blames nobody
+        watchdog_->listen();
+        if (now < watchdog_->deadline()) return;
+        hung_ = true;
+        program_->signal(SIGKILL);
+        watchdog_.reset();
+        trouble(
+            "the program has not said WATCHDOG=1 in time (--alive-within, --start-within): it is "
+            "killed");
+    }
+
+    void report(Report kind, int number = 0) { line_.say(GuardReport{kind, number}); }
+    /// By the member: a write to standard error may block.
+    void trouble(std::string_view sentence) {
+        GuardReport report{Report::trouble};
+        sentence.copy(report.sentence.data(), report.sentence.size() - 1);
+        line_.say(report);
+    }
+
+    GuardLine line_;
+    ProgramPlan plan_;
+    /// The signals that end the member stay blocked here, as they were inherited.
+    Descriptor children_{or_throw(take_over_signals({SIGCHLD}), "signals can't be read")};
+    Descriptor timer_{
+        or_throw(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC), "no timer can be made")};
+    Descendants descendants_;
+    Fuse fuse_;
+
+    // What the member has said:
+    std::optional<GuardOrder> next_turn_;
+    GuardOrder turn_;
+    Duration until_{};
+    bool revoked_ = false;
+    bool exits_ = false;
+
+    bool in_charge_ = false;
+    std::optional<Job> hook_;
+    std::optional<Job> program_;
+    std::optional<PipeEnds> lines_;     ///< to a warm program
+    std::optional<Watchdog> watchdog_;  ///< while the program runs, and has to show life
+    bool hung_ = false;                 ///< it didn't, and was sent SIGKILL
+    Duration restart_at_{};
+};
+
+}  // namespace
+
+GuardLine start_guard(const ProgramPlan& plan, bool quiet) {
+    std::array<int, 2> ends{};
+    or_throw(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()),
+             "no socket can be made");
+    GuardLine line{Descriptor(ends[0])};
+    const Descriptor theirs(ends[1]);
+    or_throw(line.say_plan(plan) ? 0 : -1, "the program's arguments can't be passed on");
+    posix_spawn_file_actions_t actions;
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, theirs.get(), theirs.get());  // it stays open
+    if (quiet) posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+    std::array<std::string, 4> words{"quorate", "run", guard_option, std::to_string(theirs.get())};
+    std::array<char*, 5> argv{words[0].data(), words[1].data(), words[2].data(), words[3].data()};
+    pid_t pid = 0;
+    const int error = posix_spawn(&pid, "/proc/self/exe", &actions, nullptr, argv.data(), environ);
+    posix_spawn_file_actions_destroy(&actions);
+    if (error != 0)
+        throw std::system_error(error, std::generic_category(), "no guard can be started");
+    return line;
+}
+
+int be_guard(GuardLine line) {
+    std::optional<ProgramPlan> plan = line.hear_plan();
+    if (!plan) return exit_usage;
+    fcntl(line.descriptor(), F_SETFD, FD_CLOEXEC);
+    prctl(PR_SET_NAME, "quorate-guard");
+    setsid();  // what a terminal does to the member's job, Ctrl-Z for one, doesn't reach it
+    // Where that is permitted, not even a real-time program that spins keeps it from its deadlines.
+    const sched_param first{sched_get_priority_max(SCHED_FIFO)};
+    sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &first);
+    // These were meant for the member.
+    for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "QUORATE_FD",
+                             "QUORATE_EPOCH", "QUORATE_TERM"}) {
+        unsetenv(name);
+    }
+    Guard(std::move(line), std::move(*plan)).run();
+    return exit_ok;
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,33 @@
+#include "run/guard_line.h"
+
+#include <nlohmann/json.hpp>
+
+template <>
+struct nlohmann::adl_serializer<quorate::Duration> {
+    static void to_json(json& to, quorate::Duration time) { to = time.count(); }
+    static void from_json(const json& from, quorate::Duration& time) {
+        time = quorate::Duration(from.get<std::int64_t>());
+    }
+};
+
+namespace quorate::apps {
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ProgramPlan, command, warm, on_active, on_standby, alive_within,
+                                   start_within, stop_within, kill_within, exit_within, group,
+                                   member, endpoint, owes_standby)
+
+/// As CBOR: a program's arguments need not be UTF-8.
+bool GuardLine::say_plan(const ProgramPlan& plan) {
+    const std::vector<std::uint8_t> bytes = nlohmann::json::to_cbor(plan);
+    return send(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+}
+
+std::optional<ProgramPlan> GuardLine::hear_plan() {
+    const ssize_t size = recv(socket_.get(), nullptr, 0, MSG_PEEK | MSG_TRUNC | MSG_DONTWAIT);
+    if (size <= 0) return std::nullopt;
+    std::vector<std::uint8_t> bytes(static_cast<std::size_t>(size));
+    if (recv(socket_.get(), bytes.data(), bytes.size(), 0) != size) return std::nullopt;
+    return nlohmann::json::from_cbor(bytes).get<ProgramPlan>();
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,161 @@
+#include "run/processes.h"
+
+#include <fcntl.h>
+#include <sys/prctl.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <system_error>
+
+#include "subcommand.h"
+
+namespace quorate::apps {
+
+namespace {
+
+constexpr int exit_cannot_run = 127;  // as a shell's
+
+/// The lowest number that hides nothing which a program inherits: sh(1) takes none above 9.
+int pass_on(int descriptor) {
+    int number = STDERR_FILENO + 1;
+    while (fcntl(number, F_GETFD) == 0) ++number;
+    dup2(descriptor, number);
+    fcntl(number, F_SETFD, 0);
+    return number;
+}
+
+void restore_signals() {
+    for (const int number : {SIGTERM, SIGPIPE, SIGXFSZ, SIGTTIN, SIGTTOU}) signal(number, SIG_DFL);
+    sigset_t none;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, nullptr);
+}
+
+/// Processes come and go meanwhile: what can't be read is left out.
+std::vector<std::filesystem::path> entries_of(const std::string& folder) {
+    std::vector<std::filesystem::path> entries;
+    std::error_code gone;
+    for (std::filesystem::directory_iterator at(folder, gone), end; at != end; at.increment(gone)) {
+        entries.push_back(at->path());
+    }
+    return entries;
+}
+
+/// The slow way, for a kernel without CONFIG_PROC_CHILDREN.
+std::vector<pid_t> search_children(pid_t parent) {
+    std::vector<pid_t> children;
+    for (const auto& process : entries_of("/proc")) {
+        std::string stat;  // "PID (NAME) STATE PARENT …", and a name may hold anything
+        std::getline(std::ifstream(process / "stat"), stat, '\0');
+        char state = 0;
+        pid_t its_parent = 0;
+        std::istringstream(stat.substr(stat.rfind(')') + 1)) >> state >> its_parent;
+        if (its_parent == parent) children.push_back(std::stoi(stat));
+    }
+    return children;
+}
+
+std::vector<pid_t> children_of(pid_t parent) {
+    static const bool are_listed = access("/proc/thread-self/children", R_OK) == 0;
+    if (!are_listed) return search_children(parent);
+    std::vector<pid_t> children;
+    for (const auto& thread : entries_of("/proc/" + std::to_string(parent) + "/task")) {
+        std::ifstream list(thread / "children");
+        for (pid_t child = 0; list >> child;) children.push_back(child);
+    }
+    return children;
+}
+
+}  // namespace
+
+int or_throw(int result, const char* what) {
+    if (result < 0) throw std::system_error(errno, std::generic_category(), what);
+    return result;
+}
+
+PipeEnds::PipeEnds() {
+    std::array<int, 2> ends{};
+    or_throw(pipe2(ends.data(), O_CLOEXEC), "no pipe can be made");
+    read = Descriptor(ends[0]);
+    write = Descriptor(ends[1]);
+}
+
+Job::Job(std::vector<std::string> command, const Variables& variables, int lines)
+    : pid_(or_throw(fork(), "no process can be started")) {
+    setpgid(pid_, 0);  // by both, as either may go on first
+    if (pid_ != 0) return;
+    // When one end of a pipe closes, the kernel signals the owner of the other. After exec(2) the
+    // parent alone holds both.
+    for (const int end : {tether_.read.get(), tether_.write.get()}) {
+        fcntl(end, F_SETOWN, -getpid());
+        fcntl(end, F_SETSIG, SIGKILL);
+        fcntl(end, F_SETFL, O_ASYNC);
+    }
+    prctl(PR_SET_PDEATHSIG, SIGKILL);  // should it move to another group
+    for (const auto& [name, value] : variables) setenv(name.c_str(), value.c_str(), 1);
+    if (lines >= 0) setenv("QUORATE_FD", std::to_string(pass_on(lines)).c_str(), 1);
+    restore_signals();
+    std::vector<char*> words(command.size() + 1);
+    std::transform(command.begin(), command.end(), words.begin(),
+                   [](std::string& word) { return word.data(); });
+    execvp(command.front().c_str(), words.data());
+    complain("run", command.front() + " can't be run: " + std::generic_category().message(errno));
+    _exit(exit_cannot_run);
+}
+
+bool Job::signal(int number) const {
+    return kill(-pid_, number) == 0;
+}
+
+Fuse::Fuse() {
+    sigevent event{};
+    event.sigev_notify = SIGEV_SIGNAL;
+    event.sigev_signo = SIGKILL;
+    or_throw(timer_create(CLOCK_BOOTTIME, &event, &timer_), "no timer can be made");
+}
+
+Fuse::~Fuse() {
+    timer_delete(timer_);
+}
+
+void Fuse::set(Duration deadline) {
+    const itimerspec once{{}, to_timespec(deadline)};
+    or_throw(timer_settime(timer_, TIMER_ABSTIME, &once, nullptr), "a timer can't be set");
+}
+
+Descendants::Descendants() : inherited_(children_of(getpid())) {
+    or_throw(prctl(PR_SET_CHILD_SUBREAPER, 1), "orphans can't be adopted");
+}
+
+/// One that is missed, because its parent ends meanwhile, is a child of this process at the next
+/// call.
+bool Descendants::kill_all() const {
+    std::vector<pid_t> all = children_of(getpid());
+    for (const pid_t other : inherited_) std::erase(all, other);
+    for (std::size_t next = 0; next < all.size(); ++next) {
+        const std::vector<pid_t> children = children_of(all[next]);
+        kill(all[next], SIGKILL);
+        all.insert(all.end(), children.begin(), children.end());
+    }
+    return !all.empty();
+}
+
+bool is_runnable(const std::string& program) {
+    const auto runs = [](const std::filesystem::path& file) {
+        std::error_code missing;
+        return std::filesystem::is_regular_file(file, missing) && access(file.c_str(), X_OK) == 0;
+    };
+    if (program.find('/') != std::string::npos) return runs(program);
+    const char* path = std::getenv("PATH");
+    std::istringstream folders(path != nullptr ? path : "/bin:/usr/bin");
+    for (std::string folder; std::getline(folders, folder, ':');) {
+        if (runs(std::filesystem::path(folder) / program)) return true;
+    }
+    return false;
+}
+
+}  // namespace quorate::apps

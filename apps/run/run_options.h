@@ -1,0 +1,19 @@
+// The options of `quorate run`: those of a member, and what it runs.
+#pragma once
+
+#include "member_options.h"
+#include "run/guard_line.h"
+
+namespace quorate::apps {
+
+/// Without --priority. It is above that of `quorate member`, which runs no program.
+inline constexpr std::uint8_t priority_of_run = 1;
+
+struct RunCommandOptions {
+    MemberCommandOptions member;  ///< with one group
+    ProgramPlan program;
+    std::string warning;  ///< what is not as it was asked for
+};
+std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(const Arguments& arguments);
+
+}  // namespace quorate::apps

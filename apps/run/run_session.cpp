@@ -1,0 +1,190 @@
+#include "run/run_session.h"
+
+#include <poll.h>
+#include <sched.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <csignal>
+
+#include "run/guard.h"
+
+namespace quorate::apps {
+
+namespace {
+
+/// A member whose program has failed takes the lease from none that works, for so long.
+constexpr Duration not_preferred_for = std::chrono::seconds(10);
+
+}  // namespace
+
+RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinator, int signals)
+    : plan_(options.program),
+      signals_(signals),
+      output_(options.member.json ? Style::json : Style::readable,
+              options.member.groups.front().name(), "run"),
+      groups_(options.member, coordinator, output_) {
+    if (!options.warning.empty()) output_.complain(options.warning);
+    if (!manager_.problem().empty()) output_.complain(manager_.problem());
+}
+
+int RunSession::run() {
+    // Renewals pass through this thread: it must be no later than the group's own.
+    const sched_param priority{session().options().member.real_time.group.priority};
+    if (priority.sched_priority > 0)
+        sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &priority);
+    while (guard_ || plan_.owes_standby || !groups_.gone()) {
+        wait();
+        groups_.show_life();
+        take_events();
+        if (groups_.leaving()) exit();  // it was refused, or its disk has failed
+        look_after_guard();
+        follow_lease();
+        if (exits_ && !guard_ && !plan_.owes_standby) groups_.stop();
+        manager_.tell(groups_.all(), exits_);
+        output_.flush();
+        output_.drop_backlog();
+    }
+    output_.finish();
+    return groups_.exit_code();
+}
+
+void RunSession::wait() {
+    enum { from_signals, from_watchdog };
+    std::array<pollfd, 7> all{{{signals_, POLLIN, 0},
+                               {manager_.watchdog(), POLLIN, 0},
+                               {session().group().descriptor(), POLLIN, 0},
+                               {guard_ ? guard_->descriptor() : -1, POLLIN, 0},
+                               {output_.events().waits_for(), POLLOUT, 0},
+                               {output_.errors().waits_for(), POLLOUT, 0},
+                               {manager_.waits_for(), POLLOUT, 0}}};
+    // No event tells of a renewal.
+    const GroupOptions& options = session().options();
+    Duration pause = std::min(options.spec.timing.heartbeat / (turn_ == Turn::none ? 1 : 5),
+                              options.member.component_timeout / 2);
+    if (guard_ && !guard_->is_open()) pause = std::chrono::milliseconds(1);
+    const timespec timeout = to_timespec(pause);
+    if (ppoll(all.data(), all.size(), &timeout, nullptr) <= 0) return;
+    if (all[from_watchdog].revents != 0) manager_.show_life(groups_.all());
+    signalfd_siginfo info{};
+    if (all[from_signals].revents == 0 || read(signals_, &info, sizeof info) != sizeof info) return;
+    info.ssi_signo == SIGUSR1 ? output_.complain("options change with the next start only")
+                              : exit();
+}
+
+void RunSession::take_events() {
+    session().vote();
+    // A flood of them must not hold up the renewals.
+    const Duration limit = boot_time() + plan_.kill_within;
+    while (const std::optional<Event> event = session().next_event()) {
+        manager_.notice(session().group(), *event);
+        session().tell(*event);
+        if (boot_time() >= limit) return;
+    }
+}
+
+void RunSession::exit() {
+    if (std::exchange(exits_, true)) return;
+    if (guard_) guard_->say(GuardOrder{GuardOrder::Kind::exit});
+    if (turn_ == Turn::none || turn_ == Turn::resigning) resign(false);
+}
+
+void RunSession::look_after_guard() {
+    if (guard_) {
+        while (const auto report = guard_->hear<GuardReport>()) take(*report);
+        if (guard_->is_open()) return;
+        // Its end has killed the program's group. Those who had left that are children here now.
+        while (waitpid(-1, nullptr, WNOHANG) > 0) {
+        }
+        if (descendants_.kill_all()) return;
+        guard_.reset();
+        if (!exits_)
+            output_.complain(
+                "the program's guard was killed, or held up until the lease's end: it starts anew");
+        if (program_ != 0) take({GuardReport::Kind::ended, SIGKILL});
+        plan_.owes_standby = turn_ == Turn::granted || turn_ == Turn::revoked;
+        if (plan_.owes_standby) resign(true);
+    }
+    const bool wanted = plan_.owes_standby || (!exits_ && session().started());
+    if (!wanted || boot_time() < next_guard_at_) return;
+    const GroupStatus status = session().group().status();
+    plan_.group = session().group().name();
+    plan_.member = status.id.hex();
+    plan_.endpoint = status.endpoint;
+    guard_ = start_guard(plan_, output_.style() == Style::json);
+    next_guard_at_ = boot_time() + between_starts;
+    plan_.owes_standby = false;
+    if (exits_) guard_->say(GuardOrder{GuardOrder::Kind::exit});
+}
+
+void RunSession::take(const GuardReport& report) {
+    switch (report.kind) {
+        case GuardReport::Kind::started:
+            program_ = report.number;
+            return tell_program("started");
+        case GuardReport::Kind::active:
+            return tell_program("active", {{"epoch", granted_.epoch}, {"term", granted_.term}});
+        case GuardReport::Kind::standby:
+            return tell_program("standby");
+        case GuardReport::Kind::ended:
+            tell_program("ended", WIFEXITED(report.number)
+                                      ? Json{{"status", WEXITSTATUS(report.number)}}
+                                      : Json{{"signal", WTERMSIG(report.number)}});
+            program_ = 0;
+            return;
+        case GuardReport::Kind::released:
+            return resign(report.number != 0);
+        case GuardReport::Kind::trouble:
+            return output_.complain(report.sentence.data());
+    }
+}
+
+void RunSession::tell_program(const char* state, const Json& more) {
+    Json line{{"event", "program"}, {"state", state}};
+    if (program_ != 0) line["pid"] = program_;
+    line.update(more);
+    output_.write(plan_.group, line);
+}
+
+void RunSession::follow_lease() {
+    if (!guard_) return;
+    Group& group = session().group();
+    // In this order, a suspension or any other delay makes the lease seem shorter.
+    const Duration now = boot_time();
+    const GroupStatus status = group.status();
+    const Duration left = status.lease_until - std::chrono::steady_clock::now();
+    if (turn_ == Turn::granted) {
+        const bool goes_on =
+            status.lease && status.epoch == granted_.epoch && status.term == granted_.term;
+        guard_->say(
+            GuardOrder{goes_on ? GuardOrder::Kind::renew : GuardOrder::Kind::revoke, now + left});
+        if (!goes_on) turn_ = Turn::revoked;
+    } else if (turn_ == Turn::none && !exits_ && status.lease && left > plan_.stop_within) {
+        granted_ = {GuardOrder::Kind::begin, now + left, status.epoch, status.term, status.id};
+        guard_->say(granted_);
+        granted_at_ = now;
+        turn_ = Turn::granted;
+    }
+    if (preferred_again_at_ && (now >= *preferred_again_at_ || turn_ == Turn::granted)) {
+        preferred_again_at_.reset();
+        (void)group.set_priority(session().options().member.priority);
+    }
+}
+
+void RunSession::resign(bool failed) {
+    Group& group = session().group();
+    const GroupOptions& options = session().options();
+    Duration pause = exits_ ? std::chrono::hours(1) : Duration::zero();
+    if (failed) {
+        pause = std::max(
+            {pause, options.spec.timing.heartbeat, granted_at_ + between_starts - boot_time()});
+        preferred_again_at_ = boot_time() + not_preferred_for;
+        (void)group.set_priority(std::min(options.member.priority, priority_of_run));
+    }
+    turn_ = Turn::resigning;
+    if (!group.resign(pause, [this](const RequestDone&) { turn_ = Turn::none; }))
+        turn_ = Turn::none;
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,64 @@
+// The member's process of `quorate run`: it passes its lease on to the guard, and gives it back to
+// the group when the guard has released it. One thread, which waits in one place.
+//
+// The member keeps its lease (MemberOptions::keeps_lease). So each end of it that the guard was
+// told holds, until this session resigns.
+#pragma once
+
+#include "member_groups.h"
+#include "run/processes.h"
+#include "run/run_options.h"
+#include "service_manager.h"
+
+namespace quorate::apps {
+
+class RunSession {
+public:
+    /// `signals`: a signalfd; each but SIGUSR1 ends the session.
+    RunSession(const RunCommandOptions& options, Coordinator& coordinator, int signals);
+
+    /// After an exception: the program is killed before the Coordinator gives the lease up.
+    ~RunSession() { descendants_.kill_all(); }
+
+    /// Error: why not.
+    std::optional<Error> join() { return groups_.join_all(); }
+    /// Until the program is gone and the member has left. Returns the exit code. Throws
+    /// std::system_error.
+    int run();
+
+private:
+    enum class Turn : std::uint8_t {
+        none,
+        granted,    ///< the guard is told each renewal
+        revoked,    ///< … no more; it has not released the lease yet
+        resigning,  ///< it has; the status may still show the lease, which is kept no longer
+    };
+
+    GroupSession& session() { return *groups_.all().front(); }
+    void wait();
+    void take_events();
+    void take(const GuardReport& report);
+    void tell_program(const char* state, const Json& more = Json::object());
+    void look_after_guard();
+    void follow_lease();
+    void resign(bool failed);
+    void exit();
+
+    ProgramPlan plan_;
+    const int signals_;
+    MemberOutput output_;
+    MemberGroups groups_;
+    ServiceManager manager_;
+    Descendants descendants_;
+
+    std::optional<GuardLine> guard_;  ///< closed: it is gone, and what it has left is being killed
+    Duration next_guard_at_{};
+    pid_t program_ = 0;  ///< 0: none runs
+    Turn turn_ = Turn::none;
+    GuardOrder granted_;
+    Duration granted_at_{};
+    std::optional<Duration> preferred_again_at_;  ///< its priority is lowered until then
+    bool exits_ = false;
+};
+
+}  // namespace quorate::apps
