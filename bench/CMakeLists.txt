@@ -6,6 +6,11 @@ add_library(quorate_bench STATIC ${measurements} ${processes})
 # Each measurement has its own bounds and rounds.
 set_source_files_properties(${measurements} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
+# Hosts in network namespaces; tests use them, too.
+add_library(quorate_hosts STATIC hosts/network.cpp)
+target_include_directories(quorate_hosts PUBLIC hosts)
+target_link_libraries(quorate_hosts PRIVATE quorate_flags)
+
 # What raft-core starts: the core without the rest, in a program that counts its allocations.
 file(GLOB core_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/core/*.cpp)
 add_executable(quorate_bench_core ${core_sources} worker_lines.cpp)
@@ -22,7 +27,7 @@ target_link_libraries(quorate_bench_disk PRIVATE quorate_storage quorate_flags)
 add_dependencies(quorate_bench quorate_bench_disk)
 
 target_include_directories(quorate_bench PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(quorate_bench PUBLIC quorate::quorate
+target_link_libraries(quorate_bench PUBLIC quorate::quorate quorate_hosts
                                     PRIVATE PkgConfig::ZMQ Threads::Threads quorate_flags)
 
 # What registry-zookeeper starts: a client of Apache's ZooKeeper, where Debian's libzookeeper-mt-dev is installed.

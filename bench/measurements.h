@@ -14,6 +14,7 @@ void measure_with_keys(const Profile& profile, const Report& report);
 void measure_poll_round(const Profile& profile, const Report& report);
 void measure_failover_kill(const Profile& profile, const Report& report);
 void measure_failover_hang(const Profile& profile, const Report& report);
+void measure_standby(const Profile& profile, const Report& report);
 void measure_election_cold(const Profile& profile, const Report& report);
 void measure_idle(const Profile& profile, const Report& report);
 void measure_members(const Profile& profile, const Report& report);

@@ -13,6 +13,7 @@
 #include "bench/bench.h"
 #include "bench/measurements.h"
 #include "bench/member/member_worker.h"
+#include "bench/plant.h"
 
 namespace quorate::bench {
 
@@ -42,6 +43,8 @@ const Measurement all_measurements[] = {
      measure_action_spread},
     {"failover-kill", "the leader of 3 is killed (SIGKILL), 30 times", measure_failover_kill},
     {"failover-hang", "the leader of 3 is stopped (SIGSTOP), 30 times", measure_failover_hang},
+    {"standby", "quorate run: from one program's last act to the next one's first; takes root",
+     measure_standby},
     {"election-cold", "5 processes from their start to a leader that all know",
      measure_election_cold},
     {"idle", "what an idle member costs: processor, memory, frames", measure_idle},
@@ -83,6 +86,7 @@ const std::map<std::string, Worker>& workers() {
         {"mesh", bare::run_mesh},
         {"floor-follower", bare::run_floor_follower},
         {"durable-follower", bare::run_durable_follower},
+        {"controller", run_controller},
         {"pulse", bare::run_pulse},
         {"survivor", bare::run_survivor},
         {"victim", bare::run_victim},

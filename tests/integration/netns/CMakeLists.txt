@@ -1,7 +1,6 @@
 # Hosts of their own. Takes root and iproute2; says why where it is skipped.
-add_library(test_network STATIC network.cpp)
-target_include_directories(test_network PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(test_network PUBLIC test_process PRIVATE test_flags)
+add_library(test_network INTERFACE)
+target_link_libraries(test_network INTERFACE quorate_hosts test_process)
 # Links cut and healed: it is the time that is looked at.
 quorate_test(integration_netns SOURCES netns_test.cpp LINK test_network LABELS netns.slow SERIAL)
 add_dependencies(integration_netns quorate_cli)
@@ -12,3 +11,7 @@ quorate_test(integration_netns_beacon SOURCES beacon_netns_test.cpp LINK test_ne
 add_dependencies(integration_netns_beacon quorate_cli)
 quorate_test(integration_netns_names SOURCES names_netns_test.cpp LINK test_network LABELS netns.slow)
 add_dependencies(integration_netns_names quorate_cli)
+# quorate run under random faults.
+quorate_test(integration_netns_standby SOURCES standby_faults_test.cpp LINK test_network quorate_bench LABELS netns.slow
+             TIMEOUT 300)
+add_dependencies(integration_netns_standby quorate_cli)

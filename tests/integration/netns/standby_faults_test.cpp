@@ -1,0 +1,210 @@
+// `quorate run` on three hosts under random faults: no two controllers act at once (Plant looks at
+// each act), and each of them finds the last set point that was acknowledged.
+//
+// QUORATE_FAULTS says how many faults each test has, QUORATE_SEED which. Each prints its gaps.
+#include <gtest/gtest.h>
+#include <sys/mount.h>
+
+#include <csignal>
+#include <filesystem>
+#include <map>
+#include <random>
+
+#include "bench/plant.h"
+#include "bench/samples.h"
+#include "bench/stopwatch.h"
+
+namespace quorate::bench {
+namespace {
+
+using namespace std::chrono_literals;
+
+unsigned long setting(const char* name, unsigned long otherwise) {
+    const char* text = std::getenv(name);
+    return text != nullptr ? std::stoul(text) : otherwise;
+}
+
+/// As --on-active: notes the set point that it finds, and raises it for as long as the turn lasts.
+/// A set point is its node's version, so a change that comes late changes nothing.
+constexpr const char* raise_set_points = R"sh(
+    registry() { "$quorate" registry --connect "$QUORATE_ENDPOINT" "$@" 2>/dev/null; }
+    grep -q acknowledged "$notes" || registry create /setpoint 0
+    now=$(registry get /setpoint) || exit 1
+    echo "found $now" >>"$notes"
+    while :; do
+        registry set --version "$now" /setpoint $((now + 1)) && echo "acknowledged $((now + 1))" >>"$notes"
+        now=$(registry get /setpoint)
+    done >/dev/null &
+)sh";
+
+class FaultyPlant {
+public:
+    FaultyPlant(bool warm, bool durable) : warm_(warm), durable_(durable) {
+        std::ofstream(file("notes")).close();
+        std::ofstream(file("on-active")) << "quorate='" QUORATE_EXECUTABLE "' notes='"
+                                         << file("notes") << "'" << raise_set_points;
+        for (std::size_t host = 0; host < Plant::hosts; ++host) {
+            std::filesystem::create_directory(disk(host));
+            EXPECT_EQ(mount("tmpfs", disk(host).c_str(), "tmpfs", 0, "size=128m"), 0);
+            start(host);
+        }
+    }
+    ~FaultyPlant() {
+        for (std::size_t host = 0; host < Plant::hosts; ++host) {
+            umount2(disk(host).c_str(), MNT_DETACH);
+            if (std::uncaught_exceptions() == 0 && !testing::Test::HasFailure()) continue;
+            (void)!std::system(("tail -v -n 60 " + file(std::to_string(host) + ".log")).c_str());
+        }
+    }
+
+    void play() {
+        std::map<std::string, Samples> gaps;
+        plant_.await_calm(300ms);
+        for (auto left = setting("QUORATE_FAULTS", 12); left > 0; --left) {
+            known_ = plant_.turns().size();
+            const std::string fault = strike(plant_.turns()[known_ - 1]);
+            plant_.await_calm(std::chrono::milliseconds(250 + random_() % 100));
+            const auto& turns = plant_.turns();
+            std::int64_t longest = 0;
+            for (std::size_t i = known_; i < turns.size(); ++i)
+                longest = std::max(longest, turns[i].first_ns - turns[i - 1].last_ns);
+            gaps[fault].add(longest);
+        }
+        for (const auto& [fault, each] : gaps) {
+            std::printf("%-28s %4zu times, gap: median %4.0f ms, longest %4.0f ms\n", fault.c_str(),
+                        each.size(), each.median_us() / 1000, each.quantile_us(1) / 1000);
+        }
+        expect_no_set_point_lost();
+    }
+
+private:
+    std::string file(const std::string& name) const { return plant_.folder() + '/' + name; }
+    std::string disk(std::size_t host) const { return file("disk-" + std::to_string(host)); }
+    void start(std::size_t host) {
+        plant_.start(host, "--alive-within 200 --start-within 5000 --on-active '. " +
+                               file("on-active") + "' --on-standby :" + (warm_ ? " --warm" : "") +
+                               (durable_ ? " --data-dir " + disk(host) + "/data" : ""));
+    }
+
+    /// One fault, from its beginning until it is mended. Returns its name.
+    std::string strike(const Plant::Turn turn) {
+        const pid_t guard = getsid(turn.program);
+        if (guard <= 0) return "none: the turn was over";
+        const pid_t member = plant_.member(turn.host).pid();
+        const std::size_t standby = (turn.host + 1 + random_() % 2) % Plant::hosts;
+        const auto hit = [&](std::initializer_list<pid_t> all, int signal) {
+            for (const pid_t each : all) kill(each, signal);
+            await_successor();
+        };
+        switch (random_() % (durable_ ? 14 : 12)) {
+            case 0:
+                hit({turn.program}, SIGKILL);
+                return "program killed";
+            case 1:
+                hit({turn.program}, SIGSTOP);
+                return "program hung";
+            case 2:
+                hit({guard}, SIGKILL);
+                return "guard killed";
+            case 3:
+                hit({guard}, SIGSTOP);
+                return "guard stopped";
+            case 4:
+                start(turn.host);
+                await_successor();
+                return "member killed, back at once";
+            case 5:
+                hit({member}, SIGSTOP);
+                kill(member, SIGCONT);
+                return "member stopped";
+            case 6:
+                hit({member, guard}, SIGSTOP);
+                kill(member, SIGCONT);
+                return "member and guard stopped";
+            case 7:
+                hit({member, guard}, SIGKILL);
+                start(turn.host);
+                return "member and guard killed";
+            case 8:
+                hit({member}, SIGTERM);
+                plant_.await_end(turn.host);
+                start(turn.host);
+                return "clean stop";
+            case 9:
+                plant_.cut_off(turn.host);
+                await_successor();
+                plant_.network().heal();
+                return "cut off";
+            case 10:
+                if (!plant_.network().refuse_all(turn.host)) return "none: no firewall";
+                await_successor();
+                plant_.network().let_in_again(turn.host);
+                return "firewall refuses";
+            case 11:
+                start(standby);
+                return "standby killed";
+            case 12:
+                fill_disk(turn.host);
+                return "disk full";
+            default:
+                for (std::size_t host = 0; host < Plant::hosts; ++host) start(host);
+                await_successor();
+                return "all members killed";
+        }
+    }
+
+    /// The fault lasts until another controller has acted for a while.
+    void await_successor() {
+        plant_.await_turn(known_);
+        const std::int64_t end =
+            monotonic_ns() + static_cast<std::int64_t>(random_() % 300'000'000);
+        Plant::await("a successor's acts", [&] { return plant_.turns().back().last_ns >= end; });
+    }
+
+    /// The log has room set aside: long changes use that up.
+    void fill_disk(std::size_t host) {
+        const std::string filler = disk(host) + "/filler";
+        (void)!std::system(("cat /dev/zero >" + filler + " 2>/dev/null").c_str());
+        Process writer = plant_.run(
+            host, "'" QUORATE_EXECUTABLE
+                  "' member --group plant.A --role observer --beacon off --listen tcp://" +
+                      plant_.network().address(host) + ":0 --seed " + plant_.endpoint(host) +
+                      " >/dev/null");
+        Plant::await("a full disk", [&] {
+            writer.say("send-ordered " + std::string(60'000, 'x'));
+            return plant_.turns().size() > known_;
+        });
+        std::filesystem::remove(filler);
+    }
+
+    void expect_no_set_point_lost() const {
+        std::ifstream notes(file("notes"));
+        std::uint64_t acknowledged = 0;
+        std::uint64_t value = 0;
+        for (std::string what; notes >> what >> value;) {
+            EXPECT_GE(value, acknowledged) << what;
+            if (what == "acknowledged") acknowledged = value;
+        }
+        EXPECT_GT(acknowledged, 0U);
+        std::cout << acknowledged << " set points\n";
+    }
+
+    const bool warm_;
+    const bool durable_;
+    Plant plant_{QUORATE_EXECUTABLE};
+    std::mt19937_64 random_{setting("QUORATE_SEED", 1)};
+    std::size_t known_ = 0;  ///< turns before the present fault
+};
+
+TEST(StandbyUnderFaults, cold_and_volatile) {
+    if (const auto why = netns::Network::why_not()) GTEST_SKIP() << *why;
+    FaultyPlant(false, false).play();
+}
+
+TEST(StandbyUnderFaults, warm_and_durable) {
+    if (const auto why = netns::Network::why_not()) GTEST_SKIP() << *why;
+    FaultyPlant(true, true).play();
+}
+
+}  // namespace
+}  // namespace quorate::bench
