@@ -98,6 +98,7 @@ int main(int argc, char** argv) {
     options.clock = quorate::ActionClock::monotonic;  // on several hosts: realtime, by NTP or PTP
     if (argc > 3) options.seeds.assign(argv + 3, argv + argc);
     if (argc > 3) options.beacon.clear();
+    options.component_timeout = 1s;  // a leader that hangs is replaced
     quorate::Coordinator coordinator{options};
     auto joined = coordinator.join_group("timed_action", "A", {.size = 3});
     if (!joined) {

@@ -115,9 +115,11 @@ TEST(Reference, has_every_option_and_its_default) {
     EXPECT_EQ(documented_options("quorate member"), member);
     EXPECT_EQ(documented_options("quorate demo"), options_of("demo"));
     EXPECT_EQ(documented_options("quorate bench"), options_of("bench"));
-    Options doctor = options_of("doctor");
-    for (const auto& [option, value] : member) EXPECT_EQ(doctor.erase(option), 1u) << option;
-    EXPECT_EQ(documented_options("quorate doctor"), doctor);
+    for (const std::string subcommand : {"doctor", "run"}) {
+        Options more = options_of(subcommand);
+        for (const auto& [option, value] : member) EXPECT_EQ(more.erase(option), 1u) << option;
+        EXPECT_EQ(documented_options("quorate " + subcommand), more);
+    }
     Options asking = options_of("watch");
     EXPECT_EQ(documented_options("quorate status, members, watch, elections"), asking);
     asking.erase("--interval-ms");

@@ -1,0 +1,79 @@
+// standby: one of two controllers drives an output every 10 ms, and the other takes over when it
+// dies or hangs. Shows component_timeout, priority, on_lease(), and a set point in the registry.
+//
+// To try it, in three terminals. The third member drives nothing: it holds the set point, and
+// breaks the tie. Then kill the controller that drives, or let its loop hang: pkill -USR1 -f
+// 'standby anna'
+//   build/release/bin/examples/standby anna
+//   build/release/bin/examples/standby bert
+//   build/release/bin/examples/standby third
+// The beacon brings them together, or seeds do: standby bert tcp://127.0.0.1:40123
+//
+// docs/standby.md compares this with a lock and with a witness.
+#include <quorate/quorate.h>
+#include <quorate/recipes/update.h>
+
+#include <csignal>
+#include <iostream>
+#include <thread>
+
+using namespace std::chrono_literals;
+using Clock = std::chrono::steady_clock;
+
+namespace {
+
+volatile std::sig_atomic_t stopping = 0;
+volatile std::sig_atomic_t hanging = 0;
+
+/// Stands for a device. A real one refuses a smaller token than it has seen.
+struct Output {
+    std::string last;
+    void drive(const std::string& set_point, std::uint64_t epoch, std::uint64_t term) {
+        const std::string now =
+            set_point + ", token " + std::to_string(epoch) + '.' + std::to_string(term);
+        if (now != last) std::cout << "driving at " << now << '\n';
+        last = now;
+    }
+};
+
+std::string raised(const std::string& set_point) {
+    return std::to_string(std::strtoul(set_point.c_str(), nullptr, 10) + 1);
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    if (argc < 2 || argv[1][0] == '-') {
+        std::cerr << "usage: standby {NAME | third} [SEED...]\n";
+        return 64;
+    }
+    std::cout << std::unitbuf;  // each line at once, also into a pipe
+    for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { stopping = 1; });
+    std::signal(SIGUSR1, [](int) { hanging = hanging == 0 ? 1 : 0; });
+
+    quorate::CoordinatorOptions options{.component = argv[1], .seeds = {argv + 2, argv + argc}};
+    if (argc > 2) options.beacon.clear();
+    const bool controls = options.component != "third";
+    options.priority = controls ? 1 : 0;  // the third hands leadership on at once
+    options.component_timeout = 100ms;    // ten cycles without a dispatch()
+    quorate::Coordinator coordinator{options};
+    quorate::Group& plant = coordinator.join_group("standby", "A", {.size = 3});
+    std::cout << options.component << " listens at " << plant.status().endpoint << '\n';
+    plant.on_lease([&](const quorate::LeaseChanged& lease) {
+        if (controls) std::cout << (lease.held ? "in charge\n" : "standing by\n");
+    });
+
+    Output output;
+    for (std::uint64_t cycle = 0; stopping == 0; ++cycle) {
+        const auto next = Clock::now() + 10ms;
+        while (Clock::now() < next) coordinator.dispatch(next - Clock::now());
+        while (hanging != 0 && stopping == 0) std::this_thread::sleep_for(10ms);
+
+        // Before each act: the event may be old by now. The lease first, then the set point.
+        const quorate::GroupStatus now = plant.status();
+        if (!controls || !now.lease) continue;
+        const auto set_point = plant.registry().get("/setpoint");
+        output.drive(set_point ? std::string(set_point->data()) : "0", now.epoch, now.term);
+        if (cycle % 100 == 0) quorate::update(plant.registry(), "/setpoint", raised);
+    }
+}

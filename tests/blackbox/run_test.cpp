@@ -1,0 +1,206 @@
+// quorate run: a program at one member at a time. The programs here are shell scripts; those that
+// must never run twice hold a file's lock, with all that they start.
+#include <gtest/gtest.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "watch.h"
+
+namespace quorate::blackbox {
+namespace {
+
+/// Says "alone" or "twice". It ignores SIGTERM, and so does a child in a session of its own.
+const char* const stubborn =
+    R"(trap '' TERM; exec 9>"$0/output"; flock -n 9 || { echo twice; exit; }
+                                setsid sh -c 'echo alone; exec tail -f /dev/null' & wait)";
+/// The same, all in one process group.
+const char* const stubborn_group =
+    R"(trap '' TERM; exec 9>"$0/output"; flock -n 9 || { echo twice; exit; }
+                                      tail -f /dev/null & echo alone; wait)";
+
+Json await_program(Process& process, const std::string& state) {
+    Json told = process.await(
+        [&](const Json& json) { return json["event"] == "program" && json["state"] == state; });
+    if (told.is_null()) throw std::runtime_error("the program was never " + state);
+    return told;
+}
+
+/// Two members that run a program, and a third that doesn't.
+class RunPair : public testing::Test {
+protected:
+    RunPair() { std::filesystem::create_directory(folder_); }
+    ~RunPair() override {
+        first_.reset();
+        second_.reset();
+        std::error_code ignored;
+        std::filesystem::remove_all(folder_, ignored);
+    }
+
+    /// What the script prints comes on standard error; its $0 is a folder.
+    std::unique_ptr<Process> start(const std::string& script, Arguments more = {}) {
+        more.insert(more.end(), {"--seed", third_.endpoint, "--", "sh", "-c", script, folder_});
+        Arguments arguments = member_arguments("controller", calm_timing(more));
+        arguments[0] = "run";
+        return std::make_unique<Process>(arguments);
+    }
+    /// The first one is active, and either may fail.
+    void start_both(const std::string& script, const Arguments& more = {}) {
+        first_ = start(script, more);
+        active_ = await_program(*first_, "active");
+        second_ = start(script, more);
+        ASSERT_FALSE(second_->await([](const Json& json) { return json.value("may_fail", 0) == 1; })
+                         .is_null());
+    }
+    pid_t program() const { return active_["pid"]; }
+    void signal_guard(int number) const {
+        const pid_t guard = getsid(program());
+        ASSERT_GT(guard, 0);
+        kill(guard, number);
+    }
+    /// The second one's first program finds nothing of the first one's.
+    void expect_taken_over() {
+        EXPECT_GT(await_program(*second_, "active")["term"], active_["term"]);
+        EXPECT_TRUE(second_->await_error("alone"));
+        EXPECT_FALSE(second_->await_error("twice", Duration(1)));
+    }
+    void expect_taken_over_after(const char* script, const std::function<void()>& fault) {
+        start_both(script);
+        ASSERT_TRUE(first_->await_error("alone"));
+        fault();
+        expect_taken_over();
+    }
+
+    const std::string folder_ = testing::TempDir() + "quorate-run-" + std::to_string(getpid());
+    Member third_{"third", calm_timing()};
+    std::unique_ptr<Process> first_;
+    std::unique_ptr<Process> second_;
+    Json active_;
+};
+
+TEST_F(RunPair, a_program_that_dies_takes_along_all_that_it_started) {
+    expect_taken_over_after(stubborn, [&] { kill(program(), SIGKILL); });
+    EXPECT_EQ(await_program(*first_, "ended")["signal"], SIGKILL);
+    second_->send_signal(SIGTERM);
+    EXPECT_NE(await_program(*first_, "started")["pid"], program()) << "its turn comes again";
+    EXPECT_EQ(second_->await_exit(), 0);
+}
+
+TEST_F(RunPair, the_member_is_killed) {
+    expect_taken_over_after(stubborn, [&] { first_->send_signal(SIGKILL); });
+}
+
+TEST_F(RunPair, the_member_is_stopped) {
+    expect_taken_over_after(stubborn, [&] { first_->send_signal(SIGSTOP); });
+}
+
+TEST_F(RunPair, the_member_is_told_to_end) {
+    expect_taken_over_after(stubborn, [&] { first_->send_signal(SIGTERM); });
+    EXPECT_EQ(first_->await_exit(), 0);
+}
+
+TEST_F(RunPair, the_guard_is_killed) {
+    expect_taken_over_after(stubborn, [&] { signal_guard(SIGKILL); });
+    second_->send_signal(SIGTERM);
+    await_program(*first_, "active");  // by its next guard
+}
+
+TEST_F(RunPair, member_and_guard_are_stopped) {
+    expect_taken_over_after(stubborn_group, [&] {
+        first_->send_signal(SIGSTOP);
+        signal_guard(SIGSTOP);
+    });
+}
+
+TEST_F(RunPair, a_preferred_member_waits_until_the_program_is_gone) {
+    first_ = start(stubborn);
+    active_ = await_program(*first_, "active");
+    ASSERT_TRUE(first_->await_error("alone"));
+    second_ = start(stubborn, {"--priority", "2"});
+    expect_taken_over();
+}
+
+TEST_F(RunPair, a_successor_finds_what_was_acknowledged) {
+    start_both("q='" QUORATE_EXECUTABLE R"('; at="--connect $QUORATE_ENDPOINT"
+        echo "$QUORATE_GROUP $QUORATE_EPOCH $QUORATE_TERM found $("$q" registry get /setpoint $at)."
+        trap '"$q" registry create /setpoint 0.8 $at; exit 3' USR1; echo ready; tail -f /dev/null & wait)");
+    ASSERT_TRUE(first_->await_error("ready"));
+    kill(program(), SIGUSR1);
+    EXPECT_EQ(await_program(*first_, "ended")["status"], 3);
+    const Json next = await_program(*second_, "active");
+    EXPECT_TRUE(second_->await_error("test.A " + next["epoch"].dump() + ' ' + next["term"].dump() +
+                                     " found 0.8."));
+}
+
+TEST_F(RunPair, a_warm_program_stands_by_and_takes_over_without_starting) {
+    start_both(R"(while read -r line <&$QUORATE_FD; do echo "$line"; done)",
+               {"--warm", "--stop-within", "250"});
+    EXPECT_TRUE(second_->await_error("standby\n"));
+    first_->send_signal(SIGSTOP);
+    await_program(*second_, "active");
+    EXPECT_TRUE(first_->await_error("active " + active_["epoch"].dump() + ' ' +
+                                    active_["term"].dump() + "\nstandby\n"));
+    first_->send_signal(SIGCONT);
+    second_->send_signal(SIGTERM);
+    EXPECT_EQ(await_program(*first_, "active")["pid"], program());
+}
+
+TEST_F(RunPair, a_warm_program_that_does_not_read_is_killed) {
+    start_both(
+        std::string("until read -r word rest <&$QUORATE_FD; [ $word = active ]; do :; done; ") +
+            stubborn,
+        {"--warm"});
+    ASSERT_TRUE(first_->await_error("alone"));
+    first_->send_signal(SIGSTOP);
+    expect_taken_over();
+}
+
+TEST_F(RunPair, a_program_without_signs_of_life_is_killed) {
+    std::ofstream(folder_ + "/acts").close();
+    start_both("exec '" QUORATE_EXECUTABLE "' bench --worker controller $0/acts 0",
+               {"--alive-within", "500", "--start-within", "10000"});
+    EXPECT_TRUE(first_->await_event("program", Duration(1500)).is_null()) << "it shows life";
+    kill(program(), SIGSTOP);
+    EXPECT_EQ(await_program(*first_, "ended")["signal"], SIGKILL);
+    EXPECT_TRUE(first_->await_error("WATCHDOG=1"));
+    await_program(*second_, "active");
+}
+
+TEST_F(RunPair, commands_run_around_the_program_even_if_the_member_is_killed) {
+    first_ = start(
+        "trap 'echo ends; exit' TERM; tail -f /dev/null & echo runs; wait",
+        {"--on-active", "printf '%s%s\\n' u p", "--on-standby=echo down", "--stop-within", "250"});
+    ASSERT_TRUE(first_->await_error("runs"));
+    first_->kill();
+    EXPECT_EQ(first_->errors(), "up\nruns\nends\ndown\n");
+}
+
+TEST_F(RunPair, a_command_that_fails_hands_the_lease_on) {
+    first_ = start("echo started", {"--on-active", "false", "--priority", "9"});
+    EXPECT_TRUE(first_->await_error("--on-active has failed"));
+    second_ = start(stubborn);
+    await_program(*second_, "active");
+    EXPECT_FALSE(first_->await_error("started", Duration(1)));
+}
+
+TEST(RunUsage, names_what_is_wrong) {
+    const std::pair<Arguments, const char*> all[] = {
+        {{"true"}, "PROGRAM is missing"},
+        {{"--", "/no/such/program"}, "/no/such/program"},
+        {{"--role", "witness", "--", "true"}, "--role"},
+        {{"--kind", "membership", "--", "true"}, "--kind"},
+        {{"--stop-within", "500", "--", "true"}, "--election-min-ms"},
+        {{"--start-within", "500", "--", "true"}, "--alive-within"}};
+    for (const auto& [more, named] : all) {
+        Arguments arguments{"run", "--group", "test.A", "--beacon", "off"};
+        arguments.insert(arguments.end(), more.begin(), more.end());
+        const Ended ended = run(arguments);
+        EXPECT_EQ(ended.status, 64);
+        EXPECT_NE(ended.errors.find(named), std::string::npos) << ended.errors;
+    }
+}
+
+}  // namespace
+}  // namespace quorate::blackbox

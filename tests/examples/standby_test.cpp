@@ -1,0 +1,30 @@
+// standby: the other controller goes on at the set point, when the first one hangs and when it
+// dies.
+#include <gtest/gtest.h>
+
+#include "members.h"
+
+namespace quorate::blackbox {
+namespace {
+
+TEST(StandbyExample, takes_over_from_a_loop_that_hangs_and_from_a_death) {
+    const auto set_point_of = [](ExampleMember& member) {
+        return std::stoi("0" + member.await("driving at ([0-9]+), .*"));
+    };
+    Members members("standby");
+    members.start("third", {"third"});
+    ExampleMember& anna = members.start("anna", {"anna"});
+    anna.await("driving at 1, .*");
+    ExampleMember& bert = members.start("bert", {"bert"});
+    anna.process.send_signal(SIGUSR1);
+    EXPECT_GE(set_point_of(bert), 1);
+    anna.process.send_signal(SIGUSR1);
+    anna.await("standing by");
+    members.kill("bert");
+    EXPECT_GE(set_point_of(anna), 1);
+    members.end_all();
+    EXPECT_TRUE(members["third"].all("(driving) .*").empty());
+}
+
+}  // namespace
+}  // namespace quorate::blackbox
