@@ -138,15 +138,20 @@ void StreamLinks::names_resolved() {
     }
 }
 
+/// TCP itself tries again after a second. Short dials find a known host sooner when its link is
+/// back. A long one now and then finds it, should that link have become slower.
+base::Nanos StreamLinks::patience_for(const Link& link) const {
+    const auto known = opened_in_.find(link.endpoint);
+    const bool is_long = known == opened_in_.end() || (link.rounds + 1) % rounds_a_long_dial == 0;
+    if (is_long) return OutgoingStream::longest_dial;
+    return std::clamp(known->second, limits_.redial_after, OutgoingStream::longest_dial);
+}
+
 void StreamLinks::dial(Link& link, base::Nanos now) {
     auto mechanism = make_mechanism(link, now);
     if (mechanism == nullptr) return;  // there is no key to try now
-    // TCP itself tries again after a second. Short dials find a host sooner when its link is back;
-    // a long one, at first and now and then, finds it behind a slow link.
-    const bool is_long = (link.rounds + (link.heard ? 1 : 0)) % rounds_a_long_dial == 0;
-    const base::Nanos patience = is_long ? OutgoingStream::longest_dial : limits_.redial_after;
     link.dialled_at = now;
-    if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now, patience)) {
+    if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now, patience_for(link))) {
         link.dial_at = now + longest_pause;
     }
 }
@@ -162,6 +167,8 @@ void StreamLinks::take(Link& link, OutgoingStream::News news, base::Nanos now) {
             link.heard = true;
             link.tried = link.rounds = 0;
             link.open_since = now;
+            if (opened_in_.size() >= limits_.links) opened_in_.clear();
+            opened_in_[link.endpoint] = now - link.dialled_at;
             link.search.fits();
             link.stream.write(share_of_each());
             return;

@@ -95,6 +95,7 @@ private:
 
     Link* find_or_open(const std::string& endpoint, base::Nanos now);
     void follow_name(Link& link, base::Nanos now, bool news);
+    base::Nanos patience_for(const Link& link) const;
     void dial(Link& link, base::Nanos now);
     void take(Link& link, OutgoingStream::News news, base::Nanos now);
     void try_next_address(Link& link, base::Nanos now);
@@ -124,6 +125,8 @@ private:
     std::shared_ptr<const AuthorizedKeys> keys_;
     std::unordered_map<std::string, PublicKey> told_keys_;  ///< by endpoint
     std::unordered_map<std::string, Link> links_;
+    /// How long the last connection to an endpoint took to open. It outlives the link.
+    std::unordered_map<std::string, base::Nanos> opened_in_;
     std::vector<Link> closing_;
     std::vector<io::TransportEvent> news_;
     base::Nanos deadline_ = base::never;
