@@ -87,9 +87,9 @@ struct LeaderElected {
     ElectionTrigger trigger = ElectionTrigger::unknown;
 };
 struct LeaderLost { MemberId leader; std::uint64_t term = 0; std::uint64_t epoch = 0; };
-/// This member may act alone from now on (`held`), or no longer. The two take turns. A lease begins when
+/// This member may act alone from now on (`held`), or no longer. A lease begins when
 /// that of every former leader has ended, and this member has applied all that they decided. An event
-/// may have waited: ask am_leader() before each act.
+/// may have waited, or be among EventsLost: ask am_leader() before each act.
 struct LeaseChanged { bool held = false; std::uint64_t epoch = 0; std::uint64_t term = 0; };
 struct QuorumLost { std::uint32_t size = 0; std::uint32_t alive = 0; };
 struct QuorumRegained { std::uint32_t size = 0; std::uint32_t alive = 0; };

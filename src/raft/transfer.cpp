@@ -98,14 +98,16 @@ MemberId Raft::preferred(Moment now) const {
     const auto merit = [&](MemberId id) { return std::pair(wish_of(id), heard_at(id)); };
     for (const MemberId& id : configuration().voters) {
         if (wish_of(id) <= own || configuration().is_witness(id) || is_dead(id)) continue;
-        if (!caught_up(now, id) || !may_take_over(now, id)) continue;
+        const bool keeps_up = match_index(id) == log_.last_index() || caught_up(now, id);
+        if (!keeps_up || !may_take_over(now, id)) continue;
         if (!best || merit(id) > merit(best)) best = id;
     }
     if (!best || change_in_progress() || !established()) return {};
     Nanos due = leading_.since.monotonic;
     // Of one that lacks entries it takes some rounds to tell whether it keeps up.
     if (!declines_ && match_index(best) < commit_index_) due += 2 * options_.election_max;
-    if (leading_.preferred) {
+    // A try that failed because its target was lost holds nobody else up.
+    if (leading_.preferred && may_take_over(now, leading_.preferred)) {
         const Nanos pause = declines_ ? 2 * options_.election_max : leading_.prefer_pause;
         due = std::max(due, leading_.preferred_at + pause);
     }

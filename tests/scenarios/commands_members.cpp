@@ -26,9 +26,6 @@ void cluster(World& world, Arguments& words) {
             configuration.learners = words.members();
         } else if (words.accept("witnesses")) {
             configuration.witnesses = words.members();
-        } else if (words.accept("priority")) {
-            const MemberId id = words.member();
-            world.priorities[id] = static_cast<std::uint8_t>(words.number());
         } else if (words.accept("latency")) {
             world.latency = words.milliseconds();
         } else if (words.accept("chunk")) {
@@ -99,6 +96,13 @@ void campaign(World& world, Arguments& words) {
     world.act(id, [&](raft::Raft& raft, raft::Moment now) {
         raft.campaign(now, at_once ? raft::Trigger::founding : raft::Trigger::timeout);
     });
+}
+
+void wish(World& world, Arguments& words) {
+    const MemberId id = words.member();
+    const auto priority = world.priorities[id] = static_cast<std::uint8_t>(words.number());
+    const bool declines = words.accept("declines");
+    world.act(id, [&](raft::Raft& raft, raft::Moment) { raft.set_wish(priority, declines); });
 }
 
 /// Campaigns and gets its answers; what others were asked is lost, and so is what they answered.
@@ -203,7 +207,7 @@ void disk(World& world, Arguments& words) {
 std::vector<Command> member_commands() {
     return {
         {"cluster",
-         "A B C [learners D] [witnesses C] [leader A] [priority B N] [seats N] [heartbeat MS] "
+         "A B C [learners D] [witnesses C] [leader A] [seats N] [heartbeat MS] "
          "[election MIN MAX] [drift F] [batch N] [in-flight N] [busy RATE] [chunk BYTES] "
          "[window BYTES] [latency MS]",
          "a new world with a group; with a leader, elects it and commits its no-op", cluster},
@@ -213,6 +217,8 @@ std::vector<Command> member_commands() {
         {"campaign", "A [at-once]", "its election timeout; at once: without a pre-vote", campaign},
         {"elect", "A [by B C…]", "campaign, and all that these say to A; no other vote arrives",
          elect},
+        {"wish", "A N [declines]", "its priority from now on, and whether it declines to lead",
+         wish},
         {"dead", "A to B…", "gives B the proof that A's process is gone", dead},
         {"crash", "A…", "stops it; what was not on its disk is lost", crash},
         {"restart", "A… [at-once]",

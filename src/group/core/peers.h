@@ -37,7 +37,7 @@ struct Peer {
     bool dead = false;                   ///< proven (rule 7)
     Nanos dead_at{};                     ///< since when
     bool said_farewell = false;          ///< its id never comes back, unless it is durable
-    bool left_cleanly = false;           ///< it went by its own wish
+    bool left_cleanly = false;           ///< by its own wish, or as an heir
     Nanos run_known_at = base::never;    ///< since when this member knows of its latest start
     bool located = true;                 ///< it has said where it is in that run, or the log has
     base::PublicKey key;  ///< the one it was first heard with; none where nobody has one

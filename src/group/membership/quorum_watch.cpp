@@ -132,9 +132,10 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     tell_quorum();
     std::optional<std::string> why = why_hopeless();
     if (seen_.has_quorum || !claim_of_heir(context_, group_, peers_)) return why;
-    // An heir stays until it can found. Others that could found without it wait for it.
-    const std::size_t founders = count_founders(context_, peers_) + (why ? 1 : 0);
-    if (founders < context_.options.spec.founders()) return std::nullopt;
+    // An heir stays until it can found. While it has hope, it goes only for others that could found
+    // without it: they wait for it.
+    const std::size_t others_needed = context_.options.spec.founders() - (why ? 1 : 0);
+    if (count_founders(context_, peers_) < others_needed) return std::nullopt;
     return "enough members are there to found the next one, with its registry";
 }
 
