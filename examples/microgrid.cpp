@@ -110,7 +110,7 @@ int main(int argc, char** argv) {
 
     quorate::CoordinatorOptions options{.component = arguments[0]};
     if (arguments.size() > 2) options.beacon = arguments[2];
-    options.component_timeout = 1s;  // a leader that hangs is replaced
+    options.component_timeout = std::chrono::seconds(1);  // a leader that hangs is replaced
     quorate::Coordinator coordinator{options};
     Relay relay(coordinator, arguments[1]);
     if (!relay.join("all")) return EXIT_FAILURE;  // a real relay looks at the breaker first

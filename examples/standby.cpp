@@ -72,8 +72,8 @@ int main(int argc, char** argv) {
         // Before each act: the event may be old by now. The lease first, then the set point.
         const quorate::GroupStatus now = plant.status();
         if (!controls || !now.lease) continue;
-        const auto set_point = plant.registry().get("/setpoint");
-        output.drive(set_point ? std::string(set_point->data()) : "0", now.epoch, now.term);
+        const quorate::Node set_point = plant.registry().find("/setpoint");
+        output.drive(set_point ? std::string(set_point.data()) : "0", now.epoch, now.term);
         if (cycle % 100 == 0) quorate::update(plant.registry(), "/setpoint", raised);
     }
 }

@@ -25,10 +25,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// `pkill -9 quorate` must not hit it, too.
+constexpr const char* guard_name = "lease-guard";
 constexpr Duration no_deadline = Duration::max();
 constexpr Duration longest_hook = 10s;
-/// A killed process that hangs in the kernel runs none of its own code any more.
-constexpr Duration longest_death = 1s;
+/// A guard that stands still for so long between turns is killed, and the member starts another.
+constexpr Duration longest_stall = 1s;
 /// A warm program that has ended leaves the machine to the hand-over before it starts again.
 constexpr Duration before_warm_restart = 50ms;
 
@@ -38,11 +40,14 @@ public:
     Guard(GuardLine line, ProgramPlan plan) : line_(std::move(line)), plan_(std::move(plan)) {}
 
     void run() {
+        set_fuse();
         if (plan_.owes_standby && !plan_.on_standby.empty())
             await_on_standby(start_hook(plan_.on_standby));
+        report(Report::ready);
         while (!exits_ && line_.is_open()) {
             if (next_turn_) {
                 take_turn();
+                report(Report::ready);
             } else if (program_ && program_->status) {
                 end_everything();
             } else if (plan_.warm && !program_ && boot_time() >= restart_at_) {
@@ -74,6 +79,7 @@ private:
             stop_program();
             end_everything();
         }
+        hook_.reset();  // and what it has left running
         set_in_charge(false);
         stand_by(failed);
     }
@@ -100,10 +106,10 @@ private:
     bool stands_down() {
         tell_program("standby");
         if (exits_ || hung_) return false;
-        // Half of its time is for reading, the rest for its last act or for SIGTERM.
+        // Most of its time is for reading, the rest for its last act or for SIGTERM.
         const Duration end = std::min(kill_at(), boot_time() + plan_.stop_within);
-        const Duration half = (boot_time() + end) / 2;
-        while (!program_->status && boot_time() < half) wait(half);
+        const Duration read_by = end - (end - boot_time()) / 4;
+        while (!program_->status && boot_time() < read_by) wait(read_by);
         if (program_->status) return false;
         int unread = 0;
         if (ioctl(lines_->read.get(), FIONREAD, &unread) != 0 || unread > 0) {
@@ -141,7 +147,10 @@ private:
     /// Invariant: while anything here may act, the fuse is set to a time before the lease's end.
     void set_in_charge(bool in_charge) {
         in_charge_ = in_charge;
-        fuse_.set(in_charge ? until_ - plan_.kill_within / 2 : Duration::zero());
+        set_fuse();
+    }
+    void set_fuse() {
+        fuse_.set(in_charge_ ? until_ - plan_.kill_within / 2 : boot_time() + longest_stall);
     }
 
     // ---- processes ----
@@ -157,7 +166,7 @@ private:
         return all;
     }
 
-    /// Returns when it has to be done. What the one before has left running ends here.
+    /// Returns its deadline. What the one before has left running ends here.
     Duration start_hook(const std::string& command) {
         hook_.emplace(std::vector<std::string>{"/bin/sh", "-c", command}, variables(in_charge_));
         return boot_time() + longest_hook;
@@ -205,7 +214,10 @@ private:
             wait(boot_time() + 1ms);
             left = descendants_.kill_all();
         }
-        if (left) trouble("a process of the program is still there, a second after SIGKILL");
+        if (left)
+            trouble(
+                "a process of the program can't be killed: it hangs in the kernel, or is another "
+                "user's");
         if (!program_) return;
         report(Report::ended, program_->status.value_or(SIGKILL));
         program_.reset();
@@ -217,7 +229,7 @@ private:
     /// Until anything happens, or the deadline.
     void wait(Duration deadline) {
         if (watchdog_) deadline = std::min(deadline, watchdog_->deadline());
-        const itimerspec once{{}, deadline == no_deadline ? timespec{} : to_timespec(deadline)};
+        const itimerspec once{{}, to_timespec(std::min(deadline, boot_time() + longest_stall / 4))};
         timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &once, nullptr);
         std::array<pollfd, 4> all{{{timer_.get(), POLLIN, 0},
                                    {line_.descriptor(), POLLIN, 0},
@@ -225,6 +237,7 @@ private:
                                    {watchdog_ ? watchdog_->descriptor() : -1, POLLIN, 0}}};
         poll(all.data(), all.size(), -1);
         while (const auto order = line_.hear<GuardOrder>()) take(*order);
+        set_fuse();
         reap();
         if (watchdog_ && !program_->status) watch();
     }
@@ -238,7 +251,7 @@ private:
                 [[fallthrough]];
             case GuardOrder::Kind::renew:
                 until_ = order.until;
-                return set_in_charge(in_charge_);
+                return;
             case GuardOrder::Kind::revoke:
                 revoked_ = true;
                 return;
@@ -318,7 +331,7 @@ GuardLine start_guard(const ProgramPlan& plan, bool quiet) {
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_adddup2(&actions, theirs.get(), theirs.get());  // it stays open
     if (quiet) posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-    std::array<std::string, 4> words{"quorate", "run", guard_option, std::to_string(theirs.get())};
+    std::array<std::string, 4> words{guard_name, "run", guard_option, std::to_string(theirs.get())};
     std::array<char*, 5> argv{words[0].data(), words[1].data(), words[2].data(), words[3].data()};
     pid_t pid = 0;
     const int error = posix_spawn(&pid, "/proc/self/exe", &actions, nullptr, argv.data(), environ);
@@ -332,7 +345,7 @@ int be_guard(GuardLine line) {
     std::optional<ProgramPlan> plan = line.hear_plan();
     if (!plan) return exit_usage;
     fcntl(line.descriptor(), F_SETFD, FD_CLOEXEC);
-    prctl(PR_SET_NAME, "quorate-guard");
+    prctl(PR_SET_NAME, guard_name);
     setsid();  // what a terminal does to the member's job, Ctrl-Z for one, doesn't reach it
     // Where that is permitted, not even a real-time program that spins keeps it from its deadlines.
     const sched_param first{sched_get_priority_max(SCHED_FIFO)};

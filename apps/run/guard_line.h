@@ -3,8 +3,7 @@
 // time whatever becomes of the member (guard.h).
 //
 // This is what the two say to each other, over a socket pair: first the plan, then orders one way
-// and reports the other. Invariant: each `begin` is answered by one `released`, and no other
-// `begin` is sent before that.
+// and reports the other. Invariant: `ready`, `begin` and `released` take turns, in this order.
 #pragma once
 
 #include <sys/socket.h>
@@ -57,6 +56,9 @@ struct ProgramPlan {
 /// A program that keeps ending is started no more often at one member.
 inline constexpr Duration between_starts = std::chrono::milliseconds(250);
 
+/// How long killed processes are waited for. One that hangs in the kernel runs no code of its own.
+inline constexpr Duration longest_death = std::chrono::seconds(1);
+
 struct GuardOrder {
     enum class Kind : std::uint8_t {
         begin,   ///< a turn: the program may act
@@ -77,6 +79,7 @@ struct GuardReport {
         standby,
         ended,     ///< `number`: as waitpid(2) tells it
         released,  ///< the turn is over; `number`: 1 if the program has failed
+        ready,     ///< for a turn: --on-standby is done
         trouble,   ///< see `sentence`
     } kind = Kind::trouble;
     int number = 0;

@@ -52,7 +52,7 @@ public:
     Fuse(const Fuse&) = delete;
     Fuse& operator=(const Fuse&) = delete;
 
-    /// `deadline`: boot_time(); 0: never.
+    /// `deadline`: boot_time().
     void set(Duration deadline);
 
 private:

@@ -126,11 +126,12 @@ Manual run_manual() {
     return {.usage = {"run --group TYPE.INSTANCE [OPTION...] -- PROGRAM [ARGUMENT...]",
                       "run --config FILE [OPTION...] -- PROGRAM [ARGUMENT...]"},
             .about =
-                "Joins a group, and runs PROGRAM while this member holds the lease. PROGRAM is "
-                "gone before\n"
-                "another member can hold it. When PROGRAM ends, the lease is handed on at once. "
-                "SIGINT,\n"
-                "SIGTERM and SIGHUP stop both. Standard input is PROGRAM's.\n",
+                "Joins a group, and runs PROGRAM while this member holds the lease. PROGRAM is\n"
+                "gone before another member can hold it; a warm one stays if it has read\n"
+                "\"standby\", so it has to read in the thread that acts. When PROGRAM ends, the\n"
+                "lease is handed on at once. SIGINT, SIGTERM and SIGHUP stop both. Standard\n"
+                "input is PROGRAM's: --component-timeout watches quorate run itself, and 0\n"
+                "stands for --election-max-ms.\n",
             .options = run_options(),
             .chapters =
                 {{"The environment of PROGRAM",

@@ -14,8 +14,12 @@ namespace quorate::apps {
 
 namespace {
 
-/// A member whose program has failed takes the lease from none that works, for so long.
-constexpr Duration not_preferred_for = std::chrono::seconds(10);
+/// A member whose program has failed takes the lease from none that works, for so long. It doubles
+/// with each failure in a row, as each try ends the program that works.
+constexpr Duration shortest_demotion = std::chrono::seconds(10);
+constexpr Duration longest_demotion = std::chrono::hours(1);
+/// A turn so long ends a row of failures.
+constexpr Duration sound_turn = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -34,6 +38,7 @@ int RunSession::run() {
     const sched_param priority{session().options().member.real_time.group.priority};
     if (priority.sched_priority > 0)
         sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &priority);
+    decline();
     while (guard_ || plan_.owes_standby || !groups_.gone()) {
         wait();
         groups_.show_life();
@@ -61,7 +66,7 @@ void RunSession::wait() {
                                {manager_.waits_for(), POLLOUT, 0}}};
     // No event tells of a renewal.
     const GroupOptions& options = session().options();
-    Duration pause = std::min(options.spec.timing.heartbeat / (turn_ == Turn::none ? 1 : 5),
+    Duration pause = std::min(options.spec.timing.heartbeat / (may_act() ? 5 : 1),
                               options.member.component_timeout / 2);
     if (guard_ && !guard_->is_open()) pause = std::chrono::milliseconds(1);
     const timespec timeout = to_timespec(pause);
@@ -87,24 +92,14 @@ void RunSession::take_events() {
 void RunSession::exit() {
     if (std::exchange(exits_, true)) return;
     if (guard_) guard_->say(GuardOrder{GuardOrder::Kind::exit});
-    if (turn_ == Turn::none || turn_ == Turn::resigning) resign(false);
+    if (!may_act()) decline();
 }
 
 void RunSession::look_after_guard() {
     if (guard_) {
+        if (guard_->is_open()) guard_seen_at_ = boot_time();
         while (const auto report = guard_->hear<GuardReport>()) take(*report);
-        if (guard_->is_open()) return;
-        // Its end has killed the program's group. Those who had left that are children here now.
-        while (waitpid(-1, nullptr, WNOHANG) > 0) {
-        }
-        if (descendants_.kill_all()) return;
-        guard_.reset();
-        if (!exits_)
-            output_.complain(
-                "the program's guard was killed, or held up until the lease's end: it starts anew");
-        if (program_ != 0) take({GuardReport::Kind::ended, SIGKILL});
-        plan_.owes_standby = turn_ == Turn::granted || turn_ == Turn::revoked;
-        if (plan_.owes_standby) resign(true);
+        if (guard_->is_open() || !clear_up_after_guard()) return;
     }
     const bool wanted = plan_.owes_standby || (!exits_ && session().started());
     if (!wanted || boot_time() < next_guard_at_) return;
@@ -116,6 +111,22 @@ void RunSession::look_after_guard() {
     next_guard_at_ = boot_time() + between_starts;
     plan_.owes_standby = false;
     if (exits_) guard_->say(GuardOrder{GuardOrder::Kind::exit});
+}
+
+/// Its end has killed the program's group. Those who had left that are children of this process
+/// now. False: some are still there.
+bool RunSession::clear_up_after_guard() {
+    while (waitpid(-1, nullptr, WNOHANG) > 0) {
+    }
+    if (descendants_.kill_all() && boot_time() < guard_seen_at_ + longest_death) return false;
+    guard_.reset();
+    if (!exits_)
+        output_.complain("the program's guard was killed, or held up for too long: it starts anew");
+    if (program_ != 0) take({GuardReport::Kind::ended, SIGKILL});
+    plan_.owes_standby = may_act() || turn_ == Turn::released;
+    turn_ = Turn::no_guard;
+    decline();
+    return true;
 }
 
 void RunSession::take(const GuardReport& report) {
@@ -134,7 +145,11 @@ void RunSession::take(const GuardReport& report) {
             program_ = 0;
             return;
         case GuardReport::Kind::released:
-            return resign(report.number != 0);
+            if (report.number != 0) note_failure();
+            turn_ = Turn::released;
+            return decline();
+        case GuardReport::Kind::ready:
+            return apply_for_lease();
         case GuardReport::Kind::trouble:
             return output_.complain(report.sentence.data());
     }
@@ -160,7 +175,7 @@ void RunSession::follow_lease() {
         guard_->say(
             GuardOrder{goes_on ? GuardOrder::Kind::renew : GuardOrder::Kind::revoke, now + left});
         if (!goes_on) turn_ = Turn::revoked;
-    } else if (turn_ == Turn::none && !exits_ && status.lease && left > plan_.stop_within) {
+    } else if (turn_ == Turn::ready && !exits_ && status.lease && left > plan_.stop_within) {
         granted_ = {GuardOrder::Kind::begin, now + left, status.epoch, status.term, status.id};
         guard_->say(granted_);
         granted_at_ = now;
@@ -172,19 +187,29 @@ void RunSession::follow_lease() {
     }
 }
 
-void RunSession::resign(bool failed) {
-    Group& group = session().group();
+/// Requests are refused only where the member has left.
+void RunSession::decline() {
+    (void)session().group().resign(std::chrono::hours(24));
+}
+
+void RunSession::apply_for_lease() {
+    turn_ = Turn::applying;
+    if (exits_) return;
+    // This pause replaces that of decline(). Once it is done, each lease that is shown is kept.
+    const Duration pause = std::max(rests_until_ - boot_time(), Duration::zero());
+    (void)session().group().resign(pause, [this, number = ++applications_](const RequestDone&) {
+        if (turn_ == Turn::applying && number == applications_) turn_ = Turn::ready;
+    });
+}
+
+void RunSession::note_failure() {
     const GroupOptions& options = session().options();
-    Duration pause = exits_ ? std::chrono::hours(1) : Duration::zero();
-    if (failed) {
-        pause = std::max(
-            {pause, options.spec.timing.heartbeat, granted_at_ + between_starts - boot_time()});
-        preferred_again_at_ = boot_time() + not_preferred_for;
-        (void)group.set_priority(std::min(options.member.priority, priority_of_run));
-    }
-    turn_ = Turn::resigning;
-    if (!group.resign(pause, [this](const RequestDone&) { turn_ = Turn::none; }))
-        turn_ = Turn::none;
+    const Duration now = boot_time();
+    rests_until_ = std::max(now + options.spec.timing.heartbeat, granted_at_ + between_starts);
+    if (now - granted_at_ >= sound_turn) not_preferred_for_ = {};
+    not_preferred_for_ = std::clamp(2 * not_preferred_for_, shortest_demotion, longest_demotion);
+    preferred_again_at_ = now + not_preferred_for_;
+    (void)session().group().set_priority(std::min(options.member.priority, priority_of_run));
 }
 
 }  // namespace quorate::apps

@@ -27,12 +27,16 @@ public:
     int run();
 
 private:
+    /// In this order, round and round; from any of them to `no_guard`.
     enum class Turn : std::uint8_t {
-        none,
-        granted,    ///< the guard is told each renewal
-        revoked,    ///< … no more; it has not released the lease yet
-        resigning,  ///< it has; the status may still show the lease, which is kept no longer
+        no_guard,  ///< none is ready yet: the member declines to lead
+        applying,  ///< one is; the status may still show a lease that is kept no longer
+        ready,
+        granted,   ///< the guard is told each renewal
+        revoked,   ///< … no more; the program may still act
+        released,  ///< it doesn't; the member declines while --on-standby runs
     };
+    bool may_act() const { return turn_ == Turn::granted || turn_ == Turn::revoked; }
 
     GroupSession& session() { return *groups_.all().front(); }
     void wait();
@@ -40,8 +44,11 @@ private:
     void take(const GuardReport& report);
     void tell_program(const char* state, const Json& more = Json::object());
     void look_after_guard();
+    bool clear_up_after_guard();
     void follow_lease();
-    void resign(bool failed);
+    void decline();
+    void apply_for_lease();
+    void note_failure();
     void exit();
 
     ProgramPlan plan_;
@@ -52,12 +59,16 @@ private:
     Descendants descendants_;
 
     std::optional<GuardLine> guard_;  ///< closed: it is gone, and what it has left is being killed
+    Duration guard_seen_at_{};
     Duration next_guard_at_{};
     pid_t program_ = 0;  ///< 0: none runs
-    Turn turn_ = Turn::none;
+    Turn turn_ = Turn::no_guard;
+    std::uint64_t applications_ = 0;
     GuardOrder granted_;
     Duration granted_at_{};
     std::optional<Duration> preferred_again_at_;  ///< its priority is lowered until then
+    Duration not_preferred_for_{};
+    Duration rests_until_{};  ///< after a failure
     bool exits_ = false;
 };
 

@@ -16,10 +16,17 @@ namespace {
 const char* const stubborn =
     R"(trap '' TERM; exec 9>"$0/output"; flock -n 9 || { echo twice; exit; }
                                 setsid sh -c 'echo alone; exec tail -f /dev/null' & wait)";
-/// The same, all in one process group.
+/// The same, all in one process group: without member and guard the kernel kills that alone.
 const char* const stubborn_group =
     R"(trap '' TERM; exec 9>"$0/output"; flock -n 9 || { echo twice; exit; }
                                       tail -f /dev/null & echo alone; wait)";
+
+/// A script on a busy machine has half a second and more to stop in.
+Arguments slow_timing(Arguments more = {}) {
+    more.insert(more.begin(), {"--election-min-ms", "1500", "--election-max-ms", "1800",
+                               "--peer-timeout-ms", "4000"});
+    return more;
+}
 
 Json await_program(Process& process, const std::string& state) {
     Json told = process.await(
@@ -42,7 +49,7 @@ protected:
     /// What the script prints comes on standard error; its $0 is a folder.
     std::unique_ptr<Process> start(const std::string& script, Arguments more = {}) {
         more.insert(more.end(), {"--seed", third_.endpoint, "--", "sh", "-c", script, folder_});
-        Arguments arguments = member_arguments("controller", calm_timing(more));
+        Arguments arguments = member_arguments("controller", slow_timing(more));
         arguments[0] = "run";
         return std::make_unique<Process>(arguments);
     }
@@ -74,7 +81,7 @@ protected:
     }
 
     const std::string folder_ = testing::TempDir() + "quorate-run-" + std::to_string(getpid());
-    Member third_{"third", calm_timing()};
+    Member third_{"third", slow_timing()};
     std::unique_ptr<Process> first_;
     std::unique_ptr<Process> second_;
     Json active_;
@@ -136,7 +143,7 @@ TEST_F(RunPair, a_successor_finds_what_was_acknowledged) {
 
 TEST_F(RunPair, a_warm_program_stands_by_and_takes_over_without_starting) {
     start_both(R"(while read -r line <&$QUORATE_FD; do echo "$line"; done)",
-               {"--warm", "--stop-within", "250"});
+               {"--warm", "--stop-within", "850"});
     EXPECT_TRUE(second_->await_error("standby\n"));
     first_->send_signal(SIGSTOP);
     await_program(*second_, "active");
@@ -171,10 +178,39 @@ TEST_F(RunPair, a_program_without_signs_of_life_is_killed) {
 TEST_F(RunPair, commands_run_around_the_program_even_if_the_member_is_killed) {
     first_ = start(
         "trap 'echo ends; exit' TERM; tail -f /dev/null & echo runs; wait",
-        {"--on-active", "printf '%s%s\\n' u p", "--on-standby=echo down", "--stop-within", "250"});
+        {"--on-active", "printf '%s%s\\n' u p", "--on-standby=echo down", "--stop-within", "850"});
     ASSERT_TRUE(first_->await_error("runs"));
     first_->kill();
     EXPECT_EQ(first_->errors(), "up\nruns\nends\ndown\n");
+}
+
+TEST_F(RunPair, what_a_command_has_left_running_ends_with_a_warm_turn) {
+    const std::string reads = "cat <&$QUORATE_FD";
+    const std::string command =
+        "exec 9>" + folder_ + "/output; flock -w 10 9 && echo alone; tail -f /dev/null &";
+    first_ = start(reads, {"--warm", "--on-active", command});
+    active_ = await_program(*first_, "active");
+    second_ = start(reads, {"--warm", "--on-active", command, "--priority", "2"});
+    expect_taken_over();
+}
+
+TEST_F(RunPair, a_member_takes_no_lease_while_its_command_runs) {
+    first_ = start(stubborn, {"--on-standby", "tail -f /dev/null"});
+    active_ = await_program(*first_, "active");
+    second_ = start("true");  // its turns are short, and it hands on after each
+    kill(program(), SIGKILL);
+    for (int turn = 0; turn < 4; ++turn) await_program(*second_, "ended");
+    EXPECT_FALSE(first_->await_error("--on-standby has failed", Duration(1)))
+        << "it was waited for";
+}
+
+TEST_F(RunPair, a_guard_that_is_stopped_between_turns_is_replaced) {
+    first_ = start(stubborn);
+    await_program(*first_, "active");
+    const auto warm = start("cat <&$QUORATE_FD", {"--warm"});
+    active_ = await_program(*warm, "started");
+    signal_guard(SIGSTOP);
+    EXPECT_NE(await_program(*warm, "started")["pid"], program());
 }
 
 TEST_F(RunPair, a_command_that_fails_hands_the_lease_on) {

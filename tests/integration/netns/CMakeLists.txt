@@ -14,4 +14,8 @@ add_dependencies(integration_netns_names quorate_cli)
 # quorate run under random faults.
 quorate_test(integration_netns_standby SOURCES standby_faults_test.cpp LINK test_network quorate_bench LABELS netns.slow
              TIMEOUT 300)
-add_dependencies(integration_netns_standby quorate_cli)
+add_library(slewed_clock MODULE slewed_clock.cpp)
+set_target_properties(slewed_clock PROPERTIES CXX_VISIBILITY_PRESET default)
+target_link_libraries(slewed_clock PRIVATE ${CMAKE_DL_LIBS})
+target_compile_definitions(integration_netns_standby PRIVATE SLEWED_CLOCK="$<TARGET_FILE:slewed_clock>")
+add_dependencies(integration_netns_standby quorate_cli slewed_clock)

@@ -60,7 +60,7 @@ public:
     void play() {
         std::map<std::string, Samples> gaps;
         plant_.await_calm(300ms);
-        for (auto left = setting("QUORATE_FAULTS", 12); left > 0; --left) {
+        for (auto left = setting("QUORATE_FAULTS", 12); left > 0;) {
             known_ = plant_.turns().size();
             const std::string fault = strike(plant_.turns()[known_ - 1]);
             plant_.await_calm(std::chrono::milliseconds(250 + random_() % 100));
@@ -68,7 +68,9 @@ public:
             std::int64_t longest = 0;
             for (std::size_t i = known_; i < turns.size(); ++i)
                 longest = std::max(longest, turns[i].first_ns - turns[i - 1].last_ns);
+            if (fault.empty()) continue;
             gaps[fault].add(longest);
+            --left;
         }
         for (const auto& [fault, each] : gaps) {
             std::printf("%-28s %4zu times, gap: median %4.0f ms, longest %4.0f ms\n", fault.c_str(),
@@ -80,16 +82,23 @@ public:
 private:
     std::string file(const std::string& name) const { return plant_.folder() + '/' + name; }
     std::string disk(std::size_t host) const { return file("disk-" + std::to_string(host)); }
+    /// Its clock is slewed as far as chrony does it, or not at all.
     void start(std::size_t host) {
+        constexpr std::array rates{"0.917", "1", "1.083"};
+        setenv("SLEW_RATE", rates.at(random_() % rates.size()), 1);
+        setenv("SLEW_FROM", std::to_string(monotonic_ns() / 1'000'000'000).c_str(), 1);
+        setenv("LD_PRELOAD", SLEWED_CLOCK, 1);
         plant_.start(host, "--alive-within 200 --start-within 5000 --on-active '. " +
-                               file("on-active") + "' --on-standby :" + (warm_ ? " --warm" : "") +
+                               file("on-active") + "'" + (warm_ ? " --warm" : "") +
                                (durable_ ? " --data-dir " + disk(host) + "/data" : ""));
+        unsetenv("LD_PRELOAD");
     }
 
-    /// One fault, from its beginning until it is mended. Returns its name.
+    /// One fault, from its beginning until it is mended. Returns its name; empty: none could be
+    /// made.
     std::string strike(const Plant::Turn turn) {
         const pid_t guard = getsid(turn.program);
-        if (guard <= 0) return "none: the turn was over";
+        if (guard <= 0) return "";  // the turn is over
         const pid_t member = plant_.member(turn.host).pid();
         const std::size_t standby = (turn.host + 1 + random_() % 2) % Plant::hosts;
         const auto hit = [&](std::initializer_list<pid_t> all, int signal) {
@@ -136,7 +145,7 @@ private:
                 plant_.network().heal();
                 return "cut off";
             case 10:
-                if (!plant_.network().refuse_all(turn.host)) return "none: no firewall";
+                if (!plant_.network().refuse_all(turn.host)) return "";
                 await_successor();
                 plant_.network().let_in_again(turn.host);
                 return "firewall refuses";
