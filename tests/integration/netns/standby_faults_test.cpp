@@ -45,7 +45,7 @@ public:
                                          << file("notes") << "'" << raise_set_points;
         for (std::size_t host = 0; host < Plant::hosts; ++host) {
             std::filesystem::create_directory(disk(host));
-            EXPECT_EQ(mount("tmpfs", disk(host).c_str(), "tmpfs", 0, "size=128m"), 0);
+            EXPECT_EQ(mount("tmpfs", disk(host).c_str(), "tmpfs", 0, "size=256m"), 0);
             start(host);
         }
     }
@@ -53,7 +53,8 @@ public:
         for (std::size_t host = 0; host < Plant::hosts; ++host) {
             umount2(disk(host).c_str(), MNT_DETACH);
             if (std::uncaught_exceptions() == 0 && !testing::Test::HasFailure()) continue;
-            (void)!std::system(("tail -v -n 60 " + file(std::to_string(host) + ".log")).c_str());
+            (void)!std::system(
+                ("tail -v -n 60 " + file(std::to_string(host) + ".log") + " | cut -c-200").c_str());
         }
     }
 
@@ -153,6 +154,8 @@ private:
                 start(standby);
                 return "standby killed";
             case 12:
+                if (++disks_filled_ > 4)
+                    return "";  // each time all three logs grow by a file or two
                 fill_disk(turn.host);
                 return "disk full";
             default:
@@ -202,6 +205,7 @@ private:
     const bool durable_;
     Plant plant_{QUORATE_EXECUTABLE};
     std::mt19937_64 random_{setting("QUORATE_SEED", 1)};
+    int disks_filled_ = 0;
     std::size_t known_ = 0;  ///< turns before the present fault
 };
 
