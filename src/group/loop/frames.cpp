@@ -63,12 +63,14 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
 }
 
 /// An earlier start than the latest that this member knows of answers what was asked since then:
-/// its directory was put back. If it leads, with a quorum, while this member has none, the group
-/// goes on from copies.
+/// its directory was put back. If it leads, with a quorum, while nobody leads this member, the
+/// group goes on from copies.
 void GroupLoop::Impl::take_reply_of_copy(const wire::Header& from, const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
-    if (!inside_ || watch_.has_quorum() || theirs.incarnation != group_.incarnation()) return;
+    if (!inside_ || theirs.incarnation != group_.incarnation()) return;
+    // A quorum alone says too little: those who follow the copy answer this member's pre-votes.
+    if (watch_.has_quorum() && watch_.is_led()) return;
     if (peer == nullptr || introductions_.asked_at(reply) <= peer->run_known_at) return;
     if (theirs.leader == from.sender && theirs.lease) return give_way_to(from.sender);
     if (!theirs.leader_endpoint.empty()) peers_.greet(theirs.leader_endpoint, now());

@@ -299,8 +299,7 @@ void GroupLoop::Impl::on_heartbeat() {
 
 /// Evicted, or out of touch with its leader, a member asks to be let in again.
 void GroupLoop::Impl::look_after_membership() {
-    const bool led = watch_.leader_heard_at() + 2 * context_.timing().election_max >= now();
-    if (group_.has(context_.self, context_.run) && led) return;
+    if (group_.has(context_.self, context_.run) && watch_.is_led()) return;
     if (group_.leads()) {
         inside_->admission.let_itself_in();
     } else {

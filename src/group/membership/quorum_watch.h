@@ -46,6 +46,10 @@ public:
     void tell_leader_lost();
     /// When this member last had a leader that it can answer.
     Nanos leader_heard_at() const { return seen_.leader_heard_at; }
+    /// That was no longer ago than an election takes.
+    bool is_led() const {
+        return seen_.leader_heard_at + 2 * context_.timing().election_max >= context_.now();
+    }
     /// never: it does not lead.
     Nanos led_since() const { return seen_.led_since; }
 

@@ -143,6 +143,11 @@ std::optional<std::string> Settling::who_is_behind() {
         if (process->loop->raft()->commit_index() + entries_behind < committed) {
             return process->label() + " is behind";
         }
+        // A moment by the former leader's time may lie a minute ahead by that of the new one.
+        if (world_.profile().member.clock == ActionClock::group &&
+            process->mailbox.known_time().term != process->loop->raft()->term()) {
+            return process->label() + " has not measured its leader's time";
+        }
     }
     return std::nullopt;
 }
