@@ -84,7 +84,6 @@ void World::note_step_down(Node& node, raft::Role role, Term term, bool handing_
         return hit(Branch::transfer_failed);
     }
     if (raft.role() == raft::Role::leader) {
-        if (!handing_on && raft.handing_on()) hit(Branch::transfer_to_preferred);
         if (handing_on && !raft.handing_on()) hit(Branch::transfer_given_up);
         return;
     }
@@ -150,10 +149,12 @@ void World::receive(Node& node, Moment, const Suspicion& suspicion) {
 
 void World::finish(Node& node, Moment now) {
     const bool led = node.raft->role() == raft::Role::leader;
+    const bool handed_on = node.raft->handing_on();
     for (bool again = true; again;) {
         raft::Output out = node.raft->take_output(now);
         again = carry_out(node, now, out);
     }
+    if (!handed_on && node.raft->handing_on()) hit(Branch::transfer_to_preferred);
     if (led && node.raft->role() != raft::Role::leader) hit(Branch::stepped_down_as_removed);
     serve_reads(node);
     if (node.raft->role() != raft::Role::leader) {
