@@ -35,7 +35,9 @@ void Leadership::resign(Nanos pause) {
 
 void Leadership::tell_raft() const {
     if (!group_.raft) return;
-    group_.raft->set_wish(context_.options.member.priority, declines_);
+    // A leaver's last answer must not make its successor hand leadership back.
+    const bool goes = context_.leaving && (!group_.leads() || group_.raft->handing_on());
+    group_.raft->set_wish(goes ? 0 : context_.options.member.priority, declines_);
     group_.raft->keep_lease_until(kept_until_);
 }
 
