@@ -116,7 +116,9 @@ private:
         end(terminal);
         // The last command takes the shell's place, as a terminal's keys are for it alone.
         const std::size_t last = commands.rfind('\n', commands.size() - 2) + 1;
-        const std::string typed = commands.substr(0, last) + "exec " + commands.substr(last);
+        // Those before it take turns with the other terminal's: both hosts have the same folders.
+        const std::string typed =
+            "{ flock 9\n" + commands.substr(0, last) + "} 9>.turn\nexec " + commands.substr(last);
         terminals_[terminal] = std::make_unique<Process>(shell(typed, terminal == "bert" ? 1 : 0));
     }
 
@@ -148,11 +150,15 @@ private:
             },
             readers_patience);
         ASSERT_TRUE(missing.empty()) << testing::PrintToString(missing) << "\nnever showed at "
-                                     << block.words[0] << terminal_errors(terminal);
+                                     << block.words[0] << terminal_errors();
     }
-    static std::string terminal_errors(Process& terminal) {
-        terminal.kill();
-        return ":\n" + terminal.errors();
+    std::string terminal_errors() {
+        std::string all;
+        for (const auto& [name, terminal] : terminals_) {
+            terminal->kill();
+            all += "\n" + name + ": " + terminal->errors();
+        }
+        return all;
     }
 
     /// A line that tells who leads, without the name: it may be either of them.
