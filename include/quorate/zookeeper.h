@@ -56,6 +56,16 @@ struct ServeOptions {
     /// The answer to the four-letter word `conf`.
     std::vector<std::pair<std::string, std::string>> shown = {};
     ServeTls tls = {};
+    /// The longest request of a client, and so the bound on a node's data. The group's
+    /// MemberOptions::message_bytes has to be as large [jute.maxbuffer].
+    std::size_t most_request_bytes = 1'048'575;
+    /// A client is served once it has authenticated by one of these schemes: `digest`, `x509`, `ip`. Empty:
+    /// everybody is served [enforce.auth.schemes].
+    std::vector<std::string> needed_schemes = {};
+    bool skips_access_lists = false;  ///< every client may do anything [skipACL]
+    /// Clients may change `ensemble` by `reconfig` requests, if they may write /zookeeper/config. The new text is
+    /// that node of the registry. Acting on it is up to the program, as `quorate serve` does [reconfigEnabled].
+    bool reconfigurable = false;
 };
 
 }  // namespace quorate
