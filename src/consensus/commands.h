@@ -22,7 +22,7 @@ namespace quorate::consensus {
 /// By which rules a group's log is written and read. A later version of the library adds a level
 /// with whatever members of an older one could not read. A group goes by the newest that all its
 /// members understand: RaiseLevel.
-inline constexpr std::uint16_t newest_level = 1;
+inline constexpr std::uint16_t newest_level = 2;
 
 /// What the roster knows of a member.
 struct MemberRecord {
