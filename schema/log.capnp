@@ -187,8 +187,17 @@ struct RegistryPart {
     set @4 :Data;
     setAccess @5 :List(Access);
     remove @6 :Void;
+    setStat @8 :SetStat;    # from level 2 on
   }
   lacksData @7 :Bool;       # create, set: there is none, not even an empty one
+}
+
+struct SetStat {
+  childrenEver @0 :Int64;
+  version @1 :UInt32;
+  accessVersion @2 :UInt32;
+  createdMs @3 :Int64;
+  changedMs @4 :Int64;
 }
 
 enum Lifetime { persistent @0; ephemeral @1; lock @2; container @3; expiring @4; }

@@ -21,7 +21,7 @@ namespace quorate::consensus {
 
 /// By which rules a group's log is written and read. A later version of the library adds a level
 /// with whatever members of an older one could not read. A group goes by the newest that all its
-/// members understand: RaiseLevel.
+/// members understand: RaiseLevel. docs/protocol.md says what each level brings.
 inline constexpr std::uint16_t newest_level = 2;
 
 /// What the roster knows of a member.
@@ -145,6 +145,18 @@ struct ChangeRegistry {
     /// Asked for by a client that `from` serves, and done in its turn alone; `request` is 0.
     std::optional<Turn> client = {};
 };
+
+/// The outcome of a change that must not go into the log of a group at `level`, because members
+/// could not read it there, or not send it. Nothing: it may. Errors: bad_argument, too_large, and
+/// refused where it takes a later level.
+std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change, std::uint16_t level);
+/// Whether members of that level can read it.
+inline bool is_known_at(std::uint16_t level, const registry::Part& part) {
+    return level >= 2 || !std::holds_alternative<registry::SetStat>(part);
+}
+inline std::size_t max_data_bytes_at(std::uint16_t level) {
+    return level >= 2 ? registry::max_data_bytes : registry::max_data_bytes_of_level_1;
+}
 
 /// A session for a client that `from` serves: a new one, or one that goes on there.
 struct OpenClient {

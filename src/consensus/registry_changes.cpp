@@ -1,9 +1,57 @@
 // What the group's decisions mean to its registry: who may change it, and whose nodes go when.
+#include <algorithm>
+
 #include "consensus/state_machine.h"
 
 namespace quorate::consensus {
 
+namespace {
+
+/// As the longest message. Encoded, it still fits into a frame of the log.
+constexpr std::size_t max_change_bytes = std::size_t{32} << 20;
+
+Error of_a_later_level() {
+    return {ErrorCode::refused, "the group can't do that until all members are updated"};
+}
+
+}  // namespace
+
+std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change,
+                                                 std::uint16_t level) {
+    const std::span parts(change.parts);
+    const auto refusal = [&](std::size_t failed, Error error) {
+        return registry::Outcome{std::move(error), failed, parts.size(), {}};
+    };
+    const bool are_short = std::ranges::all_of(change.identities, [](const std::string& each) {
+        return each.size() <= registry::max_identity_bytes;
+    });
+    if (!are_short || change.identities.size() > max_identities) {
+        return refusal(0, {ErrorCode::bad_argument, "too many identities, or too long a one"});
+    }
+    if (parts.empty() || parts.size() > registry::max_parts) {
+        return refusal(0, {ErrorCode::bad_argument, "a transaction has 1 to 1024 parts"});
+    }
+    std::size_t bytes = 0;
+    for (std::size_t i = 0; i < parts.size(); ++i) {
+        if (auto wrong = registry::find_problem_in(parts.subspan(i, 1))) {
+            return refusal(i, std::move(*wrong));
+        }
+        if (!is_known_at(level, parts[i])) return refusal(i, of_a_later_level());
+        bytes += registry::bytes_of(parts[i]);
+        if (bytes > max_change_bytes) {
+            return refusal(i, {ErrorCode::too_large, "a transaction has at most 32 MiB"});
+        }
+    }
+    return std::nullopt;
+}
+
 void StateMachine::take(std::uint64_t index, const ChangeRegistry& command, Effects& effects) {
+    // Nobody proposes that. Members of this level would see no command in it, and so does this one.
+    if (!std::ranges::all_of(command.parts,
+                             [this](const auto& part) { return is_known_at(level_, part); })) {
+        effects.push_back(Malformed{of_a_later_level()});
+        return;
+    }
     if (command.client) return change_for_client(index, command, effects);
     const auto session = sessions_.find(command.from);
     // Proposed while its sender was in, appended after it was evicted: as with ordered messages.
@@ -24,7 +72,8 @@ registry::Outcome StateMachine::change_registry(std::uint64_t index, const Chang
     const registry::Asker asker{.session = session,
                                 .identities = identities,
                                 .at = change_number(index),
-                                .now_ms = command.now_ms};
+                                .now_ms = command.now_ms,
+                                .most_data_bytes = max_data_bytes_at(level_)};
     registry::Outcome outcome = registry_.apply(asker, command.parts);
     // Whoever held them may have said itself that it doesn't any more.
     std::erase_if(orphaned_locks_,

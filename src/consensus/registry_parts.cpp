@@ -62,6 +62,14 @@ struct PartWriter {
         to.setRemove();
         to.setVersion(part.version);
     }
+    void operator()(const registry::SetStat& part) {
+        auto stat = to.initSetStat();
+        stat.setChildrenEver(part.children_ever);
+        stat.setVersion(part.data_version);
+        stat.setAccessVersion(part.access_version);
+        stat.setCreatedMs(part.created_ms);
+        stat.setChangedMs(part.changed_ms);
+    }
 };
 
 struct PartMeasure {
@@ -122,6 +130,13 @@ bool read_part(PartReader reader, const Payload& bytes, registry::Part& part) {
         case schema_log::RegistryPart::REMOVE:
             part = registry::Remove{std::move(path), version};
             return true;
+        case schema_log::RegistryPart::SET_STAT: {
+            const auto stat = reader.getSetStat();
+            part = registry::SetStat{std::move(path),     stat.getChildrenEver(),
+                                     stat.getVersion(),   stat.getAccessVersion(),
+                                     stat.getCreatedMs(), stat.getChangedMs()};
+            return true;
+        }
     }
     return false;
 }

@@ -78,7 +78,8 @@ std::optional<Error> find_problem_in_part(const registry::Part& part) {
     }
     const auto* set = std::get_if<registry::Set>(&part);
     const std::size_t bytes = create ? create->data.size() : set ? set->data.size() : 0;
-    if (bytes > registry::max_data_bytes) {
+    // What each ensemble takes: ZooKeeper's as it comes, and one of ours at any level.
+    if (bytes > registry::max_data_bytes_of_level_1) {
         return Error{ErrorCode::too_large, path + ": a node has at most 1,000,000 bytes"};
     }
     return std::nullopt;

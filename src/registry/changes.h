@@ -12,6 +12,7 @@
 
 #include "base/recycling.h"
 #include "quorate/events.h"
+#include "registry/limits.h"
 #include "registry/node.h"
 #include "registry/stat.h"
 
@@ -50,7 +51,22 @@ struct Remove {
     std::string path;
     std::int64_t version = any_version;
 };
-using Part = std::variant<Check, Create, Set, SetAccess, Remove>;
+/// Gives a node the counters and times that it has in another tree, of which this one is a copy.
+/// The numbers of its changes stay, so nobody who watches it is told.
+struct SetStat {
+    std::string path;
+    std::int64_t children_ever = 0;  ///< never lowered: no number is given to two children
+    std::uint32_t data_version = 0;
+    std::uint32_t access_version = 0;
+    std::int64_t created_ms = 0;
+    std::int64_t changed_ms = 0;
+};
+using Part = std::variant<Check, Create, Set, SetAccess, Remove, SetStat>;
+
+/// Never done, whatever the tree holds: no version is below 0.
+inline Part impossible_part() {
+    return Check{"/", -2};
+}
 
 /// More than that no transaction has.
 inline constexpr std::size_t max_parts = 1024;
@@ -65,6 +81,7 @@ struct Asker {
     std::span<const std::string_view> identities = {};  ///< SCHEME:ID each (access.h)
     std::uint64_t at = 0;     ///< the number of this change: greater than any before
     std::int64_t now_ms = 0;  ///< since 1970
+    std::size_t most_data_bytes = max_data_bytes;  ///< that it may give a node
 };
 
 /// What became of one part.

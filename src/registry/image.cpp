@@ -204,7 +204,8 @@ bool ImageReader::add(std::string_view piece) {
         if (taken == 0) break;
         bytes.remove_prefix(taken);
     }
-    rest_ = std::string(bytes);
+    // A long node comes in many pieces: what is there of it is not copied again with each.
+    if (!copied || bytes.size() < rest_.size()) rest_ = std::string(bytes);
     return !failed_;
 }
 

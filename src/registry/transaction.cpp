@@ -141,9 +141,7 @@ std::optional<Error> Transaction::take(const Set& part, PartDone& done) {
     const Node* node = nullptr;
     if (auto wrong = look_up(part.path, may_write, node)) return wrong;
     if (is_other(part.version, node->version)) return other_version(part.path, node->version);
-    if (part.data.size() > max_data_bytes) {
-        return problem(ErrorCode::too_large, part.path, "a node has at most 1,000,000 bytes");
-    }
+    if (auto excess = find_excess_in_data(part.path, part.data)) return excess;
     if (!has_room(part.data.size(), view(node->data).size())) {
         return problem(ErrorCode::too_large, part.path, "there is no room for more data");
     }
@@ -180,6 +178,25 @@ std::optional<Error> Transaction::take(const SetAccess& part, PartDone& done) {
     return std::nullopt;
 }
 
+std::optional<Error> Transaction::take(const SetStat& part, PartDone& done) {
+    const Node* node = nullptr;
+    if (auto wrong = look_up(part.path, may_administer, node)) return wrong;
+    if (part.children_ever < 0) {
+        return problem(ErrorCode::bad_argument, part.path, "children are numbered from 0 on");
+    }
+    done = {.path = {}, .version = part.data_version, .created_at = node->created_at};
+    tree_.change(part.path, [&](Node& changed) {
+        changed.children_ever =
+            std::max(changed.children_ever, static_cast<std::uint64_t>(part.children_ever));
+        changed.version = part.data_version;
+        changed.access_version = part.access_version;
+        changed.created_ms = part.created_ms;
+        changed.changed_ms = part.changed_ms;
+        done.stat = stat_of(changed);
+    });
+    return std::nullopt;
+}
+
 std::optional<Error> Transaction::take(const Remove& part, PartDone&) {
     if (auto wrong = find_problem_in_path(part.path)) return wrong;
     if (part.path == "/") return Error{ErrorCode::bad_argument, "the root can't be removed"};
@@ -205,9 +222,7 @@ std::optional<Error> Transaction::take(const Create& part, PartDone& done) {
     if (owned && asker_.session == 0) {
         return problem(ErrorCode::session_lost, part.path, "there is no session to go with");
     }
-    if (part.data.size() > max_data_bytes) {
-        return problem(ErrorCode::too_large, part.path, "a node has at most 1,000,000 bytes");
-    }
+    if (auto excess = find_excess_in_data(part.path, part.data)) return excess;
     if (auto wrong = find_problem_in(part.access)) return wrong;
     Node node;
     node.data = make_text(part.data.view());
@@ -217,6 +232,15 @@ std::optional<Error> Transaction::take(const Create& part, PartDone& done) {
     node.lifetime = part.lifetime;
     if (part.lifetime == Lifetime::expiring) node.expires_after_ms = part.expires_after_ms;
     return make(part.path, part, std::move(node), done);
+}
+
+std::optional<Error> Transaction::find_excess_in_data(std::string_view path,
+                                                      const Payload& data) const {
+    if (data.size() <= asker_.most_data_bytes) return std::nullopt;
+    return problem(ErrorCode::too_large, path,
+                   data.size() > max_data_bytes
+                       ? "a node has at most 16 MiB"
+                       : "a node has at most 1,000,000 bytes until all members are updated");
 }
 
 bool Transaction::has_room(std::size_t bytes, std::size_t former) const {

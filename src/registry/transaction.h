@@ -28,6 +28,7 @@ public:
     std::optional<Error> take(const Set& part, PartDone& done);
     std::optional<Error> take(const SetAccess& part, PartDone& done);
     std::optional<Error> take(const Remove& part, PartDone& done);
+    std::optional<Error> take(const SetStat& part, PartDone& done);
 
     const Tree& tree() const { return tree_; }
 
@@ -39,6 +40,7 @@ public:
 private:
     /// The node, if it is there and the asker may do that with it.
     std::optional<Error> look_up(std::string_view path, Right right, const Node*& node) const;
+    std::optional<Error> find_excess_in_data(std::string_view path, const Payload& data) const;
     /// Whether a node may take so many bytes where it took `former`.
     bool has_room(std::size_t bytes, std::size_t former = 0) const;
     std::optional<Error> make(std::string_view path, const Create& how, Node node, PartDone& done);

@@ -5,6 +5,13 @@
 
 namespace quorate::registry {
 
+/// The versions alone don't tell: SetStat may have put them back.
+bool Tree::is_untouched() const {
+    const Node& root = *root_;
+    return root.children_ever == 0 && root.version == 0 && root.access_version == 0 &&
+           root.changed_at == 0 && !root.access && root.created_ms == 0 && root.changed_ms == 0;
+}
+
 std::size_t Tree::bytes() const {
     return is_untouched() ? 0 : image_bytes(*root_);
 }

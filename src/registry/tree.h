@@ -24,10 +24,8 @@ public:
     explicit Tree(Shared<Node> root) : root_(std::move(root)) {}
 
     const Node& root() const { return *root_; }
-    /// Nothing was ever put into it.
-    bool is_untouched() const {
-        return root_->children_ever == 0 && root_->version == 0 && root_->access_version == 0;
-    }
+    /// It is like a new one in all respects.
+    bool is_untouched() const;
     /// As it is written (image.h); 0 for one that is untouched, which needn't be.
     std::size_t bytes() const;
     /// Null: there is none.

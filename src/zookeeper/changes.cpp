@@ -24,6 +24,11 @@ struct PartRead {
     registry::Part part;
 };
 
+bool is_setting(Operation operation) {
+    return operation == Operation::set_data || operation == Operation::set_access ||
+           operation == Operation::set_stat;
+}
+
 registry::Lifetime lifetime_of(std::int32_t mode) {
     switch (mode) {
         case ephemeral:
@@ -111,18 +116,20 @@ PartRead read_part(Operation operation, RecordReader& reader, const ClientRights
             read.part = registry::Check{std::move(path), version};
             break;
         }
+        case Operation::set_stat:
+            read.part = registry::SetStat{std::string(reader.string()),
+                                          reader.long_number(),
+                                          static_cast<std::uint32_t>(reader.number()),
+                                          static_cast<std::uint32_t>(reader.number()),
+                                          reader.long_number(),
+                                          reader.long_number()};
+            break;
         default:
             return {Code::unreadable, {}};
     }
     if (reader.broken()) return {Code::unreadable, {}};
-    const bool writes = operation == Operation::set_data || operation == Operation::set_access;
-    if (writes && seen.is_fixed(path_of(read.part))) read.refused = Code::no_access;
+    if (is_setting(operation) && seen.is_fixed(path_of(read.part))) read.refused = Code::no_access;
     return read;
-}
-
-/// Never done, whatever came before: no version is below 0.
-registry::Part impossible_part() {
-    return registry::Check{"/", -2};
 }
 
 Changes read_several(RecordReader& reader, const ClientRights& rights, const SeenTree& seen) {
@@ -148,7 +155,7 @@ Changes read_several(RecordReader& reader, const ClientRights& rights, const See
         changes.refused = read.refused;
         changes.operations.push_back(operation);
         changes.parts.push_back(read.refused == Code::ok ? std::move(read.part)
-                                                         : impossible_part());
+                                                         : registry::impossible_part());
     }
     // How many more there were is told, too.
     while (changes.refused != Code::ok && !changes.parts.empty()) {
@@ -171,8 +178,7 @@ bool has_stat(Operation operation) {
 void write_done(Operation operation, const registry::PartDone& done, std::size_t more_children,
                 RecordWriter& writer) {
     if (operation == Operation::create || has_stat(operation)) writer.bytes(done.path);
-    if (has_stat(operation) || operation == Operation::set_data ||
-        operation == Operation::set_access) {
+    if (has_stat(operation) || is_setting(operation)) {
         write_stat(done.stat, more_children, writer);
     }
 }
@@ -201,6 +207,7 @@ bool is_change(Operation operation) {
         case Operation::remove:
         case Operation::set_data:
         case Operation::set_access:
+        case Operation::set_stat:
         case Operation::several:
         case Operation::create_and_stat:
         case Operation::create_container:
@@ -229,7 +236,7 @@ Code write_outcome(const Changes& changes, const registry::Outcome& outcome,
         return node != nullptr ? seen.own_children(*node, path) : 0;
     };
     const bool is_refused = changes.refused != Code::ok;
-    if (changes.is_answered()) return changes.refused;
+    if (is_refused && changes.is_answered()) return changes.refused;
     Code failed = outcome.error ? code_of(outcome.error->code) : Code::ok;
     if (is_refused && outcome.failed + 1 == changes.parts.size()) failed = changes.refused;
     if (!changes.is_several()) {

@@ -18,14 +18,14 @@ namespace quorate::zookeeper {
 struct Changes {
     Operation operation = Operation::create;
     std::vector<Operation> operations;  ///< one a part
-    std::vector<registry::Part> parts;
+    std::vector<registry::Part> parts;  ///< what the store is asked for
     /// Why the last part, or the whole, can't be done whatever the tree holds; there is no later
     /// one.
     Code refused = Code::ok;
 
     bool is_several() const { return operation == Operation::several; }
     /// Nobody has to be asked.
-    bool is_answered() const { return refused != Code::ok && (!is_several() || parts.empty()); }
+    bool is_answered() const { return parts.empty(); }
 };
 
 bool is_change(Operation operation);

@@ -41,6 +41,7 @@ enum class Operation : std::int32_t {
     set_watches_of_all_kinds = 105,
     add_watch = 106,
     who_am_i = 107,
+    set_stat = 1001,  ///< not ZooKeeper's, but our own: registry::SetStat
 };
 
 /// What stands in the header of an answer.
@@ -96,6 +97,8 @@ inline Code code_of(ErrorCode code) {
             return Code::ephemeral_parent;
         case ErrorCode::session_lost:
             return Code::session_over;
+        case ErrorCode::refused:  // by a group that has older members
+            return Code::unknown_operation;
         default:
             return Code::bad_arguments;
     }

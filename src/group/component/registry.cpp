@@ -167,8 +167,7 @@ std::optional<Error> problem_of(const registry::Part& part) {
             if (auto problem = registry::find_problem_in_path(path)) return problem;
             if constexpr (requires { one.data.size(); }) {
                 if (one.data.size() > registry::max_data_bytes) {
-                    return Error{ErrorCode::too_large,
-                                 "a node has at most 1,000,000 bytes of data"};
+                    return Error{ErrorCode::too_large, "a node has at most 16 MiB of data"};
                 }
             }
             return std::nullopt;

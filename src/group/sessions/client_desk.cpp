@@ -41,6 +41,7 @@ void ClientDesk::asked(io::ClientRequests& requests) {
             // What ends a link is on its way to whoever has asked.
             if (!is_served(turn)) continue;
             key = turn.session;
+            if (change != nullptr) replace_if_refused(*change, lines_[key]);
         }
         Line& line = lines_[key];
         line.waiting.push_back(std::move(command));
@@ -53,6 +54,16 @@ bool ClientDesk::is_served(const consensus::Turn& turn) const {
     const consensus::Client* client =
         group_.machine ? group_.machine->clients().find(turn.session) : nullptr;
     return client != nullptr && client->link == turn.link;
+}
+
+/// A change that does nothing takes its turn, so that those behind it have theirs. The level only
+/// grows: what may go into the log by this member's may do so by the leader's.
+void ClientDesk::replace_if_refused(consensus::ChangeRegistry& change, Line& line) const {
+    auto refusal = consensus::find_refusal_of(change, group_.machine->level());
+    if (!refusal) return;
+    line.refusals.emplace(change.client->number, std::move(*refusal));
+    change.parts = {registry::impossible_part()};
+    change.identities.clear();
 }
 
 void ClientDesk::begin_anew() {
@@ -96,8 +107,11 @@ void ClientDesk::take(const consensus::ClientChanged& effect) {
     }
     line.progress_at = context_.now();
     line.standstills = 0;
-    if (line.waiting.empty()) lines_.erase(found);
     news_.changed.push_back(effect);
+    if (auto refusal = line.refusals.extract(effect.turn.number)) {
+        news_.changed.back().outcome = std::move(refusal.mapped());
+    }
+    if (line.waiting.empty()) lines_.erase(found);
 }
 
 void ClientDesk::take(const consensus::ClientEnded& effect) {

@@ -7,12 +7,14 @@
 //
 // The group does each change of a client once and in its turn (consensus/clients.h): so whatever
 // may have been lost is proposed again, all of it, in its order. Confirmations of sessions are
-// asked for until they come. One loop owns it; until somebody serves, it does nothing.
+// asked for until they come. So nothing may be proposed that is dropped each time, or its session
+// would wait for ever. One loop owns it; until somebody serves, it does nothing.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
@@ -63,11 +65,14 @@ private:
         bool is_unsent = false;  ///< stands among those that have more to send
         Nanos progress_at{};
         int standstills = 0;  ///< since then, after which all was sent again
+        /// By the number of their turn: the outcomes of changes that the log can't take.
+        std::map<std::uint64_t, registry::Outcome> refusals;
     };
     using Lines = std::unordered_map<std::uint64_t, Line>;
 
     /// By that link, as far as this member knows.
     bool is_served(const consensus::Turn& turn) const;
+    void replace_if_refused(consensus::ChangeRegistry& change, Line& line) const;
     void send_again(std::uint64_t key, Line& line);
     void has_more(std::uint64_t key, Line& line);
     void notice_losses();

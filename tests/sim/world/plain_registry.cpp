@@ -61,6 +61,15 @@ struct OnList {
         done.version = node->version;
         return true;
     }
+    bool operator()(const registry::SetStat& part) {
+        PlainNode* node = find(part.path == "/" ? "" : part.path, registry::may_administer);
+        if (node == nullptr || part.children_ever < 0) return false;
+        const auto children_ever = static_cast<std::uint64_t>(part.children_ever);
+        if (node->children_ever < children_ever) node->children_ever = children_ever;
+        node->access_version = part.access_version;
+        done.version = node->version = part.data_version;
+        return true;
+    }
     bool operator()(const registry::Remove& part) {
         const auto node = nodes.find(part.path);
         if (node == nodes.end() || is_other(part.version, node->second.version)) return false;
