@@ -173,6 +173,9 @@ struct MemberOptions {
     /// GroupStatus::lease_until, unless this component resigns or leaves. So LeaseChanged warns of a
     /// hand-over, and Group::resign() lets it go on.
     bool keeps_lease = false;
+    /// For a durable group whose size changes while members are started. A member that finds the group full waits
+    /// for a place, and is not refused. It takes the group's size, whatever its own GroupSpec::size is.
+    bool waits_for_place = false;
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 

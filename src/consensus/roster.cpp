@@ -25,7 +25,7 @@ std::uint32_t StateMachine::witnesses() const {
 
 bool StateMachine::has_room_for(const MemberRecord& member) const {
     if (roster_.size() >= max_roster) return false;
-    return member.role == Role::observer || deployed() < spec().size;
+    return member.role == Role::observer || deployed() < places();
 }
 
 std::uint16_t StateMachine::level_of_all() const {

@@ -122,7 +122,7 @@ void fill_seats(const StateMachine& machine, const SeatView& view, const Seating
     for (const MemberRecord& member : machine.roster()) {
         if (!may_sit(member, view)) continue;
         const MemberId candidate = member.id;
-        if (voters.size() < machine.spec().seats()) {
+        if (voters.size() < std::min(machine.places(), machine.spec().max_voters)) {
             seating.seat(voters, [&](auto& taken) { taken.push_back(candidate); });
             continue;
         }

@@ -14,6 +14,10 @@ std::uint32_t StateMachine::wanted_seats() const {
     return wanted.seats();
 }
 
+std::uint32_t StateMachine::places() const {
+    return spec().size == 1 && wanted_seats() == 2 ? 2 : spec().size;
+}
+
 std::optional<Error> StateMachine::find_problem_in(const Resize& command) const {
     if (growing_ && command.size != spec().size && command.size != growing_->size) {
         return Error{ErrorCode::would_block,
@@ -29,13 +33,16 @@ std::optional<Error> StateMachine::find_problem_in(const Resize& command) const 
     GroupSpec wanted = spec();
     wanted.size = command.size;
     // From the greater size on a quorum takes more voters; who comes later can't be one of them, as
-    // it is let in by that quorum.
-    if (wanted.seat_floor() > spec().seats()) {
+    // it is let in by that quorum. The second member of a pair may come early: it can found nothing
+    // without the first. Two that came early would be a majority of three.
+    const bool becomes_pair = level_ >= 2 && command.size == 2;
+    if (wanted.seat_floor() > spec().seats() && !becomes_pair) {
         return Error{ErrorCode::bad_argument,
                      "a group of " + std::to_string(wanted.size) + " decides with " +
                          std::to_string(wanted.seat_floor()) +
                          " voters from the first moment on, and this one has " +
-                         std::to_string(spec().seats()) + " seats: grow in steps (2 to 3, 3 to 5)"};
+                         std::to_string(spec().seats()) +
+                         " seats: grow in steps (1 to 2, 2 to 3, 3 to 5)"};
     }
     if (witnesses() > max_witnesses(wanted)) {
         return Error{ErrorCode::bad_argument,

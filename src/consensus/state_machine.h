@@ -225,7 +225,7 @@ public:
     /// changed. Polls whose outcome became certain close in the same call, after the effect that
     /// decided them (an opened poll may close at once; a leave may close several, by poll id).
     /// Commands of members outside the roster are rejected or ignored, never fatal. So is a Join
-    /// for which there is no place: at most spec().size members that are no observers are in the
+    /// for which there is no place: at most places() members that are no observers are in the
     /// roster.
     Effects apply(std::uint64_t index, const Payload& command);
 
@@ -250,6 +250,9 @@ public:
     std::uint32_t coming_size() const;
     /// The seats there are to be, by that size.
     std::uint32_t wanted_seats() const;
+    /// How many members that are no observers may be in: the size. A group of one that grows has a
+    /// second place ahead of its size, as no quorum of two can be had without it.
+    std::uint32_t places() const;
     /// How many of the roster count towards the deployment's size (no observers).
     std::uint32_t deployed() const;
     std::uint32_t witnesses() const;

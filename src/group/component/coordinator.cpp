@@ -55,6 +55,11 @@ std::optional<Error> find_problem_in_join(const std::string& component, const st
                            "no observer: data_dir"
                          : "data_dir is for durable groups: set durable in the spec"};
     }
+    if (options.waits_for_place && !spec.durable) {
+        // A volatile member founds anew by the size that it came with (rule 1).
+        return Error{ErrorCode::bad_argument,
+                     "waits_for_place is for durable groups: set durable in the spec"};
+    }
     return find_problem(options);
 }
 

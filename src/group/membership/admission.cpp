@@ -97,7 +97,7 @@ void Admission::consider(MemberId id, std::uint64_t run, const wire::JoinRequest
     };
     reply.answer = wire::JoinReply::Answer::pending;
     if (const auto difference = find_difference_in(request.spec)) {
-        refuse(group + " has agreed on another specification: " + *difference);
+        refuse(group + std::string(other_specification) + *difference);
         context_.story("refuses " + request.self.name + ": " + reply.reason);
         return;
     }
@@ -128,11 +128,11 @@ void Admission::consider(MemberId id, std::uint64_t run, const wire::JoinRequest
         }
     }
     const bool counts = request.self.role != Role::observer && !comes_back;
-    if (counts && group_.machine->deployed() >= spec.size) {
+    if (counts && group_.machine->deployed() >= group_.machine->places()) {
         if (all_heard_since(must_be_heard_since,
                             [](Role role) { return role != Role::observer; })) {
-            refuse("group_full: " + group + " is deployed with " + std::to_string(spec.size) +
-                   " members and all of them are alive");
+            refuse(std::string(group_full) + group + " is deployed with " +
+                   std::to_string(spec.size) + " members and all of them are alive");
         }
         return;
     }

@@ -276,6 +276,7 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     const GroupSpec& ours = context_.options.spec;
     const bool same_but_size = differ_in_size_alone(reply.spec, ours);
     if (same_but_size && !joining_.is_under_way()) sizes_.consider_greater(reply);
+    if (same_but_size && reply.standing.quorum) joining_.note_size(reply);
     const Peer& peer = peers_.answered(from.sender, reply.standing, reply.spec == ours,
                                        same_but_size, context_.now());
     if (!there) peers_.greet(reply.self.endpoint, context_.now());

@@ -72,7 +72,9 @@ void Joining::ask_again() {
     if (endpoint.empty()) return;
     // The same nonce for all tries: an answer may take longer than the next one.
     const std::uint64_t nonce = target_ ? target_->nonce : context_.random.next();
+    const bool waits = target_ && target_->waits;
     target_ = Target{group_.incarnation(), endpoint, nonce, context_.now(), base::never};
+    target_->waits = waits;
     send_request();
 }
 
@@ -91,7 +93,8 @@ std::string Joining::find_leader_endpoint() const {
 }
 
 void Joining::send_request() {
-    const wire::JoinRequest request{post_.introduction(), context_.options.spec, target_->nonce};
+    wire::JoinRequest request{post_.introduction(), context_.options.spec, target_->nonce};
+    if (wanted_size_ != 0) request.spec.size = wanted_size_;
     const bool inside = group_.raft != nullptr;
     // Whoever answers at that endpoint: its id is known from its answer to our Hello. Where nobody
     // does (the leader we were told of may be gone), any member of the incarnation redirects us.
@@ -125,6 +128,21 @@ void Joining::reached(const std::string& endpoint) {
     }
 }
 
+void Joining::note_size(const wire::HelloReply& reply) {
+    if (!context_.options.member.waits_for_place) return;
+    wanted_size_ = std::max(reply.spec.size, reply.standing.other_size);
+}
+
+/// The size may have changed since it was noted: the next answer to a Hello tells.
+bool Joining::waits_after(const std::string& refusal) {
+    if (!context_.options.member.waits_for_place) return false;
+    if (!refusal.starts_with(group_full)) {
+        return wanted_size_ != 0 && refusal.find(other_specification) != std::string::npos;
+    }
+    if (!std::exchange(target_->waits, true)) context_.story("waits for a place: " + refusal);
+    return true;
+}
+
 std::optional<std::string> Joining::answered(const wire::Header& from,
                                              const wire::JoinReply& reply) {
     if (!target_ || reply.nonce != target_->nonce) {
@@ -151,7 +169,9 @@ std::optional<std::string> Joining::answered(const wire::Header& from,
             if (!inside) target_->endpoint.clear();
             break;
         case Answer::refused:
-            return reply.reason;
+            if (!waits_after(reply.reason)) return reply.reason;
+            target_->since = context_.now();
+            break;
     }
     return std::nullopt;
 }

@@ -80,6 +80,9 @@ public:
     /// Somebody answers at that endpoint, and can be asked now.
     void reached(const std::string& endpoint);
 
+    /// A member that decides has answered a Hello, and its spec differs in its size at most.
+    void note_size(const wire::HelloReply& reply);
+
     /// Why this member may not come in, if that is the answer.
     std::optional<std::string> answered(const wire::Header& from, const wire::JoinReply& reply);
 
@@ -98,6 +101,7 @@ private:
         Nanos since{};
         Nanos ask_at{};
         bool asked_there = false;  ///< at that endpoint, not somebody who knows of it
+        bool waits = false;        ///< for a place, and has said so
     };
     bool decides(const Peer& peer) const;
     void give_up_hope();
@@ -105,6 +109,7 @@ private:
     void take_another_id();
     std::string find_leader_endpoint() const;
     void send_request();
+    bool waits_after(const std::string& refusal);
 
     Context& context_;
     const GroupState& group_;
@@ -113,6 +118,7 @@ private:
     Promises& promises_;
     Enter enter_;
     std::optional<Target> target_;
+    std::uint32_t wanted_size_ = 0;    ///< with waits_for_place: of newcomers; 0: not known
     raft::SnapshotAssembly arriving_;  ///< the state that lets this member in
     IncarnationId arriving_from_;      ///< whose state that is; terms of others say nothing here
 };

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "group/core/context.h"
 #include "group/core/group_state.h"
@@ -18,6 +19,10 @@ inline bool differ_in_size_alone(GroupSpec a, const GroupSpec& b) {
     a.size = b.size;
     return a == b;
 }
+
+// A refusal is a sentence. Members of every version know these two by their words.
+inline constexpr std::string_view group_full = "group_full: ";
+inline constexpr std::string_view other_specification = " has agreed on another specification: ";
 
 class Sizes {
 public:

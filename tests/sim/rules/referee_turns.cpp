@@ -349,7 +349,8 @@ void Referee::look_at_state(Process& process) {
     const raft::Index index = commands_.applied_by(process.life);
     membership_.applied(process.life, index);
     const consensus::StateMachine& machine = *process.loop->machine();
-    if (machine.deployed() > machine.spec().size) {
+    const bool becomes_pair = machine.spec().size == 1 && machine.coming_size() == 2;
+    if (machine.deployed() > (becomes_pair ? 2 : machine.spec().size)) {
         broken("at most N members are admitted",
                process.label() + " has " + std::to_string(machine.deployed()) + " of " +
                    std::to_string(machine.spec().size) + " in its roster");

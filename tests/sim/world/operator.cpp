@@ -14,7 +14,7 @@ void Operator::begin() {
         return;
     }
     const Nanos at = random_.between(1s, 40s);
-    if (grows() && random_.one_in(2)) {
+    if (grows() && profile.spec.size > 1 && random_.one_in(2)) {
         world_.scheduler().after(at, [this] { lose_one(); });
     } else {
         world_.scheduler().after(at, [this] { resize(); });
@@ -58,6 +58,7 @@ void Operator::resize() {
     }
     if (grows()) {
         world_.set_size(size);
+        if (world_.profile().spec.size == 1) start_the_new();  // it grows only with the second
     } else {
         retire();
     }

@@ -81,7 +81,11 @@ void draw_weather(base::Random& random, Profile& profile) {
 /// old one is within those that stay).
 void draw_resizing(base::Random& random, Profile& profile) {
     const std::uint32_t size = profile.spec.size;
-    if (size < 2 || profile.machines != size || profile.spec.max_voters < 7) return;
+    if (profile.machines != size || profile.spec.max_voters < 7) return;
+    if (size == 1) {
+        profile.resize_to = profile.machines = 2;
+        return;
+    }
     const std::uint32_t least = profile.spec.seat_floor();
     if (random.one_in(3) && least < size) {
         profile.resize_to = size - 1 - static_cast<std::uint32_t>(random.below(size - least));

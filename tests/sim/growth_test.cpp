@@ -1,0 +1,110 @@
+// A group of one that grows, and members that are started before there is a place for them. Each
+// story is played with several seeds, and the referee looks on.
+#include <gtest/gtest.h>
+
+#include "tests/sim/small_world.h"
+
+namespace quorate::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+class GrowingGroup : SmallWorld {
+public:
+    GrowingGroup(std::uint64_t seed, std::uint32_t size, std::uint32_t later, bool durable)
+        : SmallWorld(profile_of(size, later, durable), seed) {
+        world_.on_exit = [this](Node) { ++ended; };
+        for (Node node = 0; node < size; ++node) world_.start(node);
+        run_for(3s);
+        world_.submit(*world_.process(0), io::SendTransaction{0, {registry::Create{"/kept"}}});
+        run_for(1s);
+        world_.set_size(later);
+        world_.deploy(later);
+    }
+    using SmallWorld::run_for;
+    World& world() { return world_; }
+
+    void resize(Node at, std::uint32_t size) {
+        world_.submit(*world_.process(at), io::AskForSize{0, size});
+    }
+    const GroupStatus& status(Node node) { return world_.process(node)->mailbox.status(); }
+    bool has_the_data(Node node) {
+        return world_.process(node)->mailbox.registry().find("/kept") != nullptr;
+    }
+
+    int ended = 0;
+
+private:
+    static Profile profile_of(std::uint32_t size, std::uint32_t later, bool durable) {
+        Profile profile = group_of(size, durable);
+        profile.machines = profile.resize_to = profile.anchors = later;
+        profile.member.waits_for_place = durable;
+        return profile;
+    }
+};
+
+TEST(GroupOfOne, grows_to_two_once_the_second_is_there) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        SCOPED_TRACE(seed);
+        GrowingGroup group(seed, 1, 2, seed % 2 == 0);
+        group.resize(0, 2);
+        group.run_for(2s);
+        ASSERT_EQ(group.status(0).size, 1U);
+        ASSERT_TRUE(group.status(0).quorum) << "it goes on alone meanwhile";
+        group.world().start(1);
+        group.run_for(3s);
+        ASSERT_EQ(group.status(1).size, 2U);
+        ASSERT_TRUE(group.has_the_data(1));
+        group.world().kill(1);
+        group.run_for(3s);
+        ASSERT_FALSE(group.status(0).quorum) << "from now on it takes both";
+    }
+}
+
+TEST(GroupOfOne, grows_to_three_whoever_is_killed_on_the_way) {
+    for (std::uint64_t seed = 1; seed <= 24; ++seed) {
+        SCOPED_TRACE(seed);
+        GrowingGroup group(seed, 1, 3, true);
+        group.world().start(1);
+        group.world().start(2);
+        group.run_for(1s);
+        group.resize(0, 2);
+        group.run_for(seed * 13ms);
+        const Node victim = seed % 3;
+        group.world().kill(victim, seed % 2 == 0);
+        group.world().start(victim);
+        for (int asked = 0; asked < 20 && group.status(0).size < 3; ++asked) {
+            group.run_for(1s);
+            group.resize(0, std::min(group.status(0).size + 1, 3U));
+        }
+        group.run_for(3s);
+        ASSERT_EQ(group.ended, 0);
+        for (Node node = 0; node < 3; ++node) {
+            ASSERT_EQ(group.status(node).may_fail, 1U) << node;
+            ASSERT_TRUE(group.has_the_data(node)) << node;
+        }
+    }
+}
+
+TEST(MemberWithoutAPlace, waits_for_one_and_so_does_whose_place_it_takes) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        SCOPED_TRACE(seed);
+        GrowingGroup group(seed, 3, 4, true);
+        group.world().start(3);
+        group.run_for(11s);
+        ASSERT_FALSE(group.status(3).incarnation);
+        group.world().kill(2);
+        group.run_for(3s);
+        ASSERT_TRUE(group.has_the_data(3));
+        group.world().start(2);
+        group.run_for(3s);
+        group.resize(0, 4);
+        group.run_for(3s);
+        ASSERT_EQ(group.ended, 0);
+        ASSERT_EQ(group.status(2).members.size(), 4U);
+        ASSERT_EQ(group.status(2).may_fail, 1U);
+    }
+}
+
+}  // namespace
+}  // namespace quorate::sim
