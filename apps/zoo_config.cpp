@@ -1,300 +1,203 @@
 #include "zoo_config.h"
 
 #include <algorithm>
-#include <charconv>
+#include <filesystem>
 #include <fstream>
 #include <iomanip>
-#include <map>
-#include <optional>
-#include <string_view>
+
+#include "zoo_refusals.h"
+#include "zoo_settings.h"
 
 namespace quorate::apps {
 
 namespace {
 
-constexpr std::string_view blanks = " \t\r\f";
 constexpr int longest_id = 100;
-
-std::string_view trim(std::string_view text) {
-    const std::size_t begin = text.find_first_not_of(blanks);
-    if (begin == text.npos) return {};
-    return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
-}
-
-std::vector<std::string_view> split(std::string_view text, char at) {
-    std::vector<std::string_view> parts;
-    for (std::size_t end = text.find(at); end != text.npos; end = text.find(at)) {
-        parts.push_back(trim(text.substr(0, end)));
-        text.remove_prefix(end + 1);
-    }
-    parts.push_back(trim(text));
-    return parts;
-}
-
-template <class Number>
-std::optional<Number> whole_number(std::string_view text) {
-    Number number{};
-    const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-    if (error != std::errc() || end != text.end()) return std::nullopt;
-    return number;
-}
-
-using Settings = std::map<std::string, std::string, std::less<>>;
-
-/// NAME=VALUE or NAME: VALUE, as Java's property files have them. The last one of a name holds.
-Settings settings_in(std::string_view text) {
-    Settings settings;
-    for (const std::string_view line : split(text, '\n')) {
-        if (line.empty() || line.front() == '#' || line.front() == '!') continue;
-        const std::size_t end = std::min(line.find_first_of("=:"), line.size());
-        const std::string_view value = line.substr(std::min(end + 1, line.size()));
-        settings.insert_or_assign(std::string(trim(line.substr(0, end))), std::string(trim(value)));
-    }
-    return settings;
-}
-
-/// HOST:PORT; a host of IPv6 stands in brackets.
-struct Address {
-    std::string host;
-    std::uint16_t port = 0;
-    std::string text() const { return host + ':' + std::to_string(port); }
-};
-
-/// One `server.N`.
-struct Server {
-    std::string id;
-    std::string host;
-    std::uint16_t port = 0;
-    std::uint16_t election_port = 0;  ///< as clients are told of it; nobody listens there
-    bool observes = false;
-    std::optional<Address> clients = {};
-
-    std::string endpoint() const { return "tcp://" + host + ':' + std::to_string(port); }
-};
-
-std::string take_host(std::string_view& text) {
-    std::size_t end = text.starts_with('[') ? text.find(']') + 1 : text.find(':');
-    end = std::min(end, text.size());
-    std::string host(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-    return host;
-}
-
-/// [HOST:]PORT
-std::optional<Address> client_address(std::string_view text, const std::string& host) {
-    const std::size_t colon = text.rfind(':');
-    const auto port =
-        whole_number<std::uint16_t>(colon == text.npos ? text : text.substr(colon + 1));
-    if (!port) return std::nullopt;
-    return Address{colon == text.npos ? host : std::string(text.substr(0, colon)), *port};
-}
-
-/// HOST:PORT:PORT[:ROLE][;[HOST:]CLIENTPORT]
-std::optional<Server> server_in(std::string id, std::string_view text) {
-    Server server;
-    server.id = std::move(id);
-    const std::size_t semicolon = text.find(';');
-    std::string_view quorum = trim(text.substr(0, semicolon));
-    server.host = take_host(quorum);
-    const std::vector<std::string_view> rest = split(quorum, ':');
-    if (server.host.empty() || rest.size() < 2 || rest.size() > 3) return std::nullopt;
-    const auto port = whole_number<std::uint16_t>(rest[0]);
-    const auto election_port = whole_number<std::uint16_t>(rest[1]);
-    const std::string_view role = rest.size() == 3 ? rest[2] : "participant";
-    server.observes = role == "observer";
-    if (!port || !election_port || (!server.observes && role != "participant")) {
-        return std::nullopt;
-    }
-    server.port = *port;
-    server.election_port = *election_port;
-    if (semicolon == text.npos) return server;
-    server.clients = client_address(trim(text.substr(semicolon + 1)), server.host);
-    if (!server.clients) return std::nullopt;
-    return server;
-}
-
-bool is_any_address(const std::string& host) {
-    return host == "0.0.0.0" || host == "[::]" || host == "*";
-}
 
 Error wrong(const std::string& sentence) {
     return {ErrorCode::bad_argument, sentence};
 }
 
-/// Takes settings one by one; those that nobody took are not known.
-class Reading {
-public:
-    explicit Reading(Settings settings) : settings_(std::move(settings)) {}
-
-    std::string take(std::string_view name) {
-        const auto found = settings_.find(name);
-        if (found == settings_.end()) return {};
-        std::string value = std::move(found->second);
-        settings_.erase(found);
-        return value;
-    }
-    template <class Number>
-    void take(std::string_view name, Number& into) {
-        const std::string text = take(name);
-        if (text.empty()) return;
-        const auto number = whole_number<Number>(text);
-        if (number) into = *number;
-        if (!number && !problem_) problem_ = wrong(std::string(name) + " is no number: " + text);
-    }
-    bool has(std::string_view name) const { return settings_.contains(name); }
-    void take_ms(std::string_view name, Duration& into) {
-        std::uint32_t ms = 0;
-        const bool is_set = settings_.contains(name) && settings_.find(name)->second != "-1";
-        if (!is_set) return void(take(name));
-        take(name, ms);
-        into = std::chrono::milliseconds(ms);
-    }
-    std::vector<Server> take_servers() {
-        constexpr std::string_view prefix = "server.";
-        std::vector<Server> servers;
-        for (auto at = settings_.lower_bound(prefix);
-             at != settings_.end() && at->first.starts_with(prefix); at = settings_.erase(at)) {
-            auto server = server_in(at->first.substr(prefix.size()), at->second);
-            if (server) {
-                servers.push_back(std::move(*server));
-            } else if (!problem_) {
-                problem_ = wrong(at->first +
-                                 " isn't HOST:PORT:PORT[:ROLE][;[HOST:]CLIENTPORT]: " + at->second);
-            }
-        }
-        return servers;
-    }
-    const std::optional<Error>& problem() const { return problem_; }
-    std::vector<std::string> unknown() const {
-        std::vector<std::string> names;
-        for (const auto& [name, value] : settings_) names.push_back(name);
-        return names;
-    }
-
-private:
-    Settings settings_;
-    std::optional<Error> problem_;
-};
-
-/// What Curator reads of the ensemble; nothing unless all tell where clients connect.
-std::string ensemble_of(const std::vector<Server>& servers) {
-    std::string text;
-    for (const Server& server : servers) {
-        if (!server.clients || is_any_address(server.clients->host)) return {};
-        text += "server." + server.id + '=' + server.host + ':' + std::to_string(server.port) +
-                ':' + std::to_string(server.election_port) +
-                (server.observes ? ":observer;" : ":participant;") + server.clients->text() + '\n';
-    }
-    return text.empty() ? text : text + "version=0";
+/// Of the file itself, or of its dynamicConfigFile, where Apache's server moves them by itself.
+Result<EnsembleConfig> take_servers(ZooSettings& settings) {
+    const std::string own_lines = settings.take_lines("server.");
+    const std::string file = settings.take("dynamicConfigFile");
+    if (file.empty()) return parse_ensemble(own_lines);
+    const std::string where = "dynamicConfigFile: ";
+    if (!own_lines.empty())
+        return wrong(where + "server.N lines stand beside it: keep one of both");
+    const auto text = read_short_file(file);
+    if (!text) return wrong(where + text.error().message);
+    ZooSettings dynamic(*text);
+    const auto ensemble = parse_ensemble(dynamic.take_lines("server."));
+    dynamic.take("version");
+    refuse_what_cannot_be_obeyed(dynamic, false);
+    if (!dynamic.rest().empty()) dynamic.refuse(dynamic.rest().begin()->first, "isn't server.N");
+    const std::optional<Error> problem = ensemble ? dynamic.problem() : ensemble.error();
+    if (problem) return wrong(where + file + ": " + problem->message);
+    if (ensemble->servers.empty()) return wrong(where + file + " names no server");
+    return ensemble;
 }
 
 /// Among several: which one this is, and who the others are.
-std::optional<Error> take_place(const std::vector<Server>& servers, const std::string& my_id,
+std::optional<Error> take_place(const std::string& my_id, bool listens_anywhere,
                                 ZooConfig& config) {
-    const auto own = std::find_if(servers.begin(), servers.end(),
-                                  [&](const Server& each) { return each.id == my_id; });
-    if (own == servers.end()) {
-        return wrong(my_id.empty() ? "dataDir has no file myid that says which server.N this is"
-                                   : "myid says " + my_id + ", and there is no server." + my_id);
+    const auto& servers = config.ensemble.servers;
+    const char* const last = my_id.data() + my_id.size();
+    const bool is_number = std::from_chars(my_id.data(), last, config.id).ptr == last;
+    if (my_id.empty()) return wrong("dataDir has no file myid that says which server.N this is");
+    if (!is_number || !servers.contains(config.id)) {
+        return wrong("myid says " + my_id + ", and there is no server." + my_id);
     }
-    config.component = "server-" + my_id;
-    config.spec.size = 0;
-    for (const Server& each : servers) {
-        if (!each.observes) ++config.spec.size;
-        if (each.id != my_id) config.member.seeds.push_back(each.endpoint());
+    const EnsembleServer& own = servers.at(config.id);
+    config.component = "server-" + std::to_string(config.id);
+    config.spec.size = config.ensemble.participants();
+    if (config.spec.size == 0) return wrong("server.N: all are observers, and none can decide");
+    for (const auto& [id, each] : servers) {
+        if (id != config.id) config.member.seeds.push_back(endpoint_of(each));
     }
-    const bool anywhere = is_any_address(own->host);
-    config.member.listen = anywhere ? "tcp://*:" + std::to_string(own->port) : own->endpoint();
-    config.member.role = own->observes ? Role::observer : Role::member;
-    if (own->clients) {
-        config.serve.port = own->clients->port;
-        const bool is_other =
-            own->clients->host != own->host && !is_any_address(own->clients->host);
-        if (is_other) config.serve.host = own->clients->host;
+    config.member.listen = endpoint_of(own);
+    if (listens_anywhere || is_any_address(own.host)) {
+        config.member.listen = "tcp://*:" + std::to_string(own.port);
+        if (!is_any_address(own.host)) config.member.advertise = endpoint_of(own);
     }
-    config.serve.ensemble = ensemble_of(servers);
+    config.member.role = own.observes ? Role::observer : Role::member;
+    config.serve.ensemble = to_string(config.ensemble);
     return std::nullopt;
 }
 
-void take_tls(Reading& reading, ServeTls& tls) {
+/// As ServeOptions has it.
+std::string host_for_clients(const std::string& host) {
+    if (is_any_address(host)) return {};
+    return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+}
+
+/// It may stand in the server's own line as well.
+void take_client_port(ZooSettings& settings, ZooConfig& config) {
+    const auto found = config.ensemble.servers.find(config.id);
+    const EnsembleServer own =
+        found != config.ensemble.servers.end() ? found->second : EnsembleServer{};
+    ServeOptions& serve = config.serve;
+    serve.tls.alone = !settings.has("clientPort") && own.client_port == 0;
+    if (own.client_port != 0) serve.port = own.client_port;
+    settings.take("clientPort", serve.port);
+    const std::string other =
+        "differs from server." + std::to_string(config.id) + ": keep one of both";
+    if (own.client_port != 0 && serve.port != own.client_port) settings.refuse("clientPort", other);
+    const std::string address = settings.take("clientPortAddress");
+    serve.host =
+        host_for_clients(is_any_address(address) || address.empty() ? own.client_host : address);
+}
+
+std::string take_password(ZooSettings& settings, const std::string& store) {
+    std::string password = settings.take(store + ".password");
+    const std::string file = settings.take(store + ".passwordPath");
+    if (file.empty()) return password;
+    const auto text = read_short_file(file);
+    if (!text) settings.refuse(store + ".passwordPath:", text.error().message);
+    return text ? text->substr(0, text->find_first_of("\r\n")) : password;
+}
+
+void take_tls(ZooSettings& settings, ServeTls& tls) {
     using Certificates = ServeTls::Certificates;
-    reading.take("secureClientPort", tls.port);
-    const std::string host = reading.take("secureClientPortAddress");
-    if (!is_any_address(host)) tls.host = host;
-    tls.key_file = reading.take("ssl.keyStore.location");
-    tls.key_password = reading.take("ssl.keyStore.password");
-    tls.trust_file = reading.take("ssl.trustStore.location");
-    tls.trust_password = reading.take("ssl.trustStore.password");
-    const std::string wanted = reading.take("ssl.clientAuth");
+    settings.take("secureClientPort", tls.port);
+    tls.host = host_for_clients(settings.take("secureClientPortAddress"));
+    if (tls.port == 0) return;
+    tls.key_file = settings.take("ssl.keyStore.location");
+    if (tls.key_file.empty()) settings.refuse("secureClientPort", "needs ssl.keyStore.location");
+    tls.key_password = take_password(settings, "ssl.keyStore");
+    tls.trust_file = settings.take("ssl.trustStore.location");
+    tls.trust_password = take_password(settings, "ssl.trustStore");
+    const std::string wanted = in_lower_case(settings.take("ssl.clientAuth"));
     if (wanted == "want") tls.certificates = Certificates::asked;
     if (wanted == "none") tls.certificates = Certificates::none;
-    // How a file is written shows in its name, and what carries TLS in Java means nothing here.
-    for (const char* name :
-         {"ssl.keyStore.type", "ssl.trustStore.type", "serverCnxnFactory", "authProvider.x509"}) {
-        reading.take(name);
+    if (tls.certificates == Certificates::needed && wanted != "need" && !wanted.empty()) {
+        settings.refuse("ssl.clientAuth", "is none of need, want and none: " + wanted);
     }
+    // How a file is written shows in its name.
+    settings.take("ssl.keyStore.type");
+    settings.take("ssl.trustStore.type");
 }
 
-}  // namespace
-
-std::string find_data_dir(const std::string& text) {
-    const Settings settings = settings_in(text);
-    const auto found = settings.find("dataDir");
-    return found == settings.end() ? std::string() : found->second;
+void take_logins(ZooSettings& settings, ServeOptions& serve) {
+    serve.super_digest = settings.take("DigestAuthenticationProvider.superDigest");
+    serve.skips_access_lists = settings.take_switch("skipACL");
+    serve.reconfigurable = settings.take_switch("reconfigEnabled");
+    std::vector<std::string> schemes = settings.take_list("enforce.auth.schemes");
+    if (!settings.take_switch("enforce.auth.enabled")) return;
+    if (schemes.empty()) settings.refuse("enforce.auth.enabled", "needs enforce.auth.schemes");
+    for (const std::string& scheme : schemes) {
+        if (scheme == "digest" || scheme == "x509" || scheme == "ip") continue;
+        settings.refuse("enforce.auth.schemes",
+                        "names " + scheme + ", and the schemes here are digest, ip and x509");
+    }
+    serve.needed_schemes = std::move(schemes);
 }
 
-Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id) {
-    Reading reading(settings_in(text));
-    ZooConfig config;
-    config.component = "server";
-    config.spec.durable = true;
-    config.spec.size = 1;
-    config.member.beacon = {};
+void take_bounds(ZooSettings& settings, ZooConfig& config) {
+    ServeOptions& serve = config.serve;
+    settings.take_ms("tickTime", serve.tick);
+    if (serve.tick <= Duration::zero()) settings.refuse("tickTime", "must be greater than 0");
+    settings.take_ms("minSessionTimeout", serve.least_timeout);
+    settings.take_ms("maxSessionTimeout", serve.most_timeout);
+    settings.take("maxClientCnxns", serve.most_per_address);
+    constexpr std::size_t most_bytes = 16 << 20;
+    settings.take("jute.maxbuffer", serve.most_request_bytes);
+    if (serve.most_request_bytes < 64 || serve.most_request_bytes > most_bytes) {
+        settings.refuse("jute.maxbuffer", "must be 64 to " + std::to_string(most_bytes));
+    }
     // Nobody has ordered messages told again: the log is for members that were away.
     config.member.kept_bytes = 8 << 20;
     // Clients make a container, and then a node in it: with the former gone meanwhile, some give
     // up.
     config.member.container_grace = std::chrono::minutes(1);
-    reading.take_ms("znode.container.checkIntervalMs", config.member.container_grace);
-    const std::string data_dir = reading.take("dataDir");
-    if (data_dir.empty()) return wrong("dataDir is missing: where the server keeps its data");
-    // Beside `myid`, and what another server may have left there.
-    config.member.data_dir = data_dir + "/quorate";
-    const std::vector<Server> servers = reading.take_servers();
-    if (!servers.empty()) {
-        if (auto problem = take_place(servers, my_id, config)) return *problem;
-    }
-    config.serve.tls.alone = !reading.has("clientPort");
-    reading.take("clientPort", config.serve.port);
-    take_tls(reading, config.serve.tls);
-    if (const std::string host = reading.take("clientPortAddress"); !host.empty()) {
-        config.serve.host = is_any_address(host) ? "" : host;
-    }
-    reading.take_ms("tickTime", config.serve.tick);
-    reading.take_ms("minSessionTimeout", config.serve.least_timeout);
-    reading.take_ms("maxSessionTimeout", config.serve.most_timeout);
-    reading.take("maxClientCnxns", config.serve.most_per_address);
-    // A group has times of its own for both.
-    reading.take("initLimit");
-    reading.take("syncLimit");
-    if (const std::string words = reading.take("4lw.commands.whitelist"); !words.empty()) {
-        config.serve.words.clear();
-        for (const std::string_view word : split(words, ',')) {
-            config.serve.words.emplace_back(word);
-        }
-    }
-    config.serve.super_digest = reading.take("DigestAuthenticationProvider.superDigest");
-    if (config.serve.tick <= Duration::zero()) return wrong("tickTime must be greater than 0");
-    if (reading.problem()) return *reading.problem();
-    config.serve.shown = {{"clientPort", std::to_string(config.serve.port)},
-                          {"dataDir", data_dir},
-                          {"maxClientCnxns", std::to_string(config.serve.most_per_address)},
-                          {"serverId", my_id.empty() ? "0" : my_id}};
-    config.unknown = reading.unknown();
-    return config;
+    settings.take_ms("znode.container.checkIntervalMs", config.member.container_grace);
 }
 
-Result<ZooConfig> read_zoo_config(const std::string& file) {
+/// Where Apache's provider for Prometheus would listen.
+std::string take_metrics(ZooSettings& settings) {
+    const std::string provider = "metricsProvider.className";
+    if (!settings.has(provider) ||
+        !settings.rest().at(provider).ends_with(".PrometheusMetricsProvider")) {
+        return {};
+    }
+    settings.take(provider);
+    std::uint16_t port = 7000;
+    settings.take("metricsProvider.httpPort", port);
+    const std::string host = settings.take("metricsProvider.httpHost");
+    return (host.empty() ? "0.0.0.0" : host) + ':' + std::to_string(port);
+}
+
+/// A server that came up empty beside them would look like one that has lost everything.
+std::optional<Error> find_apaches_data(const std::string& directory) {
+    const std::string folder = directory + "/version-2";
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end;
+         at.increment(error)) {
+        const std::string name = at->path().filename();
+        if (!name.starts_with("snapshot.") && !name.starts_with("log.")) continue;
+        return Error{
+            ErrorCode::unusable_data,
+            folder +
+                " holds the data of Apache's server, which isn't read here. Give "
+                "this server directories of its own, and bring the data over while Apache's "
+                "runs: quorate registry copy OLD_HOST:PORT NEW_HOST:PORT"};
+    }
+    if (!error || error == std::errc::no_such_file_or_directory) return std::nullopt;
+    return Error{ErrorCode::unusable_data, folder + " can't be read: " + error.message()};
+}
+
+}  // namespace
+
+bool is_any_address(const std::string& host) {
+    return host == "0.0.0.0" || host == "[::]" || host == "::" || host == "*";
+}
+
+std::string endpoint_of(const EnsembleServer& server) {
+    return "tcp://" + server.host + ':' + std::to_string(server.port);
+}
+
+Result<std::string> read_short_file(const std::string& file) {
     constexpr std::size_t most_bytes = std::size_t{1} << 20;  // /dev/zero is a file too
     std::ifstream in(file);
     std::string text(most_bytes + 1, '\0');
@@ -302,11 +205,68 @@ Result<ZooConfig> read_zoo_config(const std::string& file) {
     text.resize(static_cast<std::size_t>(in.gcount()));
     if (text.empty()) return wrong(file + " can't be read, or is empty");
     if (text.size() > most_bytes) return wrong(file + " is longer than 1 MiB");
-    std::ifstream id_file(find_data_dir(text) + "/myid");
+    return text;
+}
+
+Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id) {
+    ZooSettings settings(text);
+    ZooConfig config;
+    config.component = "server";
+    config.spec.durable = true;
+    config.spec.size = 1;
+    config.member.beacon = {};
+    config.member.waits_for_place = true;
+    const std::string data_dir = settings.take("dataDir");
+    if (data_dir.empty()) return wrong("dataDir is missing: where the server keeps its data");
+    // Beside `myid`, and what another server may have left there.
+    config.member.data_dir = data_dir + "/quorate";
+    auto ensemble = take_servers(settings);
+    if (!ensemble) return ensemble.error();
+    config.ensemble = std::move(*ensemble);
+    const bool listens_anywhere = settings.take_switch("quorumListenOnAllIPs");
+    if (!config.ensemble.servers.empty()) {
+        if (auto problem = take_place(my_id, listens_anywhere, config)) return *problem;
+    }
+    take_client_port(settings, config);
+    take_tls(settings, config.serve.tls);
+    take_logins(settings, config.serve);
+    take_bounds(settings, config);
+    config.metrics = take_metrics(settings);
+    if (auto words = settings.take_list("4lw.commands.whitelist"); !words.empty()) {
+        config.serve.words = std::move(words);
+    }
+    // A group has times of its own, and may grow from one server. As at Apache's server, its own
+    // line says whether it observes. What carries connections in Java means nothing here.
+    for (const char* name :
+         {"initLimit", "syncLimit", "standaloneEnabled", "peerType", "serverCnxnFactory"}) {
+        settings.take(name);
+    }
+    refuse_what_cannot_be_obeyed(settings, config.serve.tls.port != 0);
+    if (settings.problem()) return *settings.problem();
+    config.serve.shown = {{"clientPort", std::to_string(config.serve.port)},
+                          {"dataDir", data_dir},
+                          {"maxClientCnxns", std::to_string(config.serve.most_per_address)},
+                          {"serverId", my_id.empty() ? "0" : my_id}};
+    for (const auto& [name, value] : settings.rest()) config.unknown.push_back(name);
+    return config;
+}
+
+Result<ZooConfig> read_zoo_config(const std::string& file) {
+    const auto text = read_short_file(file);
+    if (!text) return text.error();
+    ZooSettings settings(*text);
+    const std::string data_dir = settings.take("dataDir");
+    std::ifstream id_file(data_dir + "/myid");
     std::string my_id;
     id_file >> std::setw(longest_id) >> my_id;
-    Result<ZooConfig> config = parse_zoo_config(text, my_id);
+    Result<ZooConfig> config = parse_zoo_config(*text, my_id);
     if (!config) return wrong(file + ": " + config.error().message);
+    std::error_code unknown;
+    if (std::filesystem::exists(config->member.data_dir, unknown)) return config;
+    for (const std::string& directory : {data_dir, settings.take("dataLogDir")}) {
+        if (directory.empty()) continue;
+        if (auto problem = find_apaches_data(directory)) return *problem;
+    }
     return config;
 }
 

@@ -34,5 +34,79 @@ TEST(ZooConfig, RefusesAServerWithoutItsTwoPorts) {
     EXPECT_FALSE(parse_zoo_config("dataDir=/d\nserver.1=10.0.0.1:2888:x\n", "1"));
 }
 
+/// Why a file with these further lines is refused; empty: it isn't.
+std::string refusal_of(const std::string& lines) {
+    const auto config = parse_zoo_config(servers + lines, "1");
+    return config ? std::string() : config.error().message;
+}
+
+TEST(ZooConfig, RefusesByNameWhatItCannotObey) {
+    const std::string tls = "secureClientPort=2281\nssl.keyStore.location=k.pem\n";
+    for (const std::string line :
+         {"sessionRequireClientSASLAuth=true",
+          "zookeeper.sessionRequireClientSASLAuth=TRUE",
+          "requireClientAuthScheme=sasl",
+          "sslQuorum=true",
+          "sslQuorum true",
+          "sslQuorum=maybe",
+          "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+          "quorum.auth.serverRequireSasl=true",
+          "group.1=1:2",
+          "weight.1=0",
+          "ssl.crl=true",
+          "client.portUnification=true",
+          "ssl.enabledProtocols=TLSv1.3",
+          "ssl.clientAuth=needed",
+          "enforce.auth.enabled=true",
+          "enforce.auth.enabled=ture",
+          "clientPort=2182",
+          "enforce.auth.schemes=sasl\nenforce.auth.enabled=true",
+          "jute.maxbuffer=50000000",
+          "server.3=a:2888:3888|b:2888:3888",
+          "server.x=a:2888:3888",
+          "dynamicConfigFile=/x"}) {
+        const std::string name = line.substr(0, line.find_first_of("= "));
+        EXPECT_TRUE(refusal_of(tls + line).starts_with(name)) << line << refusal_of(tls + line);
+    }
+    EXPECT_EQ(refusal_of("secureClientPort=2281"), "secureClientPort needs ssl.keyStore.location");
+}
+
+TEST(ZooConfig, TakesWhatIsSwitchedOffAndNamesWhatOnlyTunes) {
+    const auto config = parse_zoo_config(
+        std::string(servers) + "sslQuorum=False\nssl.crl=true\nsnapCount=3\nskipACL=no", "1");
+    ASSERT_TRUE(config) << config.error().message;
+    EXPECT_EQ(config->unknown, (std::vector<std::string>{"snapCount", "ssl.crl"}));
+    EXPECT_FALSE(config->serve.skips_access_lists);
+}
+
+TEST(ZooConfig, ListensWhereItSays) {
+    const auto first = parse_zoo_config(std::string(servers) + "quorumListenOnAllIPs=true", "1");
+    EXPECT_EQ(first->member.listen, "tcp://*:2888");
+    EXPECT_EQ(first->member.advertise, "tcp://10.0.0.1:2888");
+    EXPECT_EQ(first->serve.host, "");
+    const auto one = parse_zoo_config(
+        "dataDir=/d\nserver.1=[fd00::1]:2888:3888;[fd00::1]:2181\nsecureClientPort=2281\n"
+        "ssl.keyStore.location=k.pem",
+        "1");
+    EXPECT_EQ(one->member.listen, "tcp://[fd00::1]:2888");
+    EXPECT_EQ(one->serve.host, "fd00::1");
+    EXPECT_FALSE(one->serve.tls.alone);
+}
+
+TEST(ZooConfig, ReadsPropertiesAsJavaWritesThem) {
+    const auto config = parse_zoo_config(
+        "\xEF\xBB\xBF"
+        "dataDir = /d \r\n# a=\\\r\nserver.1=a\\:2888\\:3888\r\nclientPort 2190\r\n"
+        "enforce.auth.enabled: true\nenforce.auth.schemes=digest, \\\r\n  "
+        "x509\njute.maxbuffer=0x200000",
+        "1");
+    ASSERT_TRUE(config) << config.error().message;
+    EXPECT_EQ(config->member.data_dir, "/d/quorate");
+    EXPECT_EQ(config->member.listen, "tcp://a:2888");
+    EXPECT_EQ(config->serve.port, 2190);
+    EXPECT_EQ(config->serve.needed_schemes, (std::vector<std::string>{"digest", "x509"}));
+    EXPECT_EQ(config->serve.most_request_bytes, 2U << 20);
+}
+
 }  // namespace
 }  // namespace quorate::apps

@@ -1,0 +1,13 @@
+// Settings of a zoo.cfg that can't be obeyed here, and must not be ignored: they say who the
+// servers are, where they listen, or who is let in.
+#pragma once
+
+#include "zoo_settings.h"
+
+namespace quorate::apps {
+
+/// Refuses the first of them that is switched on. Takes those that ask for what is done anyway.
+/// `serves_tls`: without it, settings of TLS concern nobody.
+void refuse_what_cannot_be_obeyed(ZooSettings& settings, bool serves_tls);
+
+}  // namespace quorate::apps

@@ -1,0 +1,29 @@
+// Lists in ZooKeeper's texts, such as "1, 2" or the lines of an ensemble.
+#pragma once
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <string_view>
+
+namespace quorate::zookeeper {
+
+/// Takes what stands before the first of `separators`, and that one. Blanks around it are left out.
+inline std::string_view take_item(std::string_view& text, std::string_view separators) {
+    constexpr std::string_view blanks = " \t\r";
+    std::string_view item = text.substr(0, text.find_first_of(separators));
+    text.remove_prefix(std::min(item.size() + 1, text.size()));
+    item.remove_prefix(std::min(item.find_first_not_of(blanks), item.size()));
+    return item.substr(0, item.find_last_not_of(blanks) + 1);
+}
+
+/// Nothing: the text is more, or less, than such a number.
+template <class Number>
+std::optional<Number> number_in(std::string_view text, int base = 10) {
+    Number number{};
+    const auto [end, error] = std::from_chars(text.begin(), text.end(), number, base);
+    if (error != std::errc() || end != text.end()) return std::nullopt;
+    return number;
+}
+
+}  // namespace quorate::zookeeper
