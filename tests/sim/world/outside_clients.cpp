@@ -133,19 +133,31 @@ void OutsideClients::write(Client& client, serving::ClientStore& store) {
         parts.emplace_back(
             registry::Create{.path = client.path, .lifetime = registry::Lifetime::ephemeral});
     }
+    // Now and then a part that no log takes, or none of level 1.
+    std::optional<ErrorCode> refusal;
+    if (++client.writes % 7 == 0) {
+        parts.emplace_back(registry::Check{std::string(registry::max_path_bytes + 1, '/')});
+        refusal = ErrorCode::bad_argument;
+    } else if (client.writes % 5 == 0) {
+        const auto version = static_cast<std::uint32_t>(client.version + 10);
+        parts.emplace_back(registry::SetStat{.path = client.path, .data_version = version});
+        const consensus::StateMachine* machine = world_.find(client.server)->loop->machine();
+        if (machine == nullptr || machine->level() < 2) refusal = ErrorCode::refused;
+    }
     client.waits = true;
     store.change({client.session.id, {}}, std::move(parts),
-                 [this, &client, visit = client.visit](const zookeeper::Changed& changed) {
+                 [this, &client, refusal, visit = client.visit](const zookeeper::Changed& changed) {
                      if (client.visit != visit) return;
                      client.waits = false;
                      if (changed.fate != zookeeper::Changed::Fate::known) {
                          return look_for_server(client);
                      }
                      if (changed.outcome.error) {
+                         if (changed.outcome.error->code == refusal) return;
                          broken("a client's changes are done once and in their order",
                                 client.path + ": " + changed.outcome.error->message);
                      }
-                     client.version = changed.outcome.parts.front().version;
+                     client.version = changed.outcome.parts.back().version;
                      client.has_node = true;
                      ++world_.counters().clients_written;
                  });

@@ -2,7 +2,7 @@
 // of which one builds on the other, and goes on at another member when its own says nothing.
 //
 // Rules: what a client asks for is done once and in its order; no session ends while its client may
-// believe that it goes on.
+// believe that it goes on; what the log can't take is refused in its turn.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +37,7 @@ private:
         std::int64_t version = 0;  ///< of that
         Nanos heard_at{};          ///< simulated time: it was told something
         std::uint64_t visit = 0;   ///< counts its servers: late answers are those of a former one
+        std::uint64_t writes = 0;
         /// From then on it knows that the session may be over.
         Nanos believes_until() const { return heard_at + 2 * timeout / 3; }
     };

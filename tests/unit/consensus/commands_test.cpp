@@ -21,9 +21,11 @@ OpenPoll question() {
     return open;
 }
 
-/// One of each kind.
-std::vector<Command> all_kinds() {
-    return {Join{record(7, Role::witness)},
+/// One of each kind that level 1 has.
+std::vector<Command> kinds_of_level_1() {
+    Join join{record(7, Role::witness)};
+    join.member.level = 1;
+    return {join,
             Leave{member(3), Departure::lost},
             OrderedMessage{member(1), 9, -5, Payload(std::string("a\0b", 3))},
             question(),
@@ -52,20 +54,41 @@ std::vector<Command> all_kinds() {
             RaiseLevel{7}};
 }
 
+/// What level 2 adds.
+std::vector<Command> kinds_of_level_2() {
+    return {ChangeRegistry{.from = member(3),
+                           .parts = {registry::SetStat{"/a", 50, 4, 3, 1'000, 2'000}},
+                           .client = Turn{8, 9, 12}}};
+}
+
+std::vector<Command> all_kinds() {
+    std::vector<Command> all = kinds_of_level_1();
+    for (Command& each : kinds_of_level_2()) all.push_back(std::move(each));
+    return all;
+}
+
 bool is_refused(const Command& command) {
     const auto decoded = decode(encode(command));
     return !decoded && decoded.error().code == ErrorCode::bad_argument;
 }
 
-TEST(Commands, OfLevel1AreReadAsTheyWereMeant) {
+void expect_read_as_meant(const std::string& file, const std::vector<Command>& commands) {
     std::vector<std::string> written;
-    for (const Command& command : all_kinds()) written.push_back(encode(command).str());
-    const std::vector<std::string> kept = kept_bytes("1/commands.txt", written);
+    for (const Command& command : commands) written.push_back(encode(command).str());
+    const std::vector<std::string> kept = kept_bytes(file, written);
     for (std::size_t i = 0; i < kept.size(); ++i) {
         const auto read = decode(Payload(kept[i]));
         ASSERT_TRUE(read) << "command " << i << ": " << read.error().message;
         EXPECT_EQ(to_hex(encode(*read).view()), to_hex(written[i])) << "command " << i;
     }
+}
+
+TEST(Commands, OfLevel1AreReadAsTheyWereMeant) {
+    expect_read_as_meant("1/commands.txt", kinds_of_level_1());
+}
+
+TEST(Commands, OfLevel2AreReadAsTheyWereMeant) {
+    expect_read_as_meant("2/commands.txt", kinds_of_level_2());
 }
 
 TEST(Commands, ComeBackFromTheirBytes) {

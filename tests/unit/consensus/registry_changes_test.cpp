@@ -12,6 +12,19 @@ using registry::Lifetime;
 struct Plant : GroupStory {
     Plant() : GroupStory(3) {}
 
+    /// Member 3 is of level 1.
+    void found_with_an_old_member() {
+        Founding founding = machine.founding();
+        founding.roster[2].level = 1;
+        machine = StateMachine(founding);
+    }
+    void update_it() {
+        Join again{record(3)};
+        again.member.run = 1;
+        apply(again);
+        apply(RaiseLevel{2});
+    }
+
     const RegistryChanged* ask(std::uint64_t who, registry::Part part) {
         effects = apply(
             ChangeRegistry{.from = member(who), .request = ++request, .parts = {std::move(part)}});
@@ -29,6 +42,51 @@ struct Plant : GroupStory {
     Effects effects;
     std::uint64_t request = 0;
 };
+
+TEST(RegistryChanges, TakeLongDataFromLevel2On) {
+    Plant plant;
+    plant.found_with_an_old_member();
+    const auto is_taken = [&](std::size_t bytes) {
+        const Payload data(std::string(bytes, 'x'));
+        const bool made =
+            !plant.ask(1, registry::Create{.path = "/", .data = data, .numbered = true})
+                 ->outcome.error;
+        EXPECT_EQ(!plant.ask(1, registry::Set{"/", data})->outcome.error, made);
+        return made;
+    };
+    EXPECT_TRUE(is_taken(1'000'000));
+    EXPECT_FALSE(is_taken(1'000'001));
+    plant.update_it();
+    EXPECT_TRUE(is_taken(16 << 20));
+    EXPECT_FALSE(is_taken((16 << 20) + 1));
+    const auto restored = StateMachine::restore(plant.machine.serialize());
+    ASSERT_TRUE(restored);
+    EXPECT_EQ(view(restored->registry().tree().root().data).size(), 16u << 20);
+}
+
+TEST(RegistryChanges, SetCountersFromLevel2On) {
+    Plant plant;
+    plant.found_with_an_old_member();
+    EXPECT_EQ(plant.ask(1, registry::SetStat{"/", 50}), nullptr);
+    EXPECT_NE(only<Malformed>(plant.effects), nullptr) << "as at the old member";
+    EXPECT_TRUE(plant.machine.seen_requests().all().empty());
+    plant.update_it();
+    ASSERT_NE(plant.ask(1, registry::SetStat{"/", 50}), nullptr);
+    EXPECT_EQ(plant.machine.registry().tree().root().children_ever, 50u);
+}
+
+TEST(RegistryChanges, OfTheRootAloneAreInTheStateWhateverItsVersionsSay) {
+    const auto root_after = [](registry::Part part, registry::SetStat stat) {
+        Plant plant;
+        plant.ask(1, std::move(part));
+        plant.ask(1, std::move(stat));
+        return StateMachine::restore(plant.machine.serialize())->registry().tree().root();
+    };
+    EXPECT_EQ(view(root_after(registry::Set{"/", Payload("x")}, {"/"}).data), "x");
+    EXPECT_TRUE(root_after(registry::SetAccess{"/", {{"world:anyone"}}}, {"/"}).access);
+    EXPECT_EQ(root_after(registry::Check{"/"}, {.path = "/", .created_ms = 7}).created_ms, 7);
+    EXPECT_EQ(root_after(registry::Check{"/"}, {.path = "/", .changed_ms = 7}).changed_ms, 7);
+}
 
 TEST(RegistryChanges, AreTheRostersAlone) {
     Plant plant;

@@ -120,39 +120,49 @@ Join joining(std::uint64_t number, std::uint16_t level) {
     return join;
 }
 
+constexpr std::uint16_t next_level = newest_level + 1;
+constexpr std::uint16_t level_after_next = newest_level + 2;
+
+TEST(Levels, AGroupBeginsWithWhatAllItsFoundersUnderstand) {
+    Founding founding = founded_by(3, {.size = 3});
+    EXPECT_EQ(StateMachine(founding).level(), 2);
+    founding.roster[1].level = 1;
+    EXPECT_EQ(StateMachine(founding).level(), 1);
+}
+
 TEST(Levels, AGroupMovesOnWithItsSlowestMember) {
     GroupStory group(1, {.size = 3});
-    group.apply(joining(2, 3));
-    group.apply(RaiseLevel{3});
+    group.apply(joining(2, level_after_next));
+    group.apply(RaiseLevel{level_after_next});
     EXPECT_EQ(group.machine.level(), newest_level) << "member 1 doesn't understand that";
     group.leave(1);
-    group.apply(RaiseLevel{3});
-    EXPECT_EQ(group.machine.level(), 3);
-    group.apply(RaiseLevel{2});
-    EXPECT_EQ(group.machine.level(), 3) << "never back";
-    EXPECT_EQ(StateMachine::restore(group.machine.serialize())->level(), 3);
+    group.apply(RaiseLevel{level_after_next});
+    EXPECT_EQ(group.machine.level(), level_after_next);
+    group.apply(RaiseLevel{next_level});
+    EXPECT_EQ(group.machine.level(), level_after_next) << "never back";
+    EXPECT_EQ(StateMachine::restore(group.machine.serialize())->level(), level_after_next);
 }
 
 TEST(Levels, WhoDoesNotUnderstandTheGroupStaysOut) {
     GroupStory group(1, {.size = 3});
-    group.apply(joining(2, 2));
+    group.apply(joining(2, next_level));
     group.leave(1);
-    group.apply(RaiseLevel{2});
-    EXPECT_TRUE(group.apply(joining(3, 1)).empty());
+    group.apply(RaiseLevel{next_level});
+    EXPECT_TRUE(group.apply(joining(3, newest_level)).empty());
     EXPECT_EQ(group.machine.find_member(member(3)), nullptr);
-    EXPECT_FALSE(group.apply(joining(3, 2)).empty());
+    EXPECT_FALSE(group.apply(joining(3, next_level)).empty());
 }
 
 /// Started again with an older version, a member is held to what it understands now.
 TEST(Levels, AMemberMayGoBackWhileItsGroupHasNotMovedOn) {
     GroupStory group(1, {.size = 3});
-    group.apply(joining(2, 2));
+    group.apply(joining(2, next_level));
     group.leave(1);
-    Join again = joining(2, 1);
+    Join again = joining(2, newest_level);
     again.member.run = 1;
     group.apply(again);
-    group.apply(RaiseLevel{2});
-    EXPECT_EQ(group.machine.level(), 1);
+    group.apply(RaiseLevel{next_level});
+    EXPECT_EQ(group.machine.level(), newest_level);
 }
 
 }  // namespace

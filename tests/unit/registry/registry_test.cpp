@@ -64,6 +64,31 @@ TEST(Registry, TellsOfEachNodeWhenAndHowOftenItChanged) {
     EXPECT_EQ(a.children.size(), 0u);
 }
 
+TEST(Registry, GivesANodeTheCountersAndTimesOfAnother) {
+    Plant plant;
+    plant.ask({Create{.path = "/queue"}});
+    std::vector<Recorded> records;
+    plant.registry.record_into(&records);
+    const Outcome outcome = plant.ask({SetStat{"/queue", 50, 4, 3, 11, 12}});
+    ASSERT_FALSE(outcome.error);
+    const Stat& stat = outcome.parts[0].stat;
+    EXPECT_EQ(stat.version, 4u);
+    EXPECT_EQ(stat.access_version, 3u);
+    EXPECT_EQ(stat.created_ms, 11);
+    EXPECT_EQ(stat.changed_ms, 12);
+    EXPECT_EQ(stat.changed_at, 1u);
+    EXPECT_EQ(stat.children_at, 1u);
+    EXPECT_TRUE(records.empty()) << "no watch fires";
+    plant.ask({SetStat{"/queue", 2}});
+    EXPECT_EQ(plant.ask({Create{.path = "/queue/", .numbered = true}}).parts[0].path,
+              "/queue/0000000050");
+
+    EXPECT_EQ(plant.refused(SetStat{"/queue", -1}), ErrorCode::bad_argument);
+    EXPECT_EQ(plant.refused(SetStat{"/none"}), ErrorCode::no_node);
+    plant.ask({SetAccess{"/queue", {{"world:anyone", may_do_all - may_administer}}}});
+    EXPECT_EQ(plant.refused(SetStat{"/queue"}), ErrorCode::no_access);
+}
+
 TEST(Registry, RefusesWithTheReason) {
     Plant plant;
     plant.ask({Create{.path = "/a"}, Create{.path = "/a/b"},
@@ -75,7 +100,8 @@ TEST(Registry, RefusesWithTheReason) {
     EXPECT_EQ(plant.refused(Create{.path = "a"}), ErrorCode::bad_argument);
     EXPECT_EQ(plant.refused(Set{"/x", Payload("1")}), ErrorCode::no_node);
     EXPECT_EQ(plant.refused(Set{"/a", Payload("1"), 3}), ErrorCode::bad_version);
-    EXPECT_EQ(plant.refused(Set{"/a", Payload(std::string(1'000'001, 'x'))}), ErrorCode::too_large);
+    EXPECT_EQ(plant.refused(Set{"/a", Payload(std::string(max_data_bytes + 1, 'x'))}),
+              ErrorCode::too_large);
     EXPECT_EQ(plant.refused(Remove{"/a"}), ErrorCode::not_empty);
     EXPECT_EQ(plant.refused(Remove{"/"}), ErrorCode::bad_argument);
     EXPECT_EQ(plant.refused(Remove{"/a/b", 1}), ErrorCode::bad_version);

@@ -18,7 +18,7 @@ inline Header header() {
 }
 
 inline Introduction introduction() {
-    return {"relay 7 ⚡", "tcp://10.0.0.7:5601", Role::witness};
+    return {"relay 7 ⚡", "tcp://10.0.0.7:5601", Role::witness, 1};
 }
 
 inline Standing standing() {
@@ -47,8 +47,8 @@ inline consensus::Founding founding() {
     return {IncarnationId{9, 9},
             1'700'000'000,
             spec(),
-            {{member(1), "one", "tcp://10.0.0.1:1", Role::member},
-             {member(2), "two", "tcp://10.0.0.2:1", Role::witness}}};
+            {{member(1), "one", "tcp://10.0.0.1:1", Role::member, {}, 0, 1},
+             {member(2), "two", "tcp://10.0.0.2:1", Role::witness, {}, 0, 1}}};
 }
 
 inline raft::Configuration joint_configuration() {

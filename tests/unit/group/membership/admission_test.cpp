@@ -137,11 +137,12 @@ TEST(Admission, MovesOnOnceAllOfTheDeploymentUnderstandMore) {
         here.admission->on_heartbeat();
         return here.take_proposed<consensus::RaiseLevel>();
     };
-    EXPECT_TRUE(join(1, 2).empty());
-    EXPECT_TRUE(join(2, 2).empty()) << "one of three isn't in";
-    const auto proposed = join(3, 2);
+    constexpr std::uint16_t next = consensus::newest_level + 1;
+    EXPECT_TRUE(join(1, next).empty());
+    EXPECT_TRUE(join(2, next).empty()) << "one of three isn't in";
+    const auto proposed = join(3, next);
     ASSERT_EQ(proposed.size(), 1u);
-    EXPECT_EQ(proposed[0].level, 2);
+    EXPECT_EQ(proposed[0].level, next);
     here.apply(proposed[0]);
     const wire::JoinReply reply = here.ask(4);
     EXPECT_EQ(reply.answer, Answer::refused);
