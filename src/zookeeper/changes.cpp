@@ -1,6 +1,10 @@
 #include "zookeeper/changes.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "registry/limits.h"
+#include "registry/path.h"
 
 namespace quorate::zookeeper {
 
@@ -44,6 +48,34 @@ registry::Lifetime lifetime_of(std::int32_t mode) {
     }
 }
 
+/// As a condition. Clients are told versions from 2^31 on as negative numbers.
+std::int64_t read_version(RecordReader& reader) {
+    const std::int32_t version = reader.number();
+    return version == -1 ? registry::any_version
+                         : std::int64_t{static_cast<std::uint32_t>(version)};
+}
+
+/// Nothing: it is unusable, or more than a node can have.
+std::optional<std::vector<registry::Access>> read_access(RecordReader& reader,
+                                                         const ClientRights& rights) {
+    // Each entry is compared with those before it: a whole frame of them would stop the server.
+    constexpr std::int32_t most_with_repeats = 1024;
+    if (RecordReader(reader).number() > most_with_repeats) {
+        for (std::int32_t left = reader.number(); left > 0 && !reader.broken(); --left) {
+            reader.number();  // rights
+            reader.buffer();  // scheme
+            reader.buffer();  // id
+        }
+        return std::nullopt;
+    }
+    auto list = rights.read_list(reader);
+    if (!list || list->size() > registry::max_access_entries) return std::nullopt;
+    const bool are_short = std::ranges::all_of(*list, [](const registry::Access& entry) {
+        return entry.who.size() <= registry::max_identity_bytes;
+    });
+    return are_short ? std::move(list) : std::nullopt;
+}
+
 PartRead read_create(Operation operation, RecordReader& reader, const ClientRights& rights,
                      const SeenTree& seen) {
     registry::Create create;
@@ -51,7 +83,7 @@ PartRead read_create(Operation operation, RecordReader& reader, const ClientRigh
     const auto data = reader.buffer_if_any();
     create.data = Payload(std::string(data.value_or("")));
     create.lacks_data = !data;
-    auto access = rights.read_list(reader);
+    auto access = read_access(reader, rights);
     const std::int32_t mode = reader.number();
     const std::int64_t life_ms =
         operation == Operation::create_expiring ? reader.long_number() : std::int64_t{-1};
@@ -65,6 +97,7 @@ PartRead read_create(Operation operation, RecordReader& reader, const ClientRigh
         return {Code::bad_arguments, {}};
     }
     if (expires) create.expires_after_ms = static_cast<std::uint64_t>(life_ms);
+    if (registry::find_excess_in_path(create.path)) return {Code::bad_arguments, {}};
     if (!access) return {Code::unusable_access_list, {}};
     if (!create.numbered && seen.is_own(create.path)) return {Code::node_exists, {}};
     if (registry::parent_of(create.path) == SeenTree::config_path) return {Code::no_access, {}};
@@ -86,27 +119,28 @@ PartRead read_part(Operation operation, RecordReader& reader, const ClientRights
         case Operation::remove: {
             std::string path(reader.string());
             if (seen.is_own(path)) read.refused = Code::bad_arguments;
-            read.part = registry::Remove{std::move(path), reader.number()};
+            read.part = registry::Remove{std::move(path), read_version(reader)};
             break;
         }
         case Operation::set_data: {
             std::string path(reader.string());
             const auto data = reader.buffer_if_any();
             read.part = registry::Set{std::move(path), Payload(std::string(data.value_or(""))),
-                                      reader.number(), !data};
+                                      read_version(reader), !data};
             break;
         }
         case Operation::set_access: {
             std::string path(reader.string());
-            auto access = rights.read_list(reader);
+            auto access = read_access(reader, rights);
             if (!access)
                 return {reader.broken() ? Code::unreadable : Code::unusable_access_list, {}};
-            read.part = registry::SetAccess{std::move(path), std::move(*access), reader.number()};
+            read.part =
+                registry::SetAccess{std::move(path), std::move(*access), read_version(reader)};
             break;
         }
         case Operation::check: {
             std::string path(reader.string());
-            std::int64_t version = reader.number();
+            std::int64_t version = read_version(reader);
             if (seen.is_fixed(path)) {
                 // Nobody ever changed it, and the registry needn't have it.
                 if (version > 0) read.refused = Code::bad_version;
@@ -128,6 +162,8 @@ PartRead read_part(Operation operation, RecordReader& reader, const ClientRights
             return {Code::unreadable, {}};
     }
     if (reader.broken()) return {Code::unreadable, {}};
+    // No node has such a path.
+    if (registry::find_excess_in_path(path_of(read.part))) return {Code::no_node, {}};
     if (is_setting(operation) && seen.is_fixed(path_of(read.part))) read.refused = Code::no_access;
     return read;
 }
@@ -141,8 +177,7 @@ Changes read_several(RecordReader& reader, const ClientRights& rights, const See
         reader.number();  // no error, in a request
         if (is_last && !reader.broken()) break;
         // An access list can't be set among others.
-        const bool may_stand_here = operation != Operation::set_access && !reader.broken() &&
-                                    changes.parts.size() < registry::max_parts;
+        const bool may_stand_here = operation != Operation::set_access && !reader.broken();
         PartRead read = may_stand_here ? read_part(operation, reader, rights, seen)
                                        : PartRead{Code::unreadable, {}};
         if (read.refused == Code::unreadable) {
@@ -152,13 +187,18 @@ Changes read_several(RecordReader& reader, const ClientRights& rights, const See
             changes.refused = read.refused;
             break;
         }
-        changes.refused = read.refused;
         changes.operations.push_back(operation);
+        if (changes.parts.size() == registry::max_parts) {
+            changes.parts.clear();
+            changes.refused = Code::bad_arguments;
+            break;
+        }
+        changes.refused = read.refused;
         changes.parts.push_back(read.refused == Code::ok ? std::move(read.part)
                                                          : registry::impossible_part());
     }
     // How many more there were is told, too.
-    while (changes.refused != Code::ok && !changes.parts.empty()) {
+    while (changes.refused != Code::ok && !changes.operations.empty()) {
         const auto operation = static_cast<Operation>(reader.number());
         const bool is_last = reader.flag();
         reader.number();
@@ -236,9 +276,14 @@ Code write_outcome(const Changes& changes, const registry::Outcome& outcome,
         return node != nullptr ? seen.own_children(*node, path) : 0;
     };
     const bool is_refused = changes.refused != Code::ok;
-    if (is_refused && changes.is_answered()) return changes.refused;
+    if (is_refused && (!changes.is_several() || changes.operations.empty())) return changes.refused;
+    // Clients expect a code for each of several, also where they are too many to be tried.
+    const bool are_too_many = is_refused && changes.parts.empty();
+    const std::size_t failed_at = are_too_many ? registry::max_parts : outcome.failed;
     Code failed = outcome.error ? code_of(outcome.error->code) : Code::ok;
-    if (is_refused && outcome.failed + 1 == changes.parts.size()) failed = changes.refused;
+    if (are_too_many || (is_refused && failed_at + 1 == changes.parts.size())) {
+        failed = changes.refused;
+    }
     if (!changes.is_several()) {
         if (failed == Code::ok) {
             write_done(changes.operation, outcome.parts.front(), more_children(0), writer);
@@ -252,9 +297,7 @@ Code write_outcome(const Changes& changes, const registry::Outcome& outcome,
             write_done(operation, outcome.parts[i], more_children(i), writer);
             continue;
         }
-        const Code code = i < outcome.failed    ? Code::ok
-                          : i == outcome.failed ? failed
-                                                : Code::inconsistent;
+        const Code code = i < failed_at ? Code::ok : i == failed_at ? failed : Code::inconsistent;
         write_head(Operation::failed, false, code, writer);
         writer.number(static_cast<std::int32_t>(code));
     }

@@ -46,6 +46,45 @@ std::string credentials(std::string_view user_and_password) {
     return body;
 }
 
+/// Of an answer to several that failed.
+std::vector<Code> codes_in(const Heard& heard) {
+    EXPECT_EQ(heard.code, Code::ok) << "each part has its own";
+    std::vector<Code> codes;
+    RecordReader reader = heard.reader();
+    while (!next_part(reader).is_last && !reader.broken()) {
+        codes.push_back(static_cast<Code>(reader.number()));
+    }
+    EXPECT_FALSE(reader.broken());
+    return codes;
+}
+
+std::string set_stat_body(std::string_view path, std::int64_t children_ever, std::int32_t version) {
+    std::string body;
+    RecordWriter writer(body);
+    writer.bytes(path);
+    writer.long_number(children_ever);
+    writer.number(version);
+    writer.number(3);
+    writer.long_number(1'000);
+    writer.long_number(2'000);
+    return body;
+}
+
+/// For so many users, or so often for the same one.
+std::string set_access_body(std::string_view path, int entries, int users) {
+    std::string body;
+    RecordWriter writer(body);
+    writer.bytes(path);
+    writer.number(entries);
+    for (int i = 0; i < entries; ++i) {
+        writer.number(31);
+        writer.bytes("digest");
+        writer.bytes(std::to_string(i % users) + ":x");
+    }
+    writer.number(-1);
+    return body;
+}
+
 struct ZooKeeperRequests : testing::Test {
     ZooKeeperRequests() { caller.greet(); }
     Plant plant;
@@ -104,6 +143,94 @@ TEST_F(ZooKeeperRequests, AreDoneTogetherOrNotAtAll) {
     }
     EXPECT_TRUE(next_part(reader).is_last);
     EXPECT_EQ(caller.call(Operation::exists, path_body("/b")).code, Code::no_node);
+}
+
+TEST_F(ZooKeeperRequests, OfNoChangesNeedNoStore) {
+    plant.store.holds = true;
+    EXPECT_TRUE(codes_in(caller.call(Operation::several, Several().end())).empty());
+}
+
+TEST_F(ZooKeeperRequests, OfTooManyChangesNameTheFirstThatIsTooMany) {
+    const auto sets = [](std::size_t count) {
+        Several several;
+        for (std::size_t i = 0; i < count; ++i)
+            several.add(Operation::set_data, set_body("/", "x"));
+        return several.end();
+    };
+    std::vector<Code> expected(1024, Code::ok);
+    expected.push_back(Code::bad_arguments);
+    expected.push_back(Code::inconsistent);
+    EXPECT_EQ(codes_in(caller.call(Operation::several, sets(1026))), expected);
+    EXPECT_EQ(plant.store.tree().root().version, 0u);
+    caller.call(Operation::several, sets(1024));
+    EXPECT_EQ(plant.store.tree().root().version, 1024u);
+}
+
+TEST_F(ZooKeeperRequests, FindNoNodeAtAPathOverTheBounds) {
+    std::string deep;
+    for (int i = 0; i < 65; ++i) deep += "/a";
+    for (const std::string& path : {"/" + std::string(4096, 'a'), deep}) {
+        EXPECT_EQ(caller.call(Operation::create, create_body(path)).code, Code::bad_arguments);
+        EXPECT_EQ(caller.call(Operation::set_data, set_body(path, "x")).code, Code::no_node);
+        EXPECT_EQ(caller.call(Operation::remove, remove_body(path)).code, Code::no_node);
+        EXPECT_EQ(caller.call(Operation::exists, path_body(path)).code, Code::no_node);
+        const std::string several = Several()
+                                        .add(Operation::create, create_body("/b"))
+                                        .add(Operation::check, remove_body(path))
+                                        .end();
+        EXPECT_EQ(codes_in(caller.call(Operation::several, several)),
+                  (std::vector{Code::ok, Code::no_node}));
+    }
+}
+
+TEST_F(ZooKeeperRequests, HaveNoUseForAnAccessListOverTheBounds) {
+    const auto set = [&](int entries, int users) {
+        caller.call(Operation::remove, remove_body("/a"));
+        caller.call(Operation::create, create_body("/a"));
+        return caller.call(Operation::set_access, set_access_body("/a", entries, users)).code;
+    };
+    EXPECT_EQ(set(64, 64), Code::ok);
+    EXPECT_EQ(set(100, 64), Code::ok) << "the same entry counts once";
+    EXPECT_EQ(set(65, 65), Code::unusable_access_list);
+    EXPECT_EQ(set(30'000, 30'000), Code::unusable_access_list);
+    const std::string id = std::string(1024, 'a') + ":x";
+    EXPECT_EQ(caller.call(Operation::create, create_body("/b", "", 0, "digest", id)).code,
+              Code::unusable_access_list);
+}
+
+TEST_F(ZooKeeperRequests, SetTheCountersAndTimesOfANodeUnwatched) {
+    caller.call(Operation::create, create_body("/queue"));
+    const std::int64_t made_at =
+        caller.call(Operation::exists, path_body("/queue", true)).reader().long_number();
+    const Heard set = caller.call(Operation::set_stat, set_stat_body("/queue", 50, 4));
+    ASSERT_NE(set.xid, event_xid);
+    RecordReader stat = set.reader();
+    EXPECT_EQ(stat.long_number(), made_at);
+    EXPECT_EQ(stat.long_number(), made_at);
+    EXPECT_EQ(stat.long_number(), 1'000);
+    EXPECT_EQ(stat.long_number(), 2'000);
+    EXPECT_EQ(stat.number(), 4);
+    stat.number();
+    EXPECT_EQ(stat.number(), 3);
+    EXPECT_FALSE(caller.has_more());
+    EXPECT_EQ(caller.call(Operation::create, create_body("/queue/", "", 2)).reader().string(),
+              "/queue/0000000050");
+
+    const Heard among_others = caller.call(
+        Operation::several, Several().add(Operation::set_stat, set_stat_body("/", 7, 0)).end());
+    RecordReader reader = among_others.reader();
+    EXPECT_EQ(next_part(reader).type, 1001);
+    EXPECT_EQ(reader.rest().size(), 68u + 9u) << "a Stat, and the end";
+    EXPECT_EQ(caller.call(Operation::set_stat, set_stat_body("/zookeeper/config", 1, 1)).code,
+              Code::no_access);
+}
+
+TEST_F(ZooKeeperRequests, NameAVersionThatHasRunOverAsTheyWereToldIt) {
+    caller.call(Operation::create, create_body("/a"));
+    caller.call(Operation::set_stat, set_stat_body("/a", 0, -7));
+    EXPECT_EQ(caller.call(Operation::set_data, set_body("/a", "x", -7)).code, Code::ok);
+    EXPECT_EQ(caller.call(Operation::remove, remove_body("/a", -7)).code, Code::bad_version);
+    EXPECT_EQ(caller.call(Operation::remove, remove_body("/a", -6)).code, Code::ok);
 }
 
 TEST_F(ZooKeeperRequests, AreRefusedByAccessLists) {

@@ -1,0 +1,95 @@
+"""Requests at and over the bounds, to the leader of an ensemble and to a follower: each is answered, and so is the one
+behind it in its session. What level 2 of the protocol brings outlasts a restart."""
+
+import os
+
+import servers
+import wire
+from wire import access, data, flag, long_number, number
+
+SET_STAT = 1001
+LONGEST_FRAME = 1_048_575
+BAD_ARGUMENTS, NO_NODE, INVALID_ACL = -8, -101, -114
+
+
+def create(path, content="", entries=wire.OPEN, mode=0):
+    return wire.CREATE, data(path) + data(content) + access(entries) + number(mode)
+
+
+def set_data(path, content):
+    return wire.SET_DATA, data(path) + data(content) + number(-1)
+
+
+def set_stat(path, children_ever, version):
+    return SET_STAT, (data(path) + long_number(children_ever) + number(version) + number(3) + long_number(1000)
+                      + long_number(2000))
+
+
+def multi(parts):
+    heads_and_bodies = (number(operation) + flag(False) + number(-1) + body for operation, body in parts)
+    return wire.MULTI, b"".join(heads_and_bodies) + number(-1) + flag(True) + number(-1)
+
+
+def outcome(client, request):
+    """Its code; of a multi those of its parts."""
+    client.ask(*request)
+    client.ask(*set_data("/", "behind"))
+    answer = client.next()
+    assert client.next()["err"] == 0
+    return [part["err"] for part in answer["results"][:-1]] if "results" in answer else answer["err"]
+
+
+def ask_for_too_much(port):
+    client = wire.Connection(port)
+    long_path = "/" + "x" * 4096
+    for request, expected in [
+            (multi([]), []),
+            (create(long_path), BAD_ARGUMENTS),
+            (create("/a" * 65), BAD_ARGUMENTS),
+            (set_data(long_path, ""), NO_NODE),
+            (multi([create("/a"), create(long_path), create("/b")]), [0, BAD_ARGUMENTS, -2]),
+            (create("/a", entries=[(31, "digest", f"{i}:x") for i in range(65)]), INVALID_ACL),
+            (create("/a", entries=[(31, "digest", "x" * 1024 + ":x")]), INVALID_ACL),
+            (multi([set_data("/", "")] * 1025), [0] * 1024 + [BAD_ARGUMENTS])]:
+        got = outcome(client, request)
+        assert got == expected, (request[0], request[1][:40], got)
+
+    # `auth` stands for each of its users: a short request comes to a change that is too long for the log.
+    for i in range(9):
+        assert client.call(wire.AUTH, number(0) + data("digest") + data(f"{i}{'x' * 980}:secret"))["err"] == 0
+    for_all = [(rights, "auth", "") for rights in range(1, 8)]
+    assert BAD_ARGUMENTS in outcome(client, multi([create("/n", entries=for_all, mode=2)] * 1024))
+    assert client.call(wire.GET_CHILDREN, data("/") + flag(False))["names"] == [b"zookeeper"]
+
+
+def outlast_a_restart(ensemble, port):
+    client = wire.Connection(port)
+    longest = os.urandom(LONGEST_FRAME - 8 - len(set_data("/queue", "")[1]))
+    assert outcome(client, create("/queue")) == 0
+    assert outcome(client, set_data("/queue", longest)) == 0
+    assert outcome(client, set_stat("/queue", 50, 7)) == 0
+    for server in ensemble:
+        server.stop()
+    for server in ensemble:
+        server.start()
+    for server in ensemble:
+        servers.await_serving(lambda: servers.serves(server.port), server.process)
+    for i, server in enumerate(ensemble):
+        client = wire.Connection(server.port)
+        assert client.call(*create("/queue/", mode=2))["path"] == b"/queue/%010d" % (50 + i)
+        read = client.call(wire.GET_DATA, data("/queue") + flag(False))
+        assert read["data"] == longest
+        assert [read["stat"][name] for name in ("version", "aversion", "ctime", "mtime")] == [7, 3, 1000, 2000]
+
+
+def main():
+    with servers.Ensemble(3) as ensemble:
+        for server in ensemble:
+            ask_for_too_much(server.port)
+        outlast_a_restart(ensemble, ensemble[0].port)
+
+
+if __name__ == "__main__":
+    if "QUORATE" not in os.environ:
+        servers.skip("QUORATE names no executable")
+    main()
