@@ -34,12 +34,18 @@ std::optional<consensus::Turn> ClientStore::take_turn(zookeeper::SessionId sessi
 void ClientStore::change(Asker asker, std::vector<registry::Part> parts, Done done) {
     const auto turn = take_turn(asker.session, done);
     if (!turn) return;
-    asker.identities.resize(std::min(asker.identities.size(), consensus::max_identities));
-    requests_.commands.emplace_back(
-        consensus::ChangeRegistry{.from = {},
-                                  .parts = std::move(parts),
-                                  .identities = std::move(asker.identities),
-                                  .client = turn});
+    // A network is named once for each part whose list has it: repeats must not crowd others out.
+    std::vector<std::string> identities;
+    for (std::string& each : asker.identities) {
+        if (identities.size() == consensus::max_identities) break;
+        if (std::ranges::find(identities, each) == identities.end()) {
+            identities.push_back(std::move(each));
+        }
+    }
+    requests_.commands.emplace_back(consensus::ChangeRegistry{.from = {},
+                                                              .parts = std::move(parts),
+                                                              .identities = std::move(identities),
+                                                              .client = turn});
 }
 
 void ClientStore::close(zookeeper::SessionId session, Done done) {

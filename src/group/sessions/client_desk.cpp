@@ -83,13 +83,13 @@ void ClientDesk::begin_anew() {
 
 void ClientDesk::take(const consensus::ClientOpened& effect) {
     if (!serves_) return;
-    if (effect.server != context_.self) {
+    // Another member's; or proposed twice, or in a former run. Each ends the link before it.
+    if (effect.server != context_.self || lines_.erase(effect.request) == 0) {
         if (effect.former_server == context_.self) {
             part_with(effect.session, effect.link - 1, false);
         }
         return;
     }
-    if (lines_.erase(effect.request) == 0) return;  // proposed twice, or in a former run
     // What it asked for by a former link is not done any more.
     if (effect.session != 0) lines_.erase(effect.session);
     news_.opened.push_back(effect);
@@ -200,7 +200,8 @@ void ClientDesk::send() {
 
 /// False: not all of it, for now.
 bool ClientDesk::send(std::uint64_t key, Line& line) {
-    line.progress_at = context_.now();
+    // What goes behind one that was lost is no progress.
+    if (line.sent == 0) line.progress_at = context_.now();
     while (line.sent < line.waiting.size()) {
         if (!propose_(desk_bit | key, line.waiting[line.sent])) {
             send_at_ = context_.now() + context_.timing().heartbeat / 4;

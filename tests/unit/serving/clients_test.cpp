@@ -189,6 +189,95 @@ TEST(ClientDesk, GoesOnOnceThereIsRoomOnTheWayToTheLeader) {
     EXPECT_EQ(frames[0].body.each.size(), 2u);
 }
 
+TEST(ClientDesk, HandsInAgainWhatWasLostThoughItsClientAsksForMore) {
+    Serving here;
+    const auto client = here.open();
+    here.follow(2);
+    std::size_t most_at_once = 0;
+    for (std::uint64_t number = 1; number <= 30; ++number) {
+        here.ask(Serving::create(client, number, "/a"));
+        for (const auto& frame : here.sent<wire::Proposals>()) {
+            most_at_once = std::max(most_at_once, frame.body.each.size());
+        }
+        here.pass(100ms);
+    }
+    EXPECT_GT(most_at_once, 1u);
+}
+
+/// What the client is told of that change. One that it asks for behind it is done.
+registry::Outcome outcome_in_its_turn(Serving& here, consensus::ChangeRegistry change) {
+    const auto client = here.open();
+    change.client = Turn{client.session, client.link, 1};
+    here.ask(std::move(change));
+    here.ask(Serving::create(client, 2, "/behind-" + std::to_string(client.link)));
+    here.decide();
+    here.desk.publish();
+    const auto& changed = here.told.news.back().changed;
+    EXPECT_EQ(changed.size(), 2u);
+    if (changed.size() != 2) return {};
+    EXPECT_FALSE(changed[1].outcome.error);
+    return changed[0].outcome;
+}
+
+TEST(ClientDesk, RefusesInItsTurnWhatTheLogCanNotTake) {
+    using registry::Create;
+    Serving here;
+    const auto is_refused = [&](std::vector<registry::Part> parts,
+                                std::vector<std::string> identities = {}) {
+        return outcome_in_its_turn(
+                   here,
+                   {.from = {}, .parts = std::move(parts), .identities = std::move(identities)})
+            .error.has_value();
+    };
+    const registry::Check harmless{"/"};
+    const std::string too_long = "x:" + std::string(1023, 'x');
+    EXPECT_FALSE(is_refused({harmless}));
+    EXPECT_TRUE(is_refused({}));
+    EXPECT_TRUE(is_refused(std::vector<registry::Part>(1025, harmless)));
+    EXPECT_TRUE(is_refused({Create{.path = "/" + std::string(4096, 'x')}}));
+    EXPECT_TRUE(is_refused({Create{.path = "/a", .access = {65, {"x:y"}}}}));
+    EXPECT_TRUE(is_refused({Create{.path = "/a", .access = {{too_long}}}}));
+    EXPECT_TRUE(is_refused({harmless}, {too_long}));
+    EXPECT_TRUE(is_refused({harmless}, {17, "x:y"}));
+    // Each part may be, but all together fit into no frame.
+    const registry::Set longest{"/", Payload(std::string(registry::max_data_bytes, 'x'))};
+    EXPECT_TRUE(is_refused(std::vector<registry::Part>(4, longest)));
+}
+
+TEST(ClientDesk, ProposesNothingThatAnOlderMemberCanNotRead) {
+    Serving here;
+    const consensus::ChangeRegistry change{
+        .from = {}, .parts = {registry::Check{"/"}, registry::SetStat{"/", 50}}};
+    EXPECT_FALSE(outcome_in_its_turn(here, change).error);
+
+    consensus::Founding founding = here.known.machine->founding();
+    founding.roster[2].level = 1;
+    *here.known.machine = consensus::StateMachine(founding);
+    const registry::Outcome outcome = outcome_in_its_turn(here, change);
+    ASSERT_TRUE(outcome.error);
+    EXPECT_EQ(outcome.error->code, ErrorCode::refused);
+    EXPECT_EQ(outcome.failed, 1u);
+}
+
+TEST(ClientDesk, TellsWhoseLinkALateCopyOfARequestHasEnded) {
+    Serving here;
+    const auto client = here.open();
+    const consensus::OpenClient first{{}, ++here.request, client.session, {'p'}, 10'000};
+    const consensus::OpenClient second{{}, ++here.request, client.session, {'p'}, 10'000};
+    here.ask(first);
+    here.ask(second);
+    const consensus::Command copy = here.proposed.front();
+    here.decide();
+    here.desk.publish();
+    const std::uint64_t link = here.told.news.back().opened.back().link;
+    here.apply(copy);
+    here.desk.publish();
+    // Nothing that the client asks for by that link would ever be answered.
+    ASSERT_EQ(here.told.news.back().gone.size(), 1u);
+    EXPECT_GE(here.told.news.back().gone[0].link, link);
+    EXPECT_FALSE(here.told.news.back().gone[0].is_over);
+}
+
 TEST(ClientDesk, TellsWhoHasGoneOnElsewhere) {
     Serving here;
     const auto client = here.open();
@@ -354,6 +443,17 @@ TEST(ClientStore, GivesEachChangeItsTurn) {
     here.tell(std::move(news));
     here.follow();
     EXPECT_EQ(answered, (std::vector<int>{1, 2}));
+}
+
+TEST(ClientStore, NamesEachIdentityOnce) {
+    Store here;
+    const std::uint64_t session = here.open();
+    std::vector<std::string> identities(20, "ip:10.0.0.0/8");
+    identities.emplace_back("ip:10.0.0.0/16");
+    here.store.change({session, identities}, {registry::Check{"/"}}, [](const auto&) {});
+    const auto requests = here.asked();
+    EXPECT_EQ(std::get<consensus::ChangeRegistry>(requests.at(0).commands.at(0)).identities,
+              (std::vector<std::string>{"ip:10.0.0.0/8", "ip:10.0.0.0/16"}));
 }
 
 TEST(ClientStore, TellsTheGroupOfAClientNowAndThen) {
