@@ -58,6 +58,13 @@ bool Appender::is_too_early(const consensus::Command& command) const {
 }
 
 std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes) {
+    if (const auto* change = std::get_if<consensus::ChangeRegistry>(&command)) {
+        for (const registry::Part& part : change->parts) {
+            if (!consensus::is_known_at(group_.machine->level(), part)) {
+                return Error{ErrorCode::refused, "not all members could read that: update them"};
+            }
+        }
+    }
     if (is_too_early(command)) {
         if (early_in_ != group_.term()) early_.clear();
         early_in_ = group_.term();

@@ -50,6 +50,22 @@ TEST(Appender, PutsItsOwnTimeOnAChangeOfTheRegistryWhoeverAsked) {
     EXPECT_NE(appended.now_ms, 7);
 }
 
+TEST(Appender, TakesNothingThatAnOlderMemberCanNotRead) {
+    Appending here;
+    const consensus::ChangeRegistry change{
+        .from = member(2), .parts = {registry::SetStat{"/"}}, .visit = 1};
+    const raft::Index before = here.length();
+    here.appender->handed_in(here.from(2), {1, consensus::encode(change)});
+    EXPECT_EQ(here.length(), before + 1);
+
+    consensus::Founding founding = here.known.machine->founding();
+    founding.roster[2].level = 1;
+    *here.known.machine = consensus::StateMachine(founding);
+    here.appender->handed_in(here.from(2), {1, consensus::encode(change)});
+    EXPECT_EQ(here.length(), before + 1);
+    EXPECT_EQ(here.sent<wire::ProposalReply>().size(), 1u);
+}
+
 TEST(Appender, LetsVotesWaitForEachOtherButCountsThoseOfALeaverFirst) {
     Appending here;
     const raft::Index before = here.length();
