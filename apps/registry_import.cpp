@@ -22,7 +22,7 @@ using PathAndData = std::pair<std::string, std::string>;
 /// A full registry's export: it is longer than its data, which may be written in base64.
 constexpr std::size_t most_bytes_read = std::size_t{16} << 30;
 /// No node has so much data, however they are written.
-constexpr std::size_t longest_node_line = std::size_t{16} << 20;
+constexpr std::size_t longest_node_line = std::size_t{100} << 20;
 
 /// Of a line that `export` wrote.
 std::optional<PathAndData> parse_node(const std::string& line) {
@@ -74,7 +74,7 @@ private:
             if (line.find_first_not_of(" \t") == line.npos) continue;
             const std::string where = "line " + std::to_string(number);
             if (line.size() >= longest_node_line) {
-                return Error{ErrorCode::too_large, where + " is longer than 16 MiB"};
+                return Error{ErrorCode::too_large, where + " is longer than 100 MiB"};
             }
             auto node = parse_node(line);
             if (!node) {

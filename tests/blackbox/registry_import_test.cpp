@@ -66,7 +66,7 @@ TEST(RegistryImport, says_in_which_line_a_node_can_not_be) {
     GroupOfMembers group(1);
     const std::string good = "{\"path\": \"/a\"}\n";
     const std::string too_long =
-        R"({"path": "/b", "data": ")" + std::string(1'000'001, 'x') + "\"}\n";
+        R"({"path": "/b", "data": ")" + std::string((16 << 20) + 1, 'x') + "\"}\n";
     for (const std::string& bad : {std::string("{\"path\": \"/a//b\"}\n"), too_long}) {
         const Ended ended = run({"registry", "--connect", group[0].endpoint, "import"}, good + bad);
         EXPECT_NE(ended.status, 0);
