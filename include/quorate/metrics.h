@@ -80,6 +80,15 @@ struct PeerMetrics {
     /// in RFC 6298 (each new value counts an eighth). Zero: not measured; only leaders measure it.
     Duration round_trip{};
     Duration silence{};  ///< since anything was heard of it; followers hear mostly the leader
+    bool keeps_up = false;  ///< with the log, and was heard lately; only leaders know it
+};
+
+/// The commands that this member has put into the log while it led, and their sizes in bytes.
+struct Proposals {
+    std::uint64_t count = 0;
+    std::size_t last = 0;
+    std::size_t least = 0;
+    std::size_t most = 0;
 };
 
 struct GroupMetrics {
@@ -111,6 +120,12 @@ struct GroupMetrics {
     std::uint64_t events_lost = 0;     ///< because the mailbox was full
     std::array<std::uint64_t, drop_causes> dropped{};  ///< frames, by DropCause
     std::vector<PeerMetrics> peers;
+
+    /// A durable member: writing to the log and waiting until it is on the disk.
+    DurationHistogram disk_syncs;
+    Proposals proposals;
+    std::size_t syncs_waiting = 0;    ///< leader: members' questions for sync() that wait for a quorum
+    std::size_t client_sessions = 0;  ///< of ZooKeeper's clients, at all members
 };
 
 }  // namespace quorate

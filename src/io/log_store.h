@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 
+#include "quorate/metrics.h"
 #include "quorate/result.h"
 #include "raft/types.h"
 
@@ -20,8 +21,9 @@ namespace quorate::io {
 struct Written {
     std::uint64_t number = 0;
     std::optional<Error> failure = {};
-    bool full = false;           ///< there is no room for the next one: it waits until there is
-    bool no_descriptor = false;  ///< … as this process can open no file for it
+    bool full = false;             ///< there is no room for the next one: it waits until there is
+    bool no_descriptor = false;    ///< … as this process can open no file for it
+    DurationHistogram syncs = {};  ///< how long all took until now
 };
 
 class LogStore {

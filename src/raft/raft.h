@@ -241,6 +241,8 @@ public:
     /// took less than election_min, the one under way has not taken longer, and it was heard
     /// lately.
     bool caught_up(Moment now, MemberId id) const;
+    /// Leader: how many reads wait for a quorum.
+    std::size_t reads_waiting() const { return leading_.reads.size(); }
     /// Leader: match index of a follower.
     Index match_index(MemberId id) const;
     /// Leader: whether `id` is behind, and waits for its pace (pace.h).

@@ -112,6 +112,7 @@ bool Disk::is_quiet(std::unique_lock<std::mutex>& lock) {
 
 /// Unlocked while it wakes its caller, who would have to wait for the lock.
 void Disk::tell(std::unique_lock<std::mutex>& lock, io::Written written) {
+    written.syncs = syncs_;
     written_ = std::move(written);
     lock.unlock();
     wake_();
@@ -151,7 +152,9 @@ Result<> Disk::write_log(std::unique_lock<std::mutex>& lock) {
     lock.unlock();
     const auto begun = std::chrono::steady_clock::now();
     auto outcome = carry_out(std::move(writes));
-    sync_took_.store(std::chrono::steady_clock::now() - begun, std::memory_order_relaxed);
+    const base::Nanos took = std::chrono::steady_clock::now() - begun;
+    sync_took_.store(took, std::memory_order_relaxed);
+    syncs_.add(took);
     lock.lock();
     if (!outcome) return outcome;
     full_ = false;

@@ -72,6 +72,7 @@ private:
     std::shared_ptr<const raft::Snapshot> state_;
     std::optional<io::Written> written_;
     std::atomic<base::Nanos> sync_took_{base::Nanos{0}};
+    DurationHistogram syncs_;  ///< its thread's
     bool full_ = false;
     bool no_room_ahead_ = false;  ///< its thread's
     bool ends_ = false;

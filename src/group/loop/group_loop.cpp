@@ -144,6 +144,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     notice_lateness();
     leadership_.on_turn();
     for (const io::Written& written : inputs.written) {
+        context_.measurements.values().disk_syncs = written.syncs;
         if (!disk_.take(written)) {
             finish();
         } else if (inside_) {

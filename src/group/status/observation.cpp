@@ -72,10 +72,25 @@ void Observation::on_raft_step() {
                                                       .quiet = context_.timing().election_max});
     if (group_.leads()) {
         context_.measurements.committed(raft.commit_index(), context_.now());
+        measure_proposals(raft);
     } else {
         context_.measurements.forget_proposed();
     }
+    measured_until_ = raft.log().last_index();
     if (ended != nullptr) end_election(*ended);
+}
+
+void Observation::measure_proposals(const Raft& raft) {
+    const raft::Log& log = raft.log();
+    raft::Index index = std::max(measured_until_ + 1, log.first_index());
+    if (index > log.last_index()) return;
+    Proposals& all = context_.measurements.values().proposals;
+    for (auto entry = log.find(index); index <= log.last_index(); ++index, ++entry) {
+        if (entry->term != raft.term() || entry->data.size() == 0) continue;
+        all.last = entry->data.size();
+        all.least = all.count++ == 0 ? all.last : std::min(all.least, all.last);
+        all.most = std::max(all.most, all.last);
+    }
 }
 
 void Observation::end_election(const ElectionRecord& record) {
@@ -141,6 +156,8 @@ void Observation::publish_metrics() {
     metrics.epoch = group_.epoch();
     metrics.commit_index = raft ? raft->commit_index() : 0;
     metrics.log_entries = raft ? raft->log().last_index() + 1 - raft->log().first_index() : 0;
+    metrics.syncs_waiting = raft ? raft->reads_waiting() : 0;
+    metrics.client_sessions = group_.machine ? group_.machine->clients().size() : 0;
     metrics.members = metrics.alive = 0;
     std::size_t peers = 0;
     for (const MemberRecord& member : group_.roster()) {
@@ -156,6 +173,7 @@ void Observation::publish_metrics() {
         shown.name = member.name;
         shown.round_trip = peer ? peer->round_trip : Nanos{0};
         shown.silence = peer ? std::max(silence, Nanos{0}) : Nanos{0};
+        shown.keeps_up = raft && group_.leads() && raft->caught_up(context_.time, member.id);
     }
     metrics.peers.resize(peers);
     context_.measurements.set_drops(context_.drops, transport_.dropped());

@@ -33,6 +33,7 @@ public:
 
 private:
     void note_round_trip(MemberId id, Nanos sent);
+    void measure_proposals(const Raft& raft);
     void end_election(const ElectionRecord& record);
     void log_vote(const char* what, MemberId other, const raft::ElectionReply& vote) const;
     void log_trouble();
@@ -47,6 +48,7 @@ private:
     const QuorumWatch& watch_;
     io::Mailbox& mailbox_;
     ElectionRecorder elections_;
+    raft::Index measured_until_ = 0;  ///< the log's end after the last step
     std::array<std::uint64_t, drop_causes> logged_drops_{};
     Nanos drops_logged_at_ = base::long_ago;
     std::string logged_beacon_problem_;
