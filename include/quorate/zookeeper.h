@@ -11,11 +11,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "quorate/events.h"
+#include "quorate/log.h"
 
 namespace [[gnu::visibility("default")]] quorate {
 
@@ -34,6 +36,24 @@ struct ServeTls {
     /// Whether clients show a certificate. Access lists then know them as x509:SUBJECT [ssl.clientAuth: need,
     /// want, none].
     enum class Certificates : std::uint8_t { needed, asked, none } certificates = Certificates::needed;
+};
+
+/// A number of a server, by the name and in the unit that Apache's server has for it. docs/observability.md lists
+/// them.
+struct ServerMetric {
+    std::string name;     ///< as in `mntr`, without zk_
+    std::string meaning;  ///< a sentence
+    /// A counter only grows. A summary is the sum of `count` times.
+    enum class Kind : std::uint8_t { gauge, counter, summary } kind = Kind::gauge;
+    double value = 0;
+    std::uint64_t count = 0;  ///< of a summary
+};
+
+/// How a server stands.
+struct ServeStatus {
+    bool serves = false;   ///< clients can open sessions and write
+    std::string sentence;  ///< "serves clients as follower; server-2 leads"
+    bool operator==(const ServeStatus&) const = default;
 };
 
 /// The names in brackets are those of zoo.cfg.
@@ -56,8 +76,8 @@ struct ServeOptions {
     /// The answer to the four-letter word `conf`.
     std::vector<std::pair<std::string, std::string>> shown = {};
     ServeTls tls = {};
-    /// The longest request of a client, and so the bound on a node's data. The group's
-    /// MemberOptions::message_bytes has to be as large [jute.maxbuffer].
+    /// The longest request of a client, 64 bytes to 16 MiB, and so the bound on a node's data. A longer one ends
+    /// the connection [jute.maxbuffer].
     std::size_t most_request_bytes = 1'048'575;
     /// A client is served once it has authenticated by one of these schemes: `digest`, `x509`, `ip`. Empty:
     /// everybody is served [enforce.auth.schemes].
@@ -66,6 +86,13 @@ struct ServeOptions {
     /// Clients may change `ensemble` by `reconfig` requests, if they may write /zookeeper/config. The new text is
     /// that node of the registry. Acting on it is up to the program, as `quorate serve` does [reconfigEnabled].
     bool reconfigurable = false;
+    /// The server's own lines, written in dispatch(): its status (group, info) and clients that it has refused (net,
+    /// warning; ten lines a minute at most, and how many were left out).
+    LogOptions log = {};
+    /// Called in dispatch(): at first, and whenever the status has changed.
+    std::function<void(const ServeStatus&)> on_status = {};
+    /// Called in dispatch() once a second, with what `mntr` tells: for MetricsServer::show().
+    std::function<void(std::vector<ServerMetric>)> on_metrics = {};
 };
 
 }  // namespace quorate

@@ -26,6 +26,9 @@ public:
     RecordWriter& body() { return writer_; }
     void end(Code code) {
         if (code != Code::ok) out_.resize(body_);
+        end_with_body(code);
+    }
+    void end_with_body(Code code) {
         writer_.overwrite(body_ - sizeof code, static_cast<std::uint32_t>(code));
         writer_.end_frame(frame_);
     }

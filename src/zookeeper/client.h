@@ -57,6 +57,9 @@ struct Client {
     base::Nanos since;
     State state = State::greets;
     ClientRights rights;
+    Session wanted;  ///< by its greeting
+    std::uint64_t seen =
+        0;  ///< the newest change that it knew of then: it isn't shown an older tree
     Session session;
     bool knows_read_only = false;    ///< of servers that can only be read, and is told of it
     bool accepts_read_only = false;  ///< while there is no other

@@ -62,11 +62,7 @@ bool is_digest(std::string_view id) {
 bool ClientRights::authenticate(std::string_view scheme, std::string_view credentials,
                                 std::string_view super_digest) {
     if (scheme == "ip") return true;  // known from the start
-    if (scheme == "x509") {
-        return std::any_of(identities_.begin(), identities_.end(), [](const std::string& each) {
-            return each.starts_with(by_certificate);
-        });
-    }
+    if (scheme == "x509") return has(scheme);
     if (scheme != "digest") return false;
     const std::string digest = user_digest(credentials);
     if (!add(std::string(by_digest) + digest)) return false;
@@ -77,6 +73,12 @@ bool ClientRights::authenticate(std::string_view scheme, std::string_view creden
 
 void ClientRights::show_certificate(std::string_view subject) {
     (void)add(std::string(by_certificate) + std::string(subject));
+}
+
+bool ClientRights::has(std::string_view scheme) const {
+    return std::any_of(identities_.begin(), identities_.end(), [&](std::string_view each) {
+        return each.substr(0, each.find(':')) == scheme;
+    });
 }
 
 /// False: it is too long, or one too many.

@@ -5,6 +5,7 @@
 //   if (!rights.may(registry::may_read, node.access)) …
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -18,6 +19,9 @@ namespace quorate::zookeeper {
 
 class ClientRights {
 public:
+    /// By which a client can show who it is.
+    static constexpr std::array<std::string_view, 3> schemes = {"digest", "x509", "ip"};
+
     /// Of the client, in digits.
     explicit ClientRights(std::string_view address) : identities_{"ip:" + std::string(address)} {}
 
@@ -28,6 +32,11 @@ public:
     /// The client has shown a certificate that is `subject`'s.
     void show_certificate(std::string_view subject);
 
+    /// No access list holds for it, whoever it is.
+    void allow_all() { may_do_all_ = true; }
+
+    /// Whether it has an identity of that scheme.
+    bool has(std::string_view scheme) const;
     bool may_do_all() const { return may_do_all_; }
     bool may(std::uint8_t rights, const registry::Shared<registry::AccessList>& list) const;
     bool may(std::uint8_t rights, const std::vector<registry::Access>& list) const;

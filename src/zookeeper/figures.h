@@ -26,4 +26,15 @@ struct Figures {
     }
 };
 
+/// Since the server began: no word sets them back.
+struct Counts {
+    std::uint64_t greetings = 0;
+    std::uint64_t turned_away = 0;    ///< connections of hosts that had too many
+    std::uint64_t never_greeted = 0;  ///< connections that got no session in time
+    std::uint64_t failed_logins = 0;
+    std::uint64_t bytes_received = 0;
+    std::uint64_t bytes_sent = 0;
+    Figures changes;  ///< until their outcome was known
+};
+
 }  // namespace quorate::zookeeper

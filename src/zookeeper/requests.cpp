@@ -15,6 +15,7 @@ void Server::receive(ConnectionId id, std::string_view bytes, base::Nanos now) {
     if (client->session.id != 0 && !client->only_reads && !std::exchange(client->is_heard, true)) {
         heard_.push_back(client->session.id);
     }
+    counts_.bytes_received += bytes.size();
     client->in += bytes;
     take_in(*client, now);
 }
@@ -56,8 +57,16 @@ void Server::take_frames(Client& client, base::Nanos now) {
         }
         RecordReader reader(unread);
         const std::int32_t length = reader.number();
-        if (length < 0 || static_cast<std::size_t>(length) > longest_frame) return end(client);
+        if (length < 0) return end(client);
         const auto size = static_cast<std::size_t>(length);
+        if (size > settings_.most_request_bytes) {
+            refusals_.tell(client.address,
+                           "it sends a request of more than " +
+                               std::to_string(settings_.most_request_bytes) +
+                               " bytes (jute.maxbuffer)",
+                           now);
+            return end(client);
+        }
         if (reader.rest().size() < size) return;
         client.taken += 4 + size;
         ++client.figures.received;
@@ -79,14 +88,13 @@ void Server::take_request(Client& client, std::string_view frame, base::Nanos no
     request.bytes = frame.size();
     request.since = now;
     if (reader.broken()) return end(client);
+    if (see_to_login(client, request, reader, now)) return;
     if (client.only_reads && refuse_to_change(client, request)) return took(client, request, now);
     switch (request.operation) {
         case Operation::ping:
             // Whatever it waits for, it is heard.
             AnswerWriter(client.out, ping_xid, store_.changed_at()).end(Code::ok);
             return took(client, request, now);
-        case Operation::authenticate:
-            return authenticate(client, reader);
         case Operation::close_session:
             client.closes = true;
             request.is_asked = false;
@@ -122,17 +130,6 @@ bool Server::refuse_to_change(Client& client, const Request& request) {
         .end(closes ? Code::ok : Code::only_read);
     if (closes) end(client, Client::State::parts);
     return true;
-}
-
-void Server::authenticate(Client& client, RecordReader& reader) {
-    reader.number();  // the kind: there is one
-    const std::string_view scheme = reader.string();
-    const std::string_view credentials = reader.buffer();
-    const bool shown =
-        !reader.broken() && client.rights.authenticate(scheme, credentials, settings_.super_digest);
-    AnswerWriter(client.out, authentication_xid, store_.changed_at())
-        .end(shown ? Code::ok : Code::not_authenticated);
-    shown ? touch(client) : end(client, Client::State::parts);
 }
 
 void Server::put_under_way(Client& client, Request request) {
@@ -189,6 +186,8 @@ void Server::ask_for_changes(Client& client, const Request& request, std::uint64
         const registry::Node* parent = store_.tree().find(registry::parent_of(path));
         if (parent != nullptr) client.rights.add_networks(parent->access, asker.identities);
     }
+    // The other servers may well keep to the lists: the change itself says that it needn't.
+    if (settings_.skips_access_lists) asker.identities = {std::string(registry::super_user)};
     store_.change(
         std::move(asker), request.changes.parts,
         [this, id = client.id, number](Changed changed) { know(id, number, std::move(changed)); });
@@ -200,6 +199,7 @@ void Server::know(ConnectionId id, std::uint64_t number, Changed changed) {
     Request& request = client->under_way.at(number - client->answered);
     request.changed = std::move(changed);
     request.is_known = true;
+    if (is_change(request.operation)) counts_.changes.answer(turn_at_ - request.since);
     go_on_soon(*client);
 }
 

@@ -8,7 +8,11 @@
 namespace quorate::zookeeper {
 
 Server::Server(Store& store, Settings settings)
-    : store_(store), settings_(std::move(settings)), seen_(settings_.ensemble) {
+    : store_(store),
+      settings_(std::move(settings)),
+      seen_(settings_.ensemble),
+      refusals_(settings_.on_refusal),
+      metrics_at_(settings_.on_metrics ? base::Nanos() : base::never) {
     tell_late_ = [this](ConnectionId who, Event event, std::string_view path) {
         tell(who, event, path, store_.changed_at());
     };
@@ -18,9 +22,18 @@ Server::Server(Store& store, Settings settings)
 
 ConnectionId Server::connected(std::string_view address, std::uint16_t port, base::Nanos now) {
     const ConnectionId id = ++last_id_;
-    clients_.emplace(id, std::make_unique<Client>(id, address, port, now));
+    auto client = std::make_unique<Client>(id, address, port, now);
+    if (settings_.skips_access_lists) client->rights.allow_all();
+    clients_.emplace(id, std::move(client));
     greeting_.emplace_back(now + settings_.greet_within, id);
     return id;
+}
+
+void Server::turned_away(std::string_view address, std::size_t most, base::Nanos now) {
+    ++counts_.turned_away;
+    refusals_.tell(
+        address,
+        "its host has too many connections (maxClientCnxns is " + std::to_string(most) + ')', now);
 }
 
 void Server::show_certificate(ConnectionId id, std::string_view subject) {
@@ -54,6 +67,7 @@ void Server::touch(Client& client) {
 // ---- what follows from it ----
 
 void Server::turn(base::Nanos now) {
+    turn_at_ = now;
     if (!heard_.empty()) {
         for (const SessionId session : heard_) {
             const auto of = by_session_.find(session);
@@ -77,14 +91,20 @@ void Server::turn(base::Nanos now) {
     look_at_held(now);
     while (!greeting_.empty() && greeting_.front().first <= now) {
         Client* client = find(greeting_.front().second);
-        if (client != nullptr && client->state <= Client::State::opens) end(*client);
+        if (client != nullptr && client->state <= Client::State::opens) {
+            ++counts_.never_greeted;
+            end(*client);
+        }
         greeting_.pop_front();
     }
+    refusals_.turn(now);
+    show_metrics(now);
 }
 
 base::Nanos Server::due() const {
     if (is_looking_) return base::Nanos();
-    return std::min(held_until_, greeting_.empty() ? base::never : greeting_.front().first);
+    return std::min({held_until_, greeting_.empty() ? base::never : greeting_.front().first,
+                     refusals_.due(), metrics_at_});
 }
 
 void Server::tell_of_changes() {
@@ -92,8 +112,10 @@ void Server::tell_of_changes() {
     if (!store_.follow(changes_)) {
         // They ask for all that they watch when they come again.
         for (const ConnectionId id : watches_.watching()) end(*find(id));
+        ephemerals_.forget();
         return;
     }
+    ephemerals_.follow(changes_, store_.tree());
     if (watches_.size() == 0) return;
     for (const registry::Recorded& change : changes_) {
         watches_.trigger(change, [&](ConnectionId who, Event event, std::string_view path) {
@@ -124,7 +146,9 @@ void Server::tell(ConnectionId who, Event event, std::string_view path, std::uin
     writer.end_frame(frame);
     ++client.figures.sent;
     ++figures_.sent;
-    if (client.waiting() > settings_.most_bytes_waiting) return end(client);
+    if (client.waiting() > settings_.most_bytes_waiting + settings_.most_request_bytes) {
+        return end(client);
+    }
     touch(client);
 }
 
@@ -156,6 +180,7 @@ void Server::sent(ConnectionId id, std::size_t bytes, base::Nanos now) {
     if (client == nullptr || bytes == 0) return;
     const bool was_full = client->waiting() > settings_.most_bytes_before_answers;
     client->sent += bytes;
+    counts_.bytes_sent += bytes;
     if (client->waiting() == 0) {
         base::empty_buffer(client->out, most_kept);
         client->sent = 0;

@@ -19,6 +19,8 @@
 #include <vector>
 
 #include "zookeeper/client.h"
+#include "zookeeper/ephemeral_count.h"
+#include "zookeeper/refusals.h"
 #include "zookeeper/seen_tree.h"
 #include "zookeeper/settings.h"
 #include "zookeeper/store.h"
@@ -35,6 +37,8 @@ public:
     // ---- connections ----
     /// From `address`, in digits.
     ConnectionId connected(std::string_view address, std::uint16_t port, base::Nanos now);
+    /// A connection from `address` was closed at once, as that host has `most` already.
+    void turned_away(std::string_view address, std::size_t most, base::Nanos now);
     /// It has shown a certificate that is `subject`'s.
     void show_certificate(ConnectionId id, std::string_view subject);
     void receive(ConnectionId id, std::string_view bytes, base::Nanos now);
@@ -58,6 +62,9 @@ public:
     Output output(ConnectionId id, base::Nanos now);
     void sent(ConnectionId id, std::size_t bytes, base::Nanos now);
 
+    /// Its own, and those of Settings::add_metrics.
+    std::vector<ServerMetric> metrics();
+
 private:
     friend class Words;
     using Clients = std::unordered_map<ConnectionId, std::unique_ptr<Client>>;
@@ -69,8 +76,8 @@ private:
 
     // sessions.cpp
     void greet(Client& client, std::string_view frame);
-    void let_it_read(Client& client, const Session& wanted);
-    void open(ConnectionId id, const Session& wanted, std::uint64_t seen, bool synced);
+    void let_it_read(Client& client);
+    void open(Client& client, bool synced);
     void opened(ConnectionId id, bool is_new, const std::optional<Session>& session);
     bool is_confirmed(const Client& client, base::Nanos now) const;
     void look_at_held(base::Nanos now);
@@ -78,13 +85,21 @@ private:
     void forget_session(Client& client);
     void notice_mode();
 
+    // logins.cpp
+    bool see_to_login(Client& client, const Request& request, RecordReader& reader,
+                      base::Nanos now);
+    void authenticate(Client& client, std::int32_t xid, RecordReader& reader, base::Nanos now);
+    void refuse_login(Client& client, std::string_view why, base::Nanos now);
+
+    // server_metrics.cpp
+    void show_metrics(base::Nanos now);
+
     // requests.cpp
     void take_in(Client& client, base::Nanos now);
     void take_frames(Client& client, base::Nanos now);
     bool has_room(const Client& client) const;
     void take_request(Client& client, std::string_view frame, base::Nanos now);
     bool refuse_to_change(Client& client, const Request& request);
-    void authenticate(Client& client, RecordReader& reader);
     void put_under_way(Client& client, Request request);
     /// Asks the store for what may be done by now.
     void ask_store(Client& client);
@@ -124,7 +139,12 @@ private:
     std::vector<SessionId> heard_;
     std::size_t bytes_under_way_ = 0;  ///< of all clients
     std::vector<registry::Recorded> changes_;
+    base::Nanos turn_at_{};  ///< of the last turn, in which the store answers
+    Refusals refusals_;
     Figures figures_;
+    Counts counts_;
+    EphemeralCount ephemerals_;
+    base::Nanos metrics_at_;  ///< they are shown next; never: nobody wants them
 };
 
 }  // namespace quorate::zookeeper

@@ -32,64 +32,68 @@ void write_session(const Session& session, const Client& client, RecordWriter& w
 void Server::greet(Client& client, std::string_view frame) {
     RecordReader reader(frame);
     reader.number();  // the protocol's version
-    const auto seen = static_cast<std::uint64_t>(reader.long_number());
+    client.seen = static_cast<std::uint64_t>(reader.long_number());
     const base::Nanos timeout = milliseconds(reader.number());
     const auto id = static_cast<SessionId>(reader.long_number());
     const std::string_view password = reader.buffer();
     if (reader.broken()) return end(client);
     client.knows_read_only = !reader.rest().empty();
     client.accepts_read_only = client.knows_read_only && reader.flag();
-    Session wanted{id, {}, std::clamp(timeout, settings_.shortest(), settings_.longest())};
-    if (password.size() == wanted.password.size()) {
-        std::copy(password.begin(), password.end(), wanted.password.begin());
+    client.wanted = {id, {}, std::clamp(timeout, settings_.shortest(), settings_.longest())};
+    if (password.size() == client.wanted.password.size()) {
+        std::copy(password.begin(), password.end(), client.wanted.password.begin());
     }
-    if (!store_.mode()) {
-        const bool has_read_all = seen <= store_.changed_at() && store_.changed_at() > 0;
-        return client.accepts_read_only && has_read_all ? let_it_read(client, wanted) : end(client);
-    }
+    ++counts_.greetings;
+    // Nobody waits for a session unless `serves_`: so no loss of the quorum passes unnoticed.
+    notice_mode();
+    if (!serves_) return let_it_read(client);
     client.state = Client::State::opens;
-    open(client.id, wanted, seen, false);
+    open(client, false);
 }
 
-/// What this server has, though it may be old: the client says that it can live with that. The
-/// group hears nothing of it.
-void Server::let_it_read(Client& client, const Session& wanted) {
+/// What this server has, though it may be old, if the client says that it can live with that. The
+/// group hears nothing of it. Any other client is to try another server.
+void Server::let_it_read(Client& client) {
+    const bool has_read_all = client.seen <= store_.changed_at() && store_.changed_at() > 0;
+    if (!client.accepts_read_only || !has_read_all) return end(client);
     // No group gives such numbers away: other servers will know that it is none of theirs.
     constexpr SessionId made_up = SessionId{1} << 55;
     client.only_reads = true;
-    client.session = wanted;
-    if (wanted.id == 0) client.session.id = made_up | client.id;
+    client.session = client.wanted;
+    if (client.wanted.id == 0) client.session.id = made_up | client.id;
     RecordWriter writer(client.out);
     write_session(client.session, client, writer);
     client.state = Client::State::is_served;
     touch(client);
 }
 
-/// Who can only be served better elsewhere, or by now, is to come again.
+/// Who can only be served better elsewhere, or by now, is to come again. Who waits for a session
+/// that nobody can give now is treated as one who comes now.
 void Server::notice_mode() {
     const bool serves = store_.mode().has_value();
     if (std::exchange(serves_, serves) == serves) return;
     for (const auto& [id, client] : clients_) {
         const bool is_better_off = serves ? client->only_reads : client->accepts_read_only;
         if (is_better_off && client->state == Client::State::is_served) end(*client);
+        if (client->state == Client::State::opens) {
+            let_it_read(*client);
+            go_on_soon(*client);  // what came behind the greeting
+        }
     }
 }
 
-/// `seen`: the newest change that the client knows of. It isn't shown an older tree.
-void Server::open(ConnectionId id, const Session& wanted, std::uint64_t seen, bool synced) {
-    if (seen <= store_.changed_at()) {
-        store_.open(wanted, [this, id, is_new = wanted.id == 0](std::optional<Session> session) {
-            opened(id, is_new, session);
-        });
+void Server::open(Client& client, bool synced) {
+    if (client.seen <= store_.changed_at()) {
+        store_.open(client.wanted,
+                    [this, id = client.id, is_new = client.wanted.id == 0](
+                        std::optional<Session> session) { opened(id, is_new, session); });
         return;
     }
-    if (synced) {
-        if (Client* client = find(id)) end(*client);
-        return;
-    }
-    store_.sync([this, id, wanted, seen](bool known) {
-        if (Client* client = find(id); client != nullptr && !known) return end(*client);
-        if (known) open(id, wanted, seen, true);
+    if (synced) return end(client);
+    store_.sync([this, id = client.id](bool known) {
+        Client* still = find(id);
+        if (still == nullptr || still->state != Client::State::opens) return;
+        known ? open(*still, true) : end(*still);
     });
 }
 

@@ -2,11 +2,14 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/time.h"
+#include "quorate/zookeeper.h"
+#include "zookeeper/protocol.h"
 
 namespace quorate::zookeeper {
 
@@ -23,14 +26,29 @@ struct Settings {
     /// For whoever asks for `conf`, and what only some machine knows for `envi`.
     std::vector<std::pair<std::string, std::string>> shown;
     std::vector<std::pair<std::string, std::string>> environment;
+    /// A client is served once it has an identity of one of them; empty: everybody is.
+    std::vector<std::string> needed_schemes;
+    bool skips_access_lists = false;
+    bool reconfigurable = false;  ///< clients may change the ensemble
 
-    // Of each connection.
-    std::size_t most_under_way = 1000;           ///< requests
-    std::size_t most_bytes_under_way = 4 << 20;  ///< of these
+    // Each of them may be empty. They are called in the server's own calls.
+    /// Told why a client was refused, as often as refusals.h says.
+    std::function<void(const std::string& sentence)> on_refusal;
+    /// Adds the metrics of what the server stands on: its group, and its process.
+    std::function<void(std::vector<ServerMetric>& to)> add_metrics;
+    /// Told all metrics once a second.
+    std::function<void(std::vector<ServerMetric>)> on_metrics;
+
+    // Of each connection. A request is taken and answered whole, so one may go beyond the bounds
+    // that follow the first.
+    std::size_t most_request_bytes = longest_frame;  ///< more: the connection is closed
+    std::size_t most_under_way = 1000;               ///< requests
+    std::size_t most_bytes_under_way = 4 << 20;      ///< of these
     /// Of all connections together: then each has one request under way, and no more.
     std::size_t most_bytes_of_all = 256 << 20;
     std::size_t most_bytes_before_answers = 1 << 20;  ///< as many wait: no request is answered
-    std::size_t most_bytes_waiting = 8 << 20;         ///< more events: the connection is closed
+    /// More events wait, beside the answer with a node's longest data: the connection is closed.
+    std::size_t most_bytes_waiting = 8 << 20;
     /// So long a connection may be without a session.
     base::Nanos greet_within = std::chrono::seconds(10);
 

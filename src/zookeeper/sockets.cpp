@@ -189,7 +189,10 @@ void Sockets::accept(const Listener& listener, base::Nanos now) {
         }
         const Peer peer = peer_of(from);
         std::size_t& of_address = by_address_[peer.address];
-        if (most_per_address_ > 0 && of_address >= most_per_address_) continue;
+        if (most_per_address_ > 0 && of_address >= most_per_address_) {
+            server_.turned_away(peer.address, most_per_address_, now);
+            continue;
+        }
         ++of_address;
         const int on = 1;
         setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);

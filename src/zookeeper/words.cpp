@@ -37,6 +37,13 @@ std::string average_ms(const Figures& figures) {
     return (tenths.size() > 1 ? tenths.substr(0, tenths.size() - 1) : "0") + '.' + tenths.back();
 }
 
+/// With three digits behind the point, whatever the locale.
+std::string with_fraction(double value) {
+    const auto thousandths = static_cast<std::uint64_t>(value * 1000);
+    return std::to_string(thousandths / 1000) + '.' +
+           std::to_string(1000 + thousandths % 1000).substr(1);
+}
+
 }  // namespace
 
 bool Words::is_word(std::string_view text) {
@@ -44,11 +51,13 @@ bool Words::is_word(std::string_view text) {
 }
 
 std::string Words::answer(std::string_view word) const {
+    // It says that the process lives. Probes restart a server that says otherwise, and start no
+    // second one before the first has said so.
+    if (word == "ruok") return "imok";
     const auto& allowed = server_.settings_.words;
     const bool may_be_asked =
-        word == "ruok" || std::any_of(allowed.begin(), allowed.end(), [&](const std::string& each) {
-            return each == word || each == "*";
-        });
+        std::any_of(allowed.begin(), allowed.end(),
+                    [&](const std::string& each) { return each == word || each == "*"; });
     if (!may_be_asked) {
         return std::string(word) + " is not executed because it is not in the whitelist.\n";
     }
@@ -56,7 +65,6 @@ std::string Words::answer(std::string_view word) const {
         if (word == "isro") return server_.store_.changed_at() > 0 ? "ro" : "null";
         return "This ZooKeeper instance is not currently serving requests\n";
     }
-    if (word == "ruok") return "imok";
     if (word == "isro") return "rw";
     if (word == "srvr") return "Zookeeper version: " + version() + '\n' + state();
     if (word == "stat") {
@@ -112,23 +120,25 @@ std::string Words::state() const {
 }
 
 std::string Words::metrics() const {
-    const Figures& figures = server_.figures_;
-    const registry::Node& root = server_.store_.tree().root();
-    std::size_t under_way = 0;
-    for (const auto& [id, client] : server_.clients_) under_way += client->under_way.size();
-    const auto line = [](std::string_view name, const std::string& value) {
-        return "zk_" + std::string(name) + '\t' + value + '\n';
+    std::string text = "zk_version\t" + version() + "\nzk_server_state\t" + mode() + '\n';
+    // Collectors expect a fraction of averages alone, and there always.
+    const auto add = [&](const std::string& name, double value) {
+        text += "zk_" + name + '\t' +
+                (name.starts_with("avg_") ? with_fraction(value)
+                                          : std::to_string(static_cast<std::int64_t>(value))) +
+                '\n';
     };
-    return line("version", version()) + line("server_state", mode()) +
-           line("avg_latency", average_ms(figures)) + line("max_latency", ms_text(figures.most)) +
-           line("min_latency", ms_text(figures.least)) +
-           line("packets_received", std::to_string(figures.received)) +
-           line("packets_sent", std::to_string(figures.sent)) +
-           line("num_alive_connections", std::to_string(server_.clients_.size())) +
-           line("outstanding_requests", std::to_string(under_way)) +
-           line("znode_count", std::to_string(server_.seen_.count_below(root, "/") + 1)) +
-           line("watch_count", std::to_string(server_.watches_.size())) +
-           line("approximate_data_size", std::to_string(root.children.totals().bytes));
+    for (const ServerMetric& metric : server_.metrics()) {
+        if (metric.kind != ServerMetric::Kind::summary) {
+            add(metric.name, metric.value);
+            continue;
+        }
+        const auto count = static_cast<double>(metric.count);
+        add("avg_" + metric.name, metric.value / std::max(count, 1.0));
+        add("cnt_" + metric.name, count);
+        add("sum_" + metric.name, metric.value);
+    }
+    return text;
 }
 
 std::string Words::environment() const {

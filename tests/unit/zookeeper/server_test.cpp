@@ -252,6 +252,61 @@ TEST(ZooKeeperServer, LetsWhoAcceptsThatReadWithoutAQuorum) {
     EXPECT_TRUE(again.is_over()) << "now it can be served as a whole";
 }
 
+TEST(ZooKeeperServer, HoldsNobodyWhoCameAsTheQuorumWasLost) {
+    Plant plant;
+    Caller writer(plant);
+    writer.greet();
+    writer.call(Operation::create, create_body("/a", "x"));
+    plant.store.holds = true;
+    Caller caller(plant);
+    caller.greet();
+    Caller reader(plant);
+    reader.greet({}, 0, Caller::ReadOnly::accepted);
+    reader.ask(Operation::get_data, path_body("/a"));
+    EXPECT_FALSE(caller.is_over());
+    EXPECT_FALSE(reader.has_more());
+    plant.store.serves_as.reset();
+    EXPECT_TRUE(caller.is_over());
+    const std::string text = reader.text();
+    constexpr std::size_t greeting_bytes = 41;
+    ASSERT_GT(text.size(), greeting_bytes) << "its request is answered, too";
+    EXPECT_EQ(text[greeting_bytes - 1], 1) << "read-only";
+    plant.store.holds = false;
+    EXPECT_FALSE(reader.has_more());
+    EXPECT_EQ(plant.store.sessions(), 1u) << "those that came too late are closed";
+}
+
+TEST(ZooKeeperServer, TakesRequestsUpToItsBound) {
+    for (const std::size_t bound : {std::size_t{100}, longest_frame, std::size_t{16} << 20}) {
+        Settings settings;
+        settings.most_request_bytes = bound;
+        Plant plant(settings);
+        Caller caller(plant);
+        caller.greet();
+        constexpr std::size_t header_bytes = 8;
+        EXPECT_EQ(caller.call(Operation::ping, std::string(bound - header_bytes, 'x')).xid,
+                  ping_xid);
+        caller.ask(Operation::ping, std::string(bound - header_bytes + 1, 'x'));
+        EXPECT_FALSE(caller.has_more());
+        EXPECT_TRUE(caller.is_over());
+    }
+}
+
+TEST(ZooKeeperServer, TellsOfAChangeBehindTheLongestAnswer) {
+    Settings settings;
+    settings.most_bytes_waiting = 1000;
+    Plant plant(settings);
+    Caller writer(plant);
+    writer.greet();
+    writer.call(Operation::create, create_body("/long", std::string(100'000, 'x')));
+    Caller reader(plant);
+    reader.greet();
+    reader.ask(Operation::get_data, path_body("/long", true));
+    writer.call(Operation::set_data, set_body("/long", ""));
+    EXPECT_EQ(reader.next().reader().buffer().size(), 100'000u);
+    EXPECT_EQ(reader.next().xid, event_xid);
+}
+
 TEST(ZooKeeperServer, TakesOneRequestAtATimeFromEachWhereAllHaveTooMany) {
     Settings settings;
     settings.most_bytes_of_all = 1000;

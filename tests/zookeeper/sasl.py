@@ -1,0 +1,40 @@
+"""Clients that ask for SASL give up, and don't come again and again: kazoo, and Apache's in Java."""
+
+import pathlib
+import shutil
+import subprocess
+import threading
+
+import servers
+
+try:
+    import puresasl  # noqa: F401  kazoo needs it
+    from kazoo.client import KazooClient, KazooState, KeeperState
+except ImportError:
+    servers.skip("kazoo isn't there: apt-get install python3-kazoo python3-pure-sasl")
+JARS = servers.find_jars(servers.NEEDED)
+if shutil.which("javac") is None or JARS is None:
+    servers.skip("Apache's client isn't there: apt-get install libzookeeper-java default-jdk-headless")
+
+
+def kazoo_gives_up(ensemble):
+    client = KazooClient(ensemble.hosts, timeout=20,
+                         sasl_options={"mechanism": "DIGEST-MD5", "username": "ann", "password": "secret"})
+    lost = threading.Event()
+    client.add_listener(lambda state: lost.set() if state == KazooState.LOST else None)
+    client.start_async()
+    assert lost.wait(30), "it goes on"
+    assert client.client_state == KeeperState.AUTH_FAILED, client.client_state
+
+
+def java_gives_up(ensemble):
+    login = pathlib.Path(ensemble.folder.name) / "jaas.conf"
+    login.write_text('Client { org.apache.zookeeper.server.auth.DigestLoginModule required '
+                     'username="ann" password="secret"; };\n')
+    subprocess.run(["java", "-cp", JARS, f"-Djava.security.auth.login.config={login}", "SaslLogin.java",
+                    ensemble.hosts], check=True)
+
+
+with servers.Ensemble(1) as alone:
+    java_gives_up(alone)
+    kazoo_gives_up(alone)
