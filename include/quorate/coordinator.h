@@ -135,8 +135,8 @@ public:
     /// Serves ZooKeeper's clients from this group's registry, in dispatch(), until the coordinator ends.
     /// It serves nobody while this member is outside of the group, hears no quorum, or isn't up to
     /// date yet. Returns the port.
-    /// Errors: cannot_bind, bad_argument (a witness holds no registry; or it is served already),
-    /// not_coordinated, not_permitted (no file descriptors left).
+    /// Errors: cannot_bind, bad_argument (a witness holds no registry; it is served already; an option is
+    /// unusable, and is named), not_coordinated, not_permitted (no file descriptors left).
     Result<std::uint16_t> serve_registry(Group& group, const ServeOptions& options = {});
 
     /// Runs the handlers of all events that wait, group by group, each in its order; if none wait,

@@ -5,11 +5,19 @@
 
 namespace quorate::serving {
 
+namespace {
+
+/// Null: the roster has none.
+const MemberInfo* find_member(const GroupStatus& status, MemberId id) {
+    const auto found = std::find_if(status.members.begin(), status.members.end(),
+                                    [&](const MemberInfo& member) { return member.id == id; });
+    return found == status.members.end() ? nullptr : &*found;
+}
+
+}  // namespace
+
 std::optional<ServingMode::Mode> ServingMode::of(const GroupStatus& status) {
-    const bool is_in =
-        std::any_of(status.members.begin(), status.members.end(),
-                    [&](const MemberInfo& member) { return member.id == status.id; });
-    if (!is_in || !status.quorum) {
+    if (find_member(status, status.id) == nullptr || !status.quorum) {
         is_current_ = false;
         ++absences_;
         return std::nullopt;
@@ -23,6 +31,22 @@ std::optional<ServingMode::Mode> ServingMode::of(const GroupStatus& status) {
     if (!is_current_) return std::nullopt;
     if (status.state == State::leader) return status.size == 1 ? Mode::standalone : Mode::leader;
     return status.state == State::observer ? Mode::observer : Mode::follower;
+}
+
+std::string describe_serving(std::optional<ServingMode::Mode> mode, const GroupStatus& status) {
+    using Mode = ServingMode::Mode;
+    if (!mode) {
+        return std::string("doesn't serve clients: ") +
+               (find_member(status, status.id) == nullptr ? "it isn't in an ensemble"
+                : !status.quorum                          ? "it hears no quorum"
+                                                          : "it isn't up to date yet");
+    }
+    if (*mode == Mode::standalone) return "serves clients alone";
+    if (*mode == Mode::leader) return "serves clients as leader";
+    const MemberInfo* leader = find_member(status, status.leader);
+    return std::string("serves clients as ") +
+           (*mode == Mode::observer ? "observer; " : "follower; ") +
+           (leader != nullptr ? leader->name : "nobody") + " leads";
 }
 
 }  // namespace quorate::serving

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "quorate/events.h"
@@ -37,5 +38,8 @@ private:
     /// says nothing about what the others have decided meanwhile.
     std::uint64_t absences_ = 0;
 };
+
+/// For people: as what it serves and who leads, or why it doesn't.
+std::string describe_serving(std::optional<ServingMode::Mode> mode, const GroupStatus& status);
 
 }  // namespace quorate::serving
