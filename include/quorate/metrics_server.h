@@ -17,6 +17,7 @@
 #include "quorate/group.h"
 #include "quorate/metrics.h"
 #include "quorate/result.h"
+#include "quorate/zookeeper.h"
 
 namespace [[gnu::visibility("default")]] quorate {
 
@@ -34,6 +35,8 @@ public:
     MetricsServer& operator=(const MetricsServer&) = delete;
 
     std::string url() const;
+    /// Shows these beside the groups' metrics, until the next call: ServeOptions::on_metrics has them. Any thread.
+    void show(std::vector<ServerMetric> metrics);
 
 private:
     class Impl;

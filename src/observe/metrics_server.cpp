@@ -37,11 +37,20 @@ public:
     std::vector<prometheus::MetricFamily> Collect() const override {
         std::vector<observe::NamedMetrics> all;
         for (const Group* group : groups_) all.push_back({group->name(), group->metrics()});
-        return observe::describe_metrics(all);
+        auto families = observe::describe_metrics(all);
+        std::lock_guard lock(mutex_);
+        for (const ServerMetric& each : shown_) families.push_back(observe::describe_metric(each));
+        return families;
+    }
+    void show(std::vector<ServerMetric> metrics) {
+        std::lock_guard lock(mutex_);
+        shown_.swap(metrics);
     }
 
 private:
     std::vector<const Group*> groups_;
+    mutable std::mutex mutex_;
+    std::vector<ServerMetric> shown_;  ///< guarded by mutex_
 };
 
 constexpr std::size_t workers = 2;
@@ -161,6 +170,7 @@ public:
     bool in_child() const { return fork_.in_child(); }
     std::string url() const { return "http://" + where_.text() + "/metrics"; }
     const net::SocketAddress& address() const { return address_; }
+    Groups& groups() { return *groups_; }
 
 private:
     const io::ForkWatch fork_;
@@ -205,6 +215,11 @@ MetricsServer::~MetricsServer() {
 
 std::string MetricsServer::url() const {
     return impl_->url();
+}
+
+void MetricsServer::show(std::vector<ServerMetric> metrics) {
+    // A thread that the child doesn't have may hold the lock.
+    if (!impl_->in_child()) impl_->groups().show(std::move(metrics));
 }
 
 }  // namespace quorate

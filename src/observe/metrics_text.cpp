@@ -144,6 +144,8 @@ void describe_leadership(Describer& to) {
     to.histogram(
         "commit_latency_seconds", "At the leader: from appending an entry to its commit.",
         [](const GroupMetrics& m) -> const DurationHistogram& { return m.commit_latency; });
+    to.histogram("disk_sync_seconds", "Writing to the log, until it is on the disk.",
+                 [](const GroupMetrics& m) -> const DurationHistogram& { return m.disk_syncs; });
 }
 
 void describe_worker(Describer& to) {
@@ -199,6 +201,29 @@ std::vector<MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all)
     describe_worker(describer);
     describe_peers(describer);
     return std::move(describer).finish();
+}
+
+MetricFamily describe_metric(const ServerMetric& metric) {
+    MetricFamily family;
+    family.name = metric.name;
+    family.help = metric.meaning;
+    ClientMetric& series = family.metric.emplace_back();
+    switch (metric.kind) {
+        case ServerMetric::Kind::gauge:
+            family.type = MetricType::Gauge;
+            series.gauge.value = metric.value;
+            break;
+        case ServerMetric::Kind::counter:
+            family.type = MetricType::Counter;
+            series.counter.value = metric.value;
+            break;
+        case ServerMetric::Kind::summary:
+            family.type = MetricType::Summary;
+            series.summary.sample_sum = metric.value;
+            series.summary.sample_count = metric.count;
+            break;
+    }
+    return family;
 }
 
 }  // namespace quorate::observe

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "quorate/metrics.h"
+#include "quorate/zookeeper.h"
 
 namespace quorate::observe {
 
@@ -17,5 +18,7 @@ struct NamedMetrics {
 
 /// One family a metric, with one series a group (and a peer, a cause, …) in it.
 std::vector<prometheus::MetricFamily> describe_metrics(const std::vector<NamedMetrics>& all);
+/// Without a prefix and without labels, as Apache's server has them: dashboards ask for these.
+prometheus::MetricFamily describe_metric(const ServerMetric& metric);
 
 }  // namespace quorate::observe
