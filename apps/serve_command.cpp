@@ -9,6 +9,10 @@
 #include "command_line.h"
 #include "ending_signals.h"
 #include "manual.h"
+#include "option_words.h"
+#include "quorate/log_to_stderr.h"
+#include "quorate/metrics_server.h"
+#include "service_manager.h"
 #include "subcommand.h"
 #include "zoo_config.h"
 
@@ -20,19 +24,36 @@ namespace {
 
 OptionGroups serve_options() {
     OptionGroups all;
-    all.add("Options").add_options()("help,h", "print this");
+    // clang-format off
+    all.add("Options").add_options()
+        ("help,h", "print this")
+        ("metrics", po::value<std::string>(), "HOST:PORT for Prometheus to ask at, /metrics; port 0 picks one; or off")
+        ("log", po::value<std::string>()->default_value("info"), "to standard error: off, error, warning, info, debug, trace, or MODULE=LEVEL,...");
+    // clang-format on
     return all;
 }
+
+/// What the command line says.
+struct ServeWishes {
+    std::string file;
+    std::optional<std::string> metrics;  ///< HOST:PORT, or off
+    LogLevels log{};
+};
 
 /// Ten thousand clients, and what else it opens.
 constexpr unsigned long descriptors_for_clients = 65'536;
 
 class Serving {
 public:
-    Serving(const ZooConfig& config, int signals)
-        : config_(config), signals_(signals), coordinator_({.component = config.component}) {}
+    /// `metrics_address`: HOST:PORT, or off.
+    Serving(const ZooConfig& config, std::string metrics_address, int signals)
+        : config_(config),
+          metrics_address_(std::move(metrics_address)),
+          signals_(signals),
+          coordinator_({.component = config.component}) {}
 
     int run() {
+        if (!manager_.problem().empty()) complain("serve", manager_.problem());
         auto joined =
             coordinator_.join_group("zookeeper", "ensemble", config_.spec, config_.member);
         if (!joined) return fail(joined.error());
@@ -43,22 +64,51 @@ public:
             if (disk.state != DiskState::failed) complain("serve", disk.sentence);
         });
         group.on_left([this](const Left&) { has_left_ = true; });
-        const auto port = coordinator_.serve_registry(group, config_.serve);
-        if (!port) return fail(port.error());
-        std::cout << "listens for clients on port " << *port << std::endl;
+        if (const auto problem = listen(group)) return fail(*problem);
         while (!has_left_) {
-            pollfd ready[] = {{coordinator_.descriptor(), POLLIN, 0}, {signals_, POLLIN, 0}};
-            poll(ready, stops_ ? 1 : 2, -1);
-            if (ready[1].revents != 0) {
-                stops_ = true;
-                (void)coordinator_.stop_group(group);
-            }
+            // Ready once it listens: the first server of three can't serve before the second is
+            // started, and whoever starts them may be waiting for the first.
+            manager_.tell_ready(status_, stops_);
+            wait(group);
             coordinator_.dispatch();
         }
         return code_;
     }
 
 private:
+    /// For clients, and for whoever asks for metrics.
+    std::optional<Error> listen(Group& group) {
+        ServeOptions options = config_.serve;
+        options.on_status = [this](const ServeStatus& status) { status_ = status.sentence; };
+        if (metrics_address_ != "off") {
+            auto started = MetricsServer::start(metrics_address_, {&group});
+            if (!started) return Error{started.error().code, in_options(started.error().message)};
+            metrics_ = std::move(*started);
+            options.on_metrics = [this](std::vector<ServerMetric> all) {
+                metrics_->show(std::move(all));
+            };
+        }
+        const auto port = coordinator_.serve_registry(group, options);
+        if (!port) return port.error();
+        std::cout << "listens for clients on port " << *port << std::endl;
+        if (metrics_) std::cout << "has its metrics at " << metrics_->url() << std::endl;
+        return std::nullopt;
+    }
+    void wait(Group& group) {
+        enum { from_group, from_signals, from_watchdog, to_manager };
+        pollfd ready[] = {{coordinator_.descriptor(), POLLIN, 0},
+                          {stops_ ? -1 : signals_, POLLIN, 0},
+                          {manager_.watchdog(), POLLIN, 0},
+                          {manager_.waits_for(), POLLOUT, 0}};
+        poll(ready, std::size(ready), -1);
+        if (ready[from_watchdog].revents != 0)
+            manager_.show_life(std::vector<const Group*>{&group});
+        if (ready[from_signals].revents != 0) {
+            stops_ = true;
+            manager_.tell_ready(status_, stops_);
+            (void)coordinator_.stop_group(group);
+        }
+    }
     static int fail(const Error& error) {
         complain("serve", error.message);
         return exit_code_of(error);
@@ -69,16 +119,20 @@ private:
     }
 
     const ZooConfig& config_;
+    const std::string metrics_address_;
     const int signals_;
+    ServiceManager manager_;
+    std::string status_;  ///< for the manager
     Coordinator coordinator_;
+    std::unique_ptr<MetricsServer> metrics_;  ///< ends before the group
     int code_ = exit_ok;
     bool stops_ = false;
     bool has_left_ = false;
 };
 
-int serve(const std::string& file) {
+int serve(const ServeWishes& wishes) {
     // A pipe may never have anything: signals end this process as they end any, until it is read.
-    const auto config = read_zoo_config(file);
+    auto config = read_zoo_config(wishes.file);
     if (!config) {
         complain("serve", config.error().message);
         return exit_code_of(config.error());
@@ -91,7 +145,11 @@ int serve(const std::string& file) {
     for (const std::string& name : config->unknown) {
         complain("serve", "warning: " + name + " means nothing here, and is ignored");
     }
-    const int code = Serving(*config, signals).run();
+    if (wishes.log != LogLevels{}) {
+        config->serve.log = config->member.log = {wishes.log, log_to_stderr()};
+    }
+    const std::string metrics_address = wishes.metrics.value_or("off");
+    const int code = Serving(*config, metrics_address, signals).run();
     close(signals);
     return code;
 }
@@ -99,7 +157,7 @@ int serve(const std::string& file) {
 }  // namespace
 
 Manual serve_manual() {
-    return {.usage = {"serve FILE"},
+    return {.usage = {"serve FILE [OPTION...]"},
             .about =
                 "Serves ZooKeeper's clients in place of a server whose configuration is FILE, a "
                 "zoo.cfg:\nalone, or with the other servers that it names. What clients write is "
@@ -120,9 +178,16 @@ int serve_command(const Arguments& arguments) {
             std::cout << help_text(serve_manual());
             return exit_ok;
         }
-        if (map.count("file") > 0 && !map["file"].as<std::string>().empty()) {
-            return serve(map["file"].as<std::string>());
+        const auto levels = parse_log_levels(map["log"].as<std::string>());
+        if (!levels) {
+            complain("serve", "--log is unusable: " + levels.error().message);
+            return exit_usage;
         }
+        ServeWishes wishes;
+        wishes.log = *levels;
+        if (map.count("metrics") > 0) wishes.metrics = map["metrics"].as<std::string>();
+        if (map.count("file") > 0) wishes.file = map["file"].as<std::string>();
+        if (!wishes.file.empty()) return serve(wishes);
         complain("serve", "the configuration file is missing: quorate serve FILE");
     } catch (const po::too_many_positional_options_error&) {
         complain("serve", "takes one file; see quorate serve --help");

@@ -130,6 +130,17 @@ void ServiceManager::tell(const Groups& groups, bool leaving) {
         ready_ |= all_joined;
     }
     changed_ = false;
+    send_news(leaving);
+}
+
+void ServiceManager::tell_ready(const std::string& status, bool leaving) {
+    if (socket_ < 0 || !problem_.empty()) return;
+    ready_ = true;
+    if (!status.empty()) status_ = "STATUS=" + cut(status) + '\n';
+    send_news(leaving);
+}
+
+void ServiceManager::send_news(bool leaving) {
     wanted_ = {leaving ? "STOPPING=1\n" : ready_ ? "READY=1\n" : "", status_};
     for (std::size_t i = 0; i < wanted_.size(); ++i) {
         if (wanted_[i] != told_[i] && send(wanted_[i])) told_[i] = wanted_[i];
@@ -137,15 +148,22 @@ void ServiceManager::tell(const Groups& groups, bool leaving) {
 }
 
 void ServiceManager::show_life(const Groups& groups) {
+    std::vector<const Group*> staying;
+    for (const auto& each : groups) {
+        if (!each->leaving()) staying.push_back(&each->group());
+    }
+    show_life(staying);
+}
+
+void ServiceManager::show_life(const std::vector<const Group*>& groups) {
     std::uint64_t expirations = 0;
     (void)!::read(timer_, &expirations, sizeof expirations);
     bool all_live = true;
-    for (const auto& each : groups) {
-        if (each->leaving()) continue;
+    for (const Group* group : groups) {
         // Its timers wake the group's thread once a heartbeat and more often, whatever else
         // happens.
-        const std::uint64_t turns = each->group().metrics().loop_lateness.count();
-        all_live &= std::exchange(turns_[&each->group()], turns) != turns;
+        const std::uint64_t turns = group->metrics().loop_lateness.count();
+        all_live &= std::exchange(turns_[group], turns) != turns;
     }
     if (all_live) send("WATCHDOG=1\n");
 }

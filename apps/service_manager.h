@@ -35,6 +35,8 @@ public:
     /// told by the next tell().
     void notice(const Group& group, const Event& event);
     void tell(const Groups& groups, bool leaving);
+    /// For a service that is ready by now, and has a status line of its own.
+    void tell_ready(const std::string& status, bool leaving);
 
     /// To wait for until more can be told; -1: all is.
     int waits_for() const { return told_ == wanted_ ? -1 : socket_; }
@@ -42,10 +44,12 @@ public:
     int watchdog() const { return timer_; }
     /// Gives it, if each group's own thread has done something since the last one.
     void show_life(const Groups& groups);
+    void show_life(const std::vector<const Group*>& groups);
 
 private:
     void connect(const std::string& address);
     void start_watchdog();
+    void send_news(bool leaving);
     bool send(const std::string& state) const;
 
     int socket_ = -1;

@@ -83,6 +83,7 @@ if(QUORATE_BUILD_EXECUTABLE)
   add_dependencies(quorate_to_install quorate_cli)
   install(TARGETS quorate_cli RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT command)
   install(FILES ${PROJECT_SOURCE_DIR}/packaging/quorate@.service ${PROJECT_SOURCE_DIR}/packaging/quorate-run@.service
+                ${PROJECT_SOURCE_DIR}/packaging/quorate-serve@.service
           DESTINATION lib/systemd/system COMPONENT command)
   if(quorate_pages)
     install(DIRECTORY ${quorate_pages}/man1 DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT command)

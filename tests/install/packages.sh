@@ -39,7 +39,7 @@ gzip -dc "$root/usr/share/man/man1/quorate-member.1.gz" | grep -q 'data\\-dir'
 bash -n "$root/usr/share/bash-completion/completions/quorate"
 # What systemd says of the unit, with the command where it is here.
 if command -v systemd-analyze >/dev/null; then
-    for unit in quorate quorate-run; do
+    for unit in quorate quorate-run quorate-serve; do
         sed "s|^ExecStart=quorate|ExecStart=$root/usr/bin/quorate|" "$root/usr/lib/systemd/system/$unit@.service" \
             >"$room/$unit@relay-7.service"
         systemd-analyze verify --man=no "$room/$unit@relay-7.service" 2>"$room/verified" || true

@@ -1,0 +1,183 @@
+"""What probes, collectors, systemd and the reader of the log see of three servers, from the first one's start until
+the quorum is lost."""
+
+import os
+import pathlib
+import re
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+import urllib.request
+
+import servers
+import wire
+
+UNIT = pathlib.Path(__file__).parents[2] / "packaging/quorate-serve@.service"
+PAGE = pathlib.Path(__file__).parents[2] / "docs/observability.md"
+# What collectd's plugin reads.
+OF_ALL = """avg_latency min_latency max_latency packets_received packets_sent num_alive_connections outstanding_requests
+    znode_count watch_count ephemerals_count approximate_data_size open_file_descriptor_count
+    max_file_descriptor_count""".split()
+OF_LEADERS = "followers synced_followers pending_syncs last_proposal_size min_proposal_size max_proposal_size".split()
+
+
+def until(condition, what):
+    deadline = time.monotonic() + 60
+    while not (found := condition()):
+        assert time.monotonic() < deadline, what
+        time.sleep(0.02)
+    return found
+
+
+class Service:
+    """A server as its unit file starts it. The test plays the manager's part."""
+
+    def __init__(self, folder, number, port, lines):
+        self.name = f"server-{number}"
+        self.port = port
+        served = servers.Served(f"{folder}/{number}", port, lines, number)
+        self.manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        self.manager.bind(f"{folder}/manager-{number}")
+        self.manager.setblocking(False)
+        self.heard = ""
+        self.errors = served.folder / "errors"
+        command = re.search(r"^ExecStart=quorate (.*)", UNIT.read_text(), re.M)[1]
+        arguments = command.replace("/etc/quorate/%i.cfg", str(served.settings)).split()
+        with self.errors.open("w") as errors:
+            self.process = subprocess.Popen(
+                [os.environ["QUORATE"], *arguments, "--metrics", "127.0.0.1:0"], stdout=subprocess.PIPE, stderr=errors,
+                env={**os.environ, "NOTIFY_SOCKET": self.manager.getsockname(), "WATCHDOG_USEC": "400000"}, text=True)
+        self.process.stdout.readline()
+        self.url = self.process.stdout.readline().split()[-1]
+
+    def has_told(self, part):
+        try:
+            while True:
+                self.heard += self.manager.recv(4096).decode()
+        except BlockingIOError:
+            return part in self.heard
+
+    def has_logged(self, part):
+        return part in self.errors.read_text()
+
+    def monitored(self):
+        """Empty while it doesn't serve."""
+        lines = wire.word(self.port, "mntr").splitlines()
+        return dict(line[len("zk_"):].split("\t") for line in lines if line.startswith("zk_"))
+
+    def scraped(self):
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.url, timeout=30) as answer:
+            lines = answer.read().decode().splitlines()
+        return {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if line[0] != "#")}
+
+
+def at_leader(three, **wanted):
+    """Who leads and its `mntr`, once that has these values. A busy machine may have another one elected meanwhile."""
+    def find():
+        for each in three:
+            values = each.monitored()
+            if "leader_uptime" in values and all(values[name] == str(wanted[name]) for name in wanted):
+                return each, values
+        return None
+    return until(find, f"no leader has {wanted}")
+
+
+def the_first_runs_without_the_others(first):
+    assert wire.word(first.port, "ruok") == "imok"
+    assert not servers.serves(first.port)
+    for part in ("READY=1\n", "STATUS=doesn't serve clients", "WATCHDOG=1\n"):
+        until(lambda: first.has_told(part), part)
+    until(lambda: first.has_logged("doesn't serve clients"), "the log doesn't say so")
+    until(lambda: first.scraped().get("quorum_size") == 3, "it has no metrics")
+
+
+def the_numbers_are_true(three):
+    leader, _ = at_leader(three, followers=2, synced_followers=2, quorum_size=3, global_sessions=0)
+    follower = next(each for each in three if each is not leader)
+    until(lambda: follower.has_logged(f"serves clients as follower; {leader.name} leads") or
+          leader is not at_leader(three)[0], "the log doesn't say who leads")
+    client = until(lambda: (c := wire.Connection(follower.port, (0, bytes(16), 20000))).session and c, "no session")
+    for name, mode in (("/kept", 0), ("/a", 1), ("/b", 1)):
+        body = wire.data(name) + wire.data("") + wire.access(wire.OPEN) + wire.number(mode)
+        assert client.call(wire.CREATE, body)["err"] == 0
+    _, values = at_leader(three, ephemerals_count=2, znode_count=7, global_sessions=1, pending_syncs=0)
+    assert set(OF_ALL + OF_LEADERS) <= set(values), values
+    assert len(wire.word(leader.port, "mntr")) < 4096, "collectd reads no more"
+    assert int(values["cnt_fsynctime"]) > 0, values
+    change = wire.data("/kept") + wire.data("x" * 9000) + wire.number(-1)
+    until(lambda: client.call(wire.SET_DATA, change) and 9000 < int(at_leader(three)[1]["max_proposal_size"]) < 9500,
+          "the longest command has another size")
+    until(lambda: follower.monitored().get("open_file_descriptor_count") ==
+          str(len(os.listdir(f"/proc/{follower.process.pid}/fd")) + 1), "other descriptors than it has, and the word's")
+    until(lambda: follower.scraped().get("ephemerals_count") == 2, "the metrics port lags")
+    scraped = follower.scraped()
+    assert set(OF_ALL) | {"updatelatency_count", 'quorate_members{group="zookeeper.ensemble"}'} <= set(scraped)
+    page = PAGE.read_text()
+    for name in values:
+        assert f"`{name}`" in page or f"`{name[len('cnt_'):]}`" in page, f"{PAGE} lacks {name}"
+    assert client.call(wire.CLOSE)["err"] == 0
+    at_leader(three, ephemerals_count=0, global_sessions=0)
+
+
+def one_connection_too_many_is_told(server):
+    held = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(20)]
+    until(lambda: server.scraped()["connection_rejected"] >= 15, "they aren't counted")
+    until(lambda: server.has_logged("127.0.0.1: its host has too many connections (maxClientCnxns is 5)"), "not told")
+    assert server.errors.read_text().count("maxClientCnxns") == 1
+    for each in held:
+        each.close()
+    until(lambda: wire.word(server.port, "ruok") == "imok", "it takes no connections any more")
+
+
+def nobody_is_held_as_the_quorum_is_lost(three):
+    leader, _ = at_leader(three, synced_followers=2)
+    last, other = (each for each in three if each is not leader)
+    other.process.kill()
+    at_leader([leader, last], followers=1, synced_followers=1)
+    until(lambda: servers.serves(last.port), "it doesn't serve")
+    # Its connections stay: for a while the last one takes it for alive.
+    leader.process.send_signal(signal.SIGSTOP)
+    os.waitpid(leader.process.pid, os.WUNTRACED)
+    assert wire.Connection(last.port).session is None
+    assert wire.word(last.port, "ruok") == "imok"
+    until(lambda: last.has_told("STATUS=doesn't serve clients: it hears no quorum"), "systemd isn't told")
+    uptime = last.scraped()["uptime"]
+    until(lambda: last.scraped()["uptime"] > uptime, "the metrics stand still")
+    assert last.scraped()["sessionless_connections_expired"] == 0, "the client was held until its time was over"
+    last.process.terminate()
+    assert last.process.wait(30) == 0
+    assert last.has_told("STOPPING=1\n")
+
+
+def unusable_options_are_named(folder):
+    served = servers.Served(f"{folder}/alone", servers.free_ports(1)[0])
+    for option in ("--log", "--metrics"):
+        ended = subprocess.run([os.environ["QUORATE"], "serve", str(served.settings), option, "nonsense"],
+                               capture_output=True, text=True, timeout=60)
+        assert ended.returncode == 64 and option in ended.stderr, ended
+
+
+def main(folder, three):
+    ports = servers.free_ports(6)
+    lines = ["maxClientCnxns=5", *(f"server.{i + 1}=127.0.0.1:{ports[3 + i]}:{ports[3 + i]}" for i in range(3))]
+    for i in range(3):
+        three.append(Service(folder, i + 1, ports[i], lines))
+        if i == 0:
+            the_first_runs_without_the_others(three[0])
+    the_numbers_are_true(three)
+    one_connection_too_many_is_told(three[0])
+    nobody_is_held_as_the_quorum_is_lost(three)
+    unusable_options_are_named(folder)
+
+
+with tempfile.TemporaryDirectory(prefix="zookeeper_") as room:
+    started = []
+    try:
+        main(room, started)
+    finally:
+        for service in started:
+            service.process.kill()
+            service.process.wait()
+            print(service.errors.read_text())
