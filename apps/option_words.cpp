@@ -41,6 +41,8 @@ constexpr Name names[] = {
     {"ThreadOptions::cpus", "--cpus"},
     {"RealTime::lock_memory", "--lock-memory"},
     {"MetricsServer::start", "--metrics"},
+    {"ServeOptions::most_request_bytes", "jute.maxbuffer"},
+    {"ServeOptions::needed_schemes", "enforce.auth.schemes"},
     {"InspectorOptions::endpoint", "--connect"},
 };
 

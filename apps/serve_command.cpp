@@ -89,7 +89,7 @@ private:
             };
         }
         const auto port = coordinator_.serve_registry(group, options);
-        if (!port) return port.error();
+        if (!port) return Error{port.error().code, in_options(port.error().message)};
         std::cout << "listens for clients on port " << *port << std::endl;
         if (metrics_) std::cout << "has its metrics at " << metrics_->url() << std::endl;
         return std::nullopt;

@@ -30,18 +30,17 @@ std::optional<Error> find_problem_in_serving(const ServeOptions& options) {
     // A client is promised that a node takes whatever fits into a request.
     constexpr std::size_t most_bytes = registry::max_data_bytes;
     if (options.most_request_bytes < least_bytes || options.most_request_bytes > most_bytes) {
-        return Error{ErrorCode::bad_argument,
-                     "ServeOptions::most_request_bytes (jute.maxbuffer) must be from " +
-                         std::to_string(least_bytes) + " to " + std::to_string(most_bytes) +
-                         ", not " + std::to_string(options.most_request_bytes)};
+        return Error{ErrorCode::bad_argument, "ServeOptions::most_request_bytes must be from " +
+                                                  std::to_string(least_bytes) + " to " +
+                                                  std::to_string(most_bytes) + ", not " +
+                                                  std::to_string(options.most_request_bytes)};
     }
     const auto& known = zookeeper::ClientRights::schemes;
     for (const std::string& scheme : options.needed_schemes) {
         if (std::find(known.begin(), known.end(), scheme) != known.end()) continue;
-        return Error{ErrorCode::bad_argument,
-                     "ServeOptions::needed_schemes (enforce.auth.schemes) takes digest, x509 and "
-                     "ip, not \"" +
-                         scheme + '"'};
+        return Error{
+            ErrorCode::bad_argument,
+            "ServeOptions::needed_schemes takes digest, x509 and ip, not \"" + scheme + '"'};
     }
     return std::nullopt;
 }
