@@ -3,8 +3,10 @@ registry in memory, and Apache's where it is installed.
 
 Each has a folder and a port of its own, and ends with the test."""
 
+import contextlib
 import os
 import pathlib
+import random
 import shutil
 import socket
 import subprocess
@@ -59,21 +61,27 @@ class Ours:
         self.process.wait(30)
 
 
+CLAIMS = []
+
+
 def free_ports(count):
-    """Nobody else is given one of them meanwhile, as all are held at once."""
-    held = [socket.socket() for _ in range(count)]
-    for each in held:
-        each.bind(("127.0.0.1", 0))
-    ports = [each.getsockname()[1] for each in held]
-    for each in held:
-        each.close()
+    """They stay free while their servers are down: connections get theirs from 32768 on, and the tests of this folder
+    leave a port alone whose name another one holds."""
+    ports = []
+    while len(ports) < count:
+        port = random.SystemRandom().randrange(10000, 32768)
+        CLAIMS.append(socket.socket(socket.AF_UNIX))
+        with contextlib.suppress(OSError), socket.socket() as probe:
+            CLAIMS[-1].bind(f"\0quorate-test-port-{port}")
+            probe.bind(("", port))
+            ports.append(port)
     return ports
 
 
 def serves(port):
     """A server listens before it does."""
     try:
-        return wire.word(port, "ruok") == "imok"
+        return "Mode: " in wire.word(port, "srvr")
     except OSError:
         return False
 
@@ -137,8 +145,8 @@ class Ensemble:
 
     def __init__(self, size=3, tick_ms=1000, settings=()):
         self.folder = tempfile.TemporaryDirectory(prefix="zookeeper_")
-        ports = free_ports(2 * size)
-        lines = [f"server.{i + 1}=127.0.0.1:{ports[size + i]}:{ports[size + i]}" for i in range(size)]
+        ports = free_ports(3 * size)
+        lines = [f"server.{i + 1}=127.0.0.1:{ports[size + i]}:{ports[2 * size + i]}" for i in range(size)]
         self.servers = [Served(f"{self.folder.name}/{i + 1}", ports[i], [*settings, *(lines if size > 1 else ())],
                                i + 1 if size > 1 else None, tick_ms) for i in range(size)]
 
@@ -179,9 +187,7 @@ class Apaches:
         path = find_jars(NEEDED)
         if shutil.which("java") is None or path is None:
             skip("Apache's server isn't there: apt-get install zookeeper default-jre-headless")
-        with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
-            self.port = free.getsockname()[1]
+        self.port, = free_ports(1)
         self.folder = tempfile.TemporaryDirectory(prefix="zookeeper_")
         file = pathlib.Path(self.folder.name) / "zoo.cfg"
         file.write_text(f"tickTime={tick_ms}\ndataDir={self.folder.name}\n"
@@ -193,14 +199,7 @@ class Apaches:
              "-Dzookeeper.DigestAuthenticationProvider.superDigest=" + SUPER, *settings, "-cp", path,
              "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(file)],
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        await_serving(self.serves, self.process)
-
-    def serves(self):
-        """It listens before it does."""
-        try:
-            return "Mode: " in wire.word(self.port, "srvr")
-        except OSError:
-            return False
+        await_serving(lambda: serves(self.port), self.process)
 
     def __enter__(self):
         return self
