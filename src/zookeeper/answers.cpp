@@ -4,25 +4,10 @@
 #include "registry/pages.h"
 #include "zookeeper/answer_writer.h"
 #include "zookeeper/reads.h"
+#include "zookeeper/reconfig.h"
 #include "zookeeper/server.h"
 
 namespace quorate::zookeeper {
-
-namespace {
-
-/// The ensemble is changed in other ways. Some clients know no code that says so.
-Code refuse_to_reconfigure(const ClientRights& rights, RecordReader& reader) {
-    const auto names_servers = [](std::string_view list) {
-        return list.empty() || list.starts_with("server.");
-    };
-    const std::string_view joining = reader.buffer();
-    reader.buffer();  // who leaves
-    const std::string_view new_members = reader.buffer();
-    if (!names_servers(joining) || !names_servers(new_members)) return Code::bad_arguments;
-    return rights.may_do_all() ? Code::unknown_operation : Code::no_access;
-}
-
-}  // namespace
 
 void Server::go_on_soon(Client& client) {
     if (!std::exchange(client.has_news, true)) with_news_.push_back(client.id);
@@ -81,6 +66,10 @@ void Server::answer_known(Client& client, const Request& request) {
         answer.body().bytes(reader.string());
         return answer.end(reader.broken() ? Code::unreadable : Code::ok);
     }
+    if (request.operation == Operation::reconfigure) {
+        return answer.end(
+            write_reconfigured(request.changes, request.changed.outcome, answer.body()));
+    }
     answer.end(write_outcome(request.changes, request.changed.outcome, store_.tree(), seen_,
                              answer.body()));
 }
@@ -119,14 +108,11 @@ void Server::answer_read(Client& client, const Request& request, std::string_vie
     if (request.operation == Operation::get_ephemerals) {
         answer.body().number(static_cast<std::int32_t>(request.found.size()));
         for (const std::string& path : request.found) answer.body().bytes(path);
-    } else if (request.operation == Operation::reconfigure) {
-        code = refuse_to_reconfigure(client.rights, reader);
     } else if (!tells) {
         code = reads.answer(request.operation, reader, answer.body());
     }
     answer.end(code);
-    const bool is_known = request.operation == Operation::reconfigure;
-    if (code == Code::unknown_operation && !is_known) end(client, Client::State::parts);
+    if (code == Code::unknown_operation) end(client, Client::State::parts);
 }
 
 void Server::took(Client& client, const Request& request, base::Nanos now) {

@@ -249,6 +249,7 @@ bool is_change(Operation operation) {
         case Operation::set_access:
         case Operation::set_stat:
         case Operation::several:
+        case Operation::reconfigure:
         case Operation::create_and_stat:
         case Operation::create_container:
         case Operation::create_expiring:

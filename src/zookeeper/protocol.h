@@ -51,6 +51,7 @@ enum class Code : std::int32_t {
     unreadable = -5,
     unknown_operation = -6,
     bad_arguments = -8,
+    reconfig_under_way = -14,
     no_node = -101,
     no_access = -102,
     bad_version = -103,

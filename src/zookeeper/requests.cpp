@@ -4,6 +4,7 @@
 
 #include "base/buffer.h"
 #include "zookeeper/answer_writer.h"
+#include "zookeeper/reconfig.h"
 #include "zookeeper/server.h"
 #include "zookeeper/words.h"
 
@@ -105,7 +106,11 @@ void Server::take_request(Client& client, std::string_view frame, base::Nanos no
             break;
         default:
             if (is_change(request.operation)) {
-                request.changes = read_changes(request.operation, reader, client.rights, seen_);
+                request.changes =
+                    request.operation == Operation::reconfigure
+                        ? read_reconfig(reader, client.rights, seen_, store_.tree(),
+                                        settings_.reconfigurable)
+                        : read_changes(request.operation, reader, client.rights, seen_);
                 request.is_asked = request.is_known = request.changes.is_answered();
                 break;
             }

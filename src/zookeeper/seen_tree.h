@@ -14,9 +14,9 @@ namespace quorate::zookeeper {
 
 class SeenTree {
 public:
-    /// Everybody may read it, and nobody change it, or make anything below.
+    /// Everybody may read it. Only `reconfig` changes it, and nothing can be made below.
     static constexpr std::string_view config_path = "/zookeeper/config";
-    /// `config`: what clients read there.
+    /// `config`: what clients read there, until the tree has such a node.
     explicit SeenTree(std::string_view config = {});
 
     /// Null: there is none.

@@ -135,6 +135,8 @@ void Server::tell_of_changes() {
 void Server::tell(ConnectionId who, Event event, std::string_view path, std::uint64_t at) {
     Client& client = *find(who);
     if (client.state != Client::State::is_served) return;
+    // Clients have seen that node all along.
+    if (event == Event::created && path == SeenTree::config_path) event = Event::data_changed;
     RecordWriter writer(client.out);
     const std::size_t frame = writer.begin_frame();
     writer.number(event_xid);
