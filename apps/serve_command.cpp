@@ -3,11 +3,13 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <iostream>
 
 #include "allowed_descriptors.h"
 #include "command_line.h"
 #include "ending_signals.h"
+#include "ensemble_keeper.h"
 #include "manual.h"
 #include "option_words.h"
 #include "quorate/log_to_stderr.h"
@@ -43,19 +45,27 @@ struct ServeWishes {
 /// Ten thousand clients, and what else it opens.
 constexpr unsigned long descriptors_for_clients = 65'536;
 
+/// Servers that have founded an ensemble by mistake give way within moments, unless it was used.
+constexpr std::chrono::seconds patience_after_split{10};
+
+/// A server from joining its group until it has left.
 class Serving {
+    using Clock = std::chrono::steady_clock;
+
 public:
     /// `metrics_address`: HOST:PORT, or off.
     Serving(const ZooConfig& config, std::string metrics_address, int signals)
         : config_(config),
           metrics_address_(std::move(metrics_address)),
           signals_(signals),
+          keeper_(config),
           coordinator_({.component = config.component}) {}
 
-    int run() {
+    /// The exit status. Nothing: the server is to join again, in its other role.
+    std::optional<int> run() {
         if (!manager_.problem().empty()) complain("serve", manager_.problem());
-        auto joined =
-            coordinator_.join_group("zookeeper", "ensemble", config_.spec, config_.member);
+        auto joined = coordinator_.join_group("zookeeper", "ensemble", config_.spec,
+                                              keeper_.member_options());
         if (!joined) return fail(joined.error());
         Group& group = *joined;
         group.on_refused([this](const Refused& refused) { end(exit_refused, refused.reason); });
@@ -64,6 +74,10 @@ public:
             if (disk.state != DiskState::failed) complain("serve", disk.sentence);
         });
         group.on_left([this](const Left&) { has_left_ = true; });
+        group.on_split([this](const Split&) {
+            complain("serve", "warning: other servers of this file have an ensemble of their own");
+            split_ends_at_ = Clock::now() + patience_after_split;
+        });
         if (const auto problem = listen(group)) return fail(*problem);
         while (!has_left_) {
             // Ready once it listens: the first server of three can't serve before the second is
@@ -71,8 +85,11 @@ public:
             manager_.tell_ready(status_, stops_);
             wait(group);
             coordinator_.dispatch();
+            if (Clock::now() >= look_at_) look_at_ensemble(group);
         }
-        return code_;
+        if (!changes_role_ || code_ != exit_ok) return code_;
+        if (const auto problem = keeper_.take_other_role()) return fail(*problem);
+        return stops_ ? std::optional(exit_ok) : std::nullopt;
     }
 
 private:
@@ -94,13 +111,27 @@ private:
         if (metrics_) std::cout << "has its metrics at " << metrics_->url() << std::endl;
         return std::nullopt;
     }
+    void look_at_ensemble(Group& group) {
+        look_at_ = Clock::now() + EnsembleKeeper::look_every;
+        if (stops_ || changes_role_ || has_left_) return;
+        if (keeper_.look(group)) changes_role_ = bool(coordinator_.leave_group(group));
+        if (Clock::now() < split_ends_at_) return;
+        split_ends_at_ = Clock::time_point::max();
+        if (group.status().members.size() > 1) return;
+        end(exit_refused,
+            "the new servers were started before this one had the new file, and clients have used "
+            "them. To keep this server's data: stop them, remove `quorate` from their dataDir, and "
+            "start this one first");
+        (void)coordinator_.stop_group(group);
+    }
     void wait(Group& group) {
         enum { from_group, from_signals, from_watchdog, to_manager };
         pollfd ready[] = {{coordinator_.descriptor(), POLLIN, 0},
                           {stops_ ? -1 : signals_, POLLIN, 0},
                           {manager_.watchdog(), POLLIN, 0},
                           {manager_.waits_for(), POLLOUT, 0}};
-        poll(ready, std::size(ready), -1);
+        const bool is_alone = config_.ensemble.servers.empty();
+        poll(ready, std::size(ready), is_alone ? -1 : EnsembleKeeper::look_every.count());
         if (ready[from_watchdog].revents != 0)
             manager_.show_life(std::vector<const Group*>{&group});
         if (ready[from_signals].revents != 0) {
@@ -123,10 +154,14 @@ private:
     const int signals_;
     ServiceManager manager_;
     std::string status_;  ///< for the manager
+    EnsembleKeeper keeper_;
+    Clock::time_point look_at_;
+    Clock::time_point split_ends_at_ = Clock::time_point::max();
     Coordinator coordinator_;
     std::unique_ptr<MetricsServer> metrics_;  ///< ends before the group
     int code_ = exit_ok;
     bool stops_ = false;
+    bool changes_role_ = false;
     bool has_left_ = false;
 };
 
@@ -148,10 +183,11 @@ int serve(const ServeWishes& wishes) {
     if (wishes.log != LogLevels{}) {
         config->serve.log = config->member.log = {wishes.log, log_to_stderr()};
     }
-    const std::string metrics_address = wishes.metrics.value_or("off");
-    const int code = Serving(*config, metrics_address, signals).run();
+    const std::string metrics_address = wishes.metrics.value_or(config->metrics);
+    std::optional<int> code;
+    while (!code) code = Serving(*config, metrics_address, signals).run();
     close(signals);
-    return code;
+    return *code;
 }
 
 }  // namespace

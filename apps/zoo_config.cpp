@@ -159,7 +159,7 @@ std::string take_metrics(ZooSettings& settings) {
     const std::string provider = "metricsProvider.className";
     if (!settings.has(provider) ||
         !settings.rest().at(provider).ends_with(".PrometheusMetricsProvider")) {
-        return {};
+        return "off";
     }
     settings.take(provider);
     std::uint16_t port = 7000;

@@ -22,7 +22,7 @@ struct ZooConfig {
     ServeOptions serve;
     EnsembleConfig ensemble;           ///< as the file has it; no servers: this one serves alone
     std::uint64_t id = 0;              ///< its own among them
-    std::string metrics;               ///< HOST:PORT; empty: none
+    std::string metrics;               ///< HOST:PORT, or off
     std::vector<std::string> unknown;  ///< names of settings that are ignored
 };
 

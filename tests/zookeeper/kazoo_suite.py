@@ -16,13 +16,14 @@ except ImportError as missing:
     servers.skip(f"{missing}: apt-get install python3-kazoo python3-pytest python3-mock python3-objgraph")
 
 # What no server of ours does: docs/zookeeper.md says so.
-NOT_DONE = ["test_add_remove_observer", "sasl"]
+NOT_DONE = ["sasl"]
 
 
 def main(arguments):
     unfit = " or ".join(NOT_DONE)
     folder = pathlib.Path(kazoo.tests.__file__).parent
-    with servers.Ensemble(3) as ensemble:
+    settings = ["reconfigEnabled=true", f"DigestAuthenticationProvider.superDigest={servers.SUPER}"]
+    with servers.Ensemble(3, settings=settings) as ensemble:
         harness.get_global_cluster = lambda: ensemble
         return pytest.main(["-p", "no:cacheprovider", "-k", f"not ({unfit})", str(folder), *arguments])
 

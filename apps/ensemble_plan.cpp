@@ -1,0 +1,63 @@
+#include "ensemble_plan.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string_view>
+
+namespace quorate::apps {
+
+namespace {
+
+/// The members that count towards the group's size.
+struct Places {
+    std::uint32_t taken = 0;
+    std::uint32_t needed = 0;  ///< by the wanted participants, and by others as long as they are in
+    std::optional<std::uint64_t> next_to_go;
+};
+
+Places count_places(const EnsembleConfig& wanted, const GroupStatus& group) {
+    Places places;
+    places.needed = wanted.participants();
+    for (const MemberInfo& member : group.members) {
+        if (member.role == Role::observer) continue;
+        ++places.taken;
+        const auto id = server_id_of(member);
+        if (id && wanted.has_participant(*id)) continue;
+        ++places.needed;
+        places.next_to_go = std::max(places.next_to_go, id);
+    }
+    return places;
+}
+
+}  // namespace
+
+std::optional<std::uint64_t> server_id_of(const MemberInfo& member) {
+    constexpr std::string_view prefix = "server-";
+    std::string_view digits;
+    if (member.name.starts_with(prefix))
+        digits = std::string_view(member.name).substr(prefix.size());
+    for (const Property& property : member.properties) {
+        if (property.name == server_id_property) digits = property.value;
+    }
+    std::uint64_t id = 0;
+    const auto [end, error] = std::from_chars(digits.begin(), digits.end(), id);
+    if (error != std::errc() || end != digits.end()) return std::nullopt;
+    return id;
+}
+
+std::uint32_t next_size(const EnsembleConfig& wanted, const GroupStatus& group) {
+    const Places places = count_places(wanted, group);
+    if (places.needed < group.size) return std::max(places.needed, places.taken);
+    const bool grows = places.needed > group.size && places.taken >= group.size;
+    return grows ? group.size + 1 : group.size;
+}
+
+bool changes_role(const EnsembleConfig& wanted, const GroupStatus& group, std::uint64_t id,
+                  Role role) {
+    if (role == Role::observer) return wanted.has_participant(id);
+    const Places places = count_places(wanted, group);
+    // The place of the one that went before is given up first.
+    return places.next_to_go == id && group.size <= places.needed && group.may_fail > 0;
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,30 @@
+// What a server does next, so that its group becomes the ensemble that /zookeeper/config names
+// (docs/decisions/014-ensemble-in-the-registry.md). Values in, a value out.
+//
+// Invariant: no step takes the group's quorum away. The group grows by one place at a time, and
+// only while all places are taken. Participants go one at a time, while the group can spare one.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "quorate/events.h"
+#include "quorate/zookeeper_servers.h"
+
+namespace quorate::apps {
+
+/// A member's property with the N of its server.N, where its name in the group doesn't say that.
+inline constexpr const char* server_id_property = "server";
+
+/// By its name, server-N, or by that property. Nothing: it is no server.
+std::optional<std::uint64_t> server_id_of(const MemberInfo& member);
+
+/// For the leader. The group's present size: nothing is to be done.
+std::uint32_t next_size(const EnsembleConfig& wanted, const GroupStatus& group);
+
+/// Whether server `id`, which is in the group as `role`, leaves it now, to come back in the other
+/// role. A server that `wanted` doesn't name observes.
+bool changes_role(const EnsembleConfig& wanted, const GroupStatus& group, std::uint64_t id,
+                  Role role);
+
+}  // namespace quorate::apps

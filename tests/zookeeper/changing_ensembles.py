@@ -1,0 +1,246 @@
+"""Ensembles of `quorate serve` as operators configure and change them, with a client that writes all the while.
+
+Usage: changing_ensembles.py STORY"""
+
+import contextlib
+import json
+import logging
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+import servers
+import wire
+
+try:
+    from kazoo.client import KazooClient
+    from kazoo.exceptions import BadArgumentsError, BadVersionError, KazooException, NoAuthError
+except ImportError as missing:
+    servers.skip(f"{missing}: apt-get install python3-kazoo")
+
+RETRY = {"max_tries": -1, "max_delay": 0.2}
+
+
+def eventually(what, holds):
+    deadline = time.monotonic() + 90
+    while not holds():
+        assert time.monotonic() < deadline, f"never came about: {what}"
+        time.sleep(0.02)
+
+
+class Site:
+    """Five machines, numbered from 1."""
+
+    def __init__(self, folder):
+        self.folder = pathlib.Path(folder)
+        self.ports = servers.free_ports(15)
+        self.all = {}
+        self.clients = []
+
+    def line(self, n, role="participant"):
+        return f"server.{n}=127.0.0.1:{self.ports[4 + n]}:{self.ports[9 + n]}:{role};127.0.0.1:{self.ports[n - 1]}"
+
+    def start(self, n, named, settings=()):
+        """With a file that names these servers. One that runs is stopped first."""
+        if n in self.all:
+            self.all[n].stop()
+        self.all[n] = servers.Served(self.folder / str(n), self.ports[n - 1], [*map(self.line, named), *settings], n)
+        self.all[n].start()
+
+    def mode(self, n):
+        assert self.all[n].process.poll() is None, f"server {n} has ended"
+        try:
+            return wire.word(self.all[n].port, "srvr").partition("Mode: ")[2].split("\n")[0]
+        except OSError:
+            return ""
+
+    def await_serving(self, n):
+        eventually(f"server {n} serves", lambda: self.mode(n))
+
+    def await_participants(self, *those):
+        """They are the group, and each has its seat."""
+        def are_seated():
+            asked = subprocess.run([os.environ["QUORATE"], "status", "--json", "--connect",
+                                    f"tcp://127.0.0.1:{self.ports[4 + those[0]]}"], capture_output=True, text=True)
+            status = json.loads(asked.stdout) if asked.returncode == 0 else {}
+            return (status.get("size"), status.get("may_fail")) == (len(those), (len(those) - 1) // 2)
+        eventually(f"{those} are the participants",
+                   lambda: are_seated() and all(self.mode(n) in ("leader", "follower") for n in those))
+
+    def client(self, *those, **options):
+        client = KazooClient(",".join(f"127.0.0.1:{self.ports[n - 1]}" for n in those), connection_retry=RETRY, **options)
+        client.start(60)
+        self.clients.append(client)
+        return client
+
+    def close(self):
+        for client in self.clients:
+            client.stop()
+        for server in self.all.values():
+            server.kill()
+
+
+class Writer(threading.Thread):
+    def __init__(self, client):
+        super().__init__(daemon=True)
+        self.client = client
+        self.acknowledged = []
+        self.ends = threading.Event()
+        client.create("/written")
+        self.start()
+
+    def run(self):
+        while not self.ends.wait(0.01):
+            try:
+                self.acknowledged.append(self.client.create("/written/", sequence=True))
+            except KazooException:
+                pass  # its server has gone: it may be done or not
+
+    def check(self, reader):
+        """It still can write, and `reader` sees all that was acknowledged."""
+        before = len(self.acknowledged)
+        eventually("a write is acknowledged", lambda: len(self.acknowledged) > before)
+        self.ends.set()
+        self.join()
+        reader.sync("/")
+        lost = set(self.acknowledged) - {f"/written/{name}" for name in reader.get_children("/written")}
+        assert not lost, lost
+
+
+def grows_and_shrinks_by_its_files(site):
+    site.start(1, [])
+    site.await_serving(1)
+    writer = Writer(site.client(1, 2, 3))
+    site.start(1, [1, 2, 3])
+    site.await_serving(1)
+    for n in (2, 3):
+        site.start(n, [1, 2, 3])
+    site.await_participants(1, 2, 3)
+
+    for n in (4, 5, 1, 2, 3):
+        site.start(n, range(1, 6))
+        if n <= 3:
+            site.await_participants(1, 2, 3, 4, 5)
+    for n in (1, 2):
+        site.all[n].kill()
+    site.client(3, 4, 5).create("/by-three-of-five")
+    for n in (1, 2):
+        site.start(n, range(1, 6))
+    site.await_participants(1, 2, 3, 4, 5)
+
+    # The one that has served alone goes, too.
+    site.start(3, [3, 4, 5])
+    site.await_participants(3, 4, 5)
+    eventually("1 and 2 observe", lambda: site.mode(1) == site.mode(2) == "observer")
+    site.start(4, range(1, 6))  # a file that hasn't changed says nothing
+    site.await_participants(3, 4, 5)
+    for n in (1, 2, 5):
+        site.all[n].kill()
+    writer.check(site.client(4))
+
+
+def is_changed_by_reconfig(site):
+    settings = ["reconfigEnabled=true", f"DigestAuthenticationProvider.superDigest={servers.SUPER}"]
+    for n in (1, 2, 3):
+        site.start(n, [1, 2, 3], settings)
+    site.await_participants(1, 2, 3)
+    anybody = site.client(1, 2)
+    writer = Writer(site.client(1, 2))
+    admin = site.client(1, 2, auth_data=[("digest", "super:test")])
+    told = []
+    anybody.get("/zookeeper/config", watch=told.append)
+
+    def is_refused(error, client, *request):
+        try:
+            client.reconfig(*request)
+        except error:
+            return True
+        return False
+    assert is_refused(NoAuthError, anybody, site.line(4), None, None)
+    assert is_refused(BadVersionError, admin, site.line(4), None, None, 77)
+    assert is_refused(BadArgumentsError, admin, None, "2,3", None), "one alone can't be had"
+    assert is_refused(BadArgumentsError, admin, "server.2=127.0.0.1:1:2", None, None), "nobody is moved"
+
+    site.start(4, [1, 2, 3, 4], settings)
+    text, _ = admin.reconfig(site.line(4), "3", None, 0)
+    assert text.decode() == "\n".join([*map(site.line, (1, 2, 4)), "version=1"]), text
+    eventually("3 observes", lambda: site.mode(3) == "observer")
+    site.await_participants(1, 2, 4)
+    assert [event.type for event in told] == ["CHANGED"], told
+
+    # All come back with the files that they had, and are what the request has made them.
+    for n in (1, 2, 3, 4):
+        site.all[n].kill()
+    for n in (1, 2, 3, 4):
+        site.all[n].start()
+    site.await_participants(1, 2, 4)
+    eventually("3 observes", lambda: site.mode(3) == "observer")
+
+    admin = site.client(2, auth_data=[("digest", "super:test")])
+    admin.reconfig(None, None, ",".join([site.line(1), site.line(2), site.line(3), site.line(4, "observer")]))
+    eventually("4 observes", lambda: site.mode(4) == "observer")
+    site.await_participants(1, 2, 3)
+    site.all[1].kill()
+    writer.check(site.client(3))
+
+
+def tells_of_new_servers_that_came_too_early(site):
+    """Two new ones of three are a majority, and found an ensemble of their own."""
+    site.start(1, [])
+    site.await_serving(1)
+    site.client(1).create("/old")
+    site.all[1].stop()
+    for n in (2, 3):
+        site.start(n, [1, 2, 3])
+    site.client(2, 3).create("/new")
+    site.start(1, [1, 2, 3])
+    assert site.all[1].process.wait(90) == 77
+
+    # As its sentence says. While no client has come, they give way by themselves.
+    for client in site.clients:
+        client.stop()
+    for n in (2, 3):
+        site.all[n].stop()
+        shutil.rmtree(site.all[n].folder / "quorate")
+    for n in (2, 3):
+        site.start(n, [1, 2, 3])
+    site.await_serving(2)
+    site.start(1, [1, 2, 3])
+    site.await_participants(1, 2, 3)
+    assert site.client(3).exists("/old")
+
+
+def obeys_a_file_or_names_the_line(site):
+    dynamic = site.folder / "zoo.cfg.dynamic.100000000"
+    dynamic.write_text("\n".join(map(site.line, (1, 2, 3))))
+    for n in (1, 2, 3):
+        site.start(n, [], [f"dynamicConfigFile={dynamic}", "quorumListenOnAllIPs=true"])
+    site.await_participants(1, 2, 3)
+    site.client(1).create("/shared")
+    other = site.client(2)
+    other.sync("/")
+    assert other.exists("/shared")
+
+    def refusal(*settings):
+        server = servers.Served(site.folder / "4", site.ports[3], settings)
+        ended = subprocess.run([os.environ["QUORATE"], "serve", server.settings], capture_output=True, text=True, timeout=60)
+        assert not (server.folder / "quorate").exists()
+        return ended.returncode, ended.stderr
+    dynamic.write_text(site.line(1) + "\ngroup.1=1\n")
+    code, sentence = refusal(f"dynamicConfigFile={dynamic}")
+    assert code == 64 and "group.1=1" in sentence, sentence
+    (site.folder / "4/version-2").mkdir()
+    (site.folder / "4/version-2/snapshot.0").write_bytes(b"ZKSN")
+    code, sentence = refusal()
+    assert code == 73 and "version-2" in sentence and "quorate registry copy" in sentence, sentence
+
+
+if __name__ == "__main__":
+    logging.disable(logging.CRITICAL)  # kazoo tells of each connection that breaks
+    with tempfile.TemporaryDirectory(prefix="zookeeper_") as where, contextlib.closing(Site(where)) as machines:
+        globals()[sys.argv[1]](machines)
