@@ -42,6 +42,9 @@ constexpr Name names[] = {
     {"RealTime::lock_memory", "--lock-memory"},
     {"MetricsServer::start", "--metrics"},
     {"InspectorOptions::endpoint", "--connect"},
+    {"CopyOptions::identities", "--map"},
+    {"CopyOptions::most_steps", "--most-steps"},
+    {"CopyOptions::trim", "--trim"},
 };
 
 }  // namespace

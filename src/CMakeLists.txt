@@ -33,6 +33,11 @@ target_link_libraries(quorate_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::n
 quorate_module(observe quorate_group)
 target_link_libraries(quorate_observe PRIVATE PkgConfig::ZMQ PkgConfig::PROMETHEUS civetweb-cpp
                                               spdlog::spdlog)
+# Copies between ensembles: in the same library. Compiled apart, so that only a program that copies is linked with it.
+file(GLOB copying CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/copying/*.cpp)
+set_source_files_properties(${copying} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+target_sources(quorate_observe PRIVATE ${copying})
+target_link_libraries(quorate_observe PRIVATE quorate_zookeeper)
 # The registry on a ZooKeeper ensemble: a library of its own, where Apache's C library is installed.
 find_library(ZOOKEEPER_C_LIBRARY zookeeper_mt)
 find_path(ZOOKEEPER_C_HEADERS zookeeper/zookeeper.h)

@@ -19,8 +19,8 @@ function(quorate_shared_libraries library observe)
   add_library(${observe} SHARED)
   target_sources(${observe} PRIVATE $<TARGET_OBJECTS:quorate_observe>)
   target_link_libraries(${observe} PUBLIC ${library}
-                                   PRIVATE quorate_net PkgConfig::ZMQ PkgConfig::PROMETHEUS civetweb-cpp
-                                           spdlog::spdlog)
+                                   PRIVATE quorate_net quorate_zookeeper PkgConfig::ZMQ PkgConfig::PROMETHEUS
+                                           civetweb-cpp spdlog::spdlog)
   target_link_options(${observe} PRIVATE -Wl,--exclude-libs,ALL)
 
   # Likewise.

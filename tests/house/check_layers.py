@@ -29,6 +29,8 @@ ALLOWED = {
     "recipes": set(),
     # Stands beside a group: asks members over the network, and shows what Group's own queries tell.
     "observe": {"base", "registry", "io", "wire", "net"},
+    # A client of two ensembles, which copies a tree from one to the other.
+    "copying": {"base", "registry", "io", "zookeeper"},
 }
 # The rooms of src/group: each may include those that stand before it, but not its neighbours.
 ROOMS = [{"core"}, {"membership", "voting", "messages", "sessions"}, {"log"}, {"status"}, {"loop"}, {"thread"},

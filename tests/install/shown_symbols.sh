@@ -10,7 +10,7 @@ for library in quorate quorate_observe quorate_ensemble; do
     symbols=$(nm -DC --defined-only "$found" | cut -d' ' -f3-)
     [ "$symbols" ]
     if echo "$symbols" | grep -vE '^((typeinfo|typeinfo name|vtable) for )?quorate::' ||
-        echo "$symbols" | grep -E 'quorate::(base|raft|registry|consensus|codec|io|storage|wire|net|group|observe|schema)::|::Impl::'; then
+        echo "$symbols" | grep -E 'quorate::(base|raft|registry|consensus|codec|io|storage|wire|net|group|observe|copying|schema)::|::Impl::'; then
         echo "$library shows these, which no public header declares"
         exit 1
     fi
