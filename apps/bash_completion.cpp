@@ -38,11 +38,10 @@ complete -F _quorate quorate
 
 /// What completes an option's value: compgen's option for paths, or the words that there are.
 std::string completion_of(const std::string& option) {
-    static const std::map<std::string, std::string> paths = {{"authorized-keys", "-d"},
-                                                             {"config", "-f"},
-                                                             {"data-dir", "-d"},
-                                                             {"key", "-f"},
-                                                             {"token-file", "-f"}};
+    static const std::map<std::string, std::string> paths = {
+        {"authorized-keys", "-d"}, {"config", "-f"}, {"data-dir", "-d"},
+        {"from-auth-file", "-f"},  {"key", "-f"},    {"to-auth-file", "-f"},
+        {"token-file", "-f"}};
     const auto path = paths.find(option);
     if (path != paths.end()) {
         return "compopt -o filenames 2>/dev/null\n"

@@ -36,6 +36,7 @@ int inspect(const std::string& name, Manual (*manual)(), const Arguments& argume
         std::cout << help_text(manual());
         return exit_ok;
     }
+    if (options->copy) return run_copy(*options->copy);
     auto opened = Inspector::open(options->inspector);
     const Result<> done = opened ? run(**opened, *options) : Result<>(opened.error());
     if (done) return exit_ok;

@@ -45,11 +45,12 @@ OptionGroups inspect_options(const std::string& name) {
             ("sequential", po::bool_switch(), "create: a number behind the name")
             ("parents", po::bool_switch(), "create: those that are missing, too")
             ("recursive", po::bool_switch(), "rm: with everything below it")
-            ("trim", po::bool_switch(), "import: removes what the input doesn't have, below the nodes that it has")
-            ("dry-run", po::bool_switch(), "import, rm --recursive: says what it would do, and changes nothing");
+            ("trim", po::bool_switch(), "import: removes what the input doesn't have, below the nodes that it has\ncopy: removes what only TO has, and overwrites what is newer there")
+            ("dry-run", po::bool_switch(), "import, copy, rm --recursive: says what it would do, and changes nothing");
         // clang-format on
     }
     add_security_options(all.add("Keys"));
+    if (name == "registry") add_copy_options(all.add("Of copy alone"));
     return all;
 }
 
@@ -125,6 +126,31 @@ void refuse_what_does_not_fit(const po::variables_map& map, const std::string& w
     }
 }
 
+/// `copy` shares few options with the others.
+void refuse_what_is_of_the_other_kind(const po::variables_map& map, const std::string& word) {
+    po::options_description of_copy;
+    add_copy_options(of_copy);
+    for (const auto& [option, value] : map) {
+        const bool is_shared =
+            option == "json" || option == "output" || option == "trim" || option == "dry-run";
+        const bool is_of_copy = of_copy.find_nothrow(option, false) != nullptr;
+        if (value.defaulted() || is_shared || is_of_copy == (word == "copy")) continue;
+        throw Unusable{"--" + option + (is_of_copy ? " is for copy, not for " : " is not for ") +
+                       word};
+    }
+}
+
+InspectCommandOptions check_copy(const po::variables_map& map,
+                                 const std::vector<std::string>& words) {
+    if (const auto problem = find_problem_in(words)) throw Unusable{*problem};
+    refuse_what_is_of_the_other_kind(map, words.front());
+    CopyCommandOptions copy = take_copy_options(map, words);
+    copy.json = choice_in(Values{map}, "output") == "json" || map["json"].as<bool>();
+    InspectCommandOptions options;
+    options.copy = std::move(copy);
+    return options;
+}
+
 void check_registry(const po::variables_map& map, InspectCommandOptions& options) {
     options.json |= choice_in(Values{map}, "output") == "json";
     options.sequential = map["sequential"].as<bool>();
@@ -168,9 +194,11 @@ std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
     Arguments options = arguments;
     const std::vector<std::string> words = take_words(options, described);
     const auto check_all = [&words](const po::variables_map& map) {
+        if (!words.empty() && words.front() == "copy") return check_copy(map, words);
         InspectCommandOptions checked = check(map);
         if (const auto problem = find_problem_in(words)) throw Unusable{*problem};
         refuse_what_does_not_fit(map, words.front());
+        refuse_what_is_of_the_other_kind(map, words.front());
         checked.words = words;
         return checked;
     };
@@ -202,8 +230,13 @@ Manual elections_manual() {
 }
 
 Manual registry_manual() {
-    return {.usage = {"registry WHAT [PATH [DATA]] --connect tcp://HOST:PORT [OPTION...]"},
-            .about = "Does one thing and ends. Behind -- all words are taken as they are.\n",
+    return {.usage = {"registry WHAT [PATH [DATA]] --connect tcp://HOST:PORT [OPTION...]",
+                      "registry copy FROM TO [PATH] [OPTION...]"},
+            .about =
+                "Does one thing and ends. Behind -- all words are taken as they are.\n"
+                "copy asks no member. FROM and TO are HOST:PORT,...[/CHROOT] of Apache's\n"
+                "ZooKeeper or of quorate serve. It names each node that it can't make equal,\n"
+                "and then ends with 1.\n",
             .options = inspect_options("registry"),
             .chapters = {{"WHAT is one of", registry_help()}},
             .ends_with = {exit_ok, exit_not_seen, exit_usage, exit_no_answer, exit_output},

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "copy_command.h"
 #include "quorate/inspector.h"
 #include "subcommand.h"
 
@@ -27,6 +29,8 @@ struct InspectCommandOptions {
     bool recursive = false;  ///< rm: with all that is below it
     bool trim = false;       ///< import: removes what the input doesn't have
     bool dry_run = false;    ///< says what it would do, and does nothing
+    /// Set for `copy`, which asks no member, and takes none of the fields above.
+    std::optional<CopyCommandOptions> copy = {};
 };
 
 /// `name`: the subcommand's.

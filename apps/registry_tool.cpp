@@ -182,7 +182,7 @@ struct Deed {
     const char* what;
     std::size_t least;  ///< words behind it
     std::size_t most;
-    Result<> (*run)(const Tool&);
+    Result<> (*run)(const Tool&);  ///< null: it asks no member
 };
 constexpr Deed deeds[] = {
     {"ls", "[PATH]", "the names of its children", 0, 1, list},
@@ -196,6 +196,8 @@ constexpr Deed deeds[] = {
     {"export", "[PATH]", "all below it, a JSON object a line; what goes with a member is left out",
      0, 1, write_out},
     {"import", "", "makes and changes what standard input has, as export wrote it", 0, 0, read_in},
+    {"copy", "FROM TO [PATH]", "copies it and all below it between two ZooKeeper ensembles", 2, 3,
+     nullptr},
 };
 
 /// Null: there is none.
@@ -210,7 +212,7 @@ const Deed* find_deed(const std::string& word) {
 std::string registry_help() {
     std::ostringstream help;
     for (const Deed& deed : deeds) {
-        help << "  " << std::left << std::setw(20)
+        help << "  " << std::left << std::setw(21)
              << std::string(deed.word) + (*deed.words ? " " : "") + deed.words << deed.what << '\n';
     }
     return help.str();
@@ -234,10 +236,11 @@ std::optional<std::string> find_problem_in(const std::vector<std::string>& words
     if (given < deed->least || given > deed->most) {
         return wanted + " takes " + (*deed->words ? deed->words : "nothing more");
     }
-    if (given > 0 && !words[1].starts_with('/')) {
-        return "a path begins with /, which " + quoted(words[1]) + " does not";
+    const std::size_t path = wanted == "copy" ? 3 : 1;
+    if (given >= path && !words[path].starts_with('/')) {
+        return "a path begins with /, which " + quoted(words[path]) + " does not";
     }
-    if (given > 1 && !bytes_meant(words[2])) return "the data are no base64";
+    if (given > path && !bytes_meant(words[2])) return "the data are no base64";
     return std::nullopt;
 }
 

@@ -31,7 +31,8 @@ struct ExitStatus {
 inline constexpr ExitStatus exit_statuses[] = {
     {exit_ok, "done; of a member: it left its group, or stopped"},
     {exit_not_seen,
-     "demo: a step was not seen to happen; doctor: something is not well; registry: refused"},
+     "demo: a step was not seen to happen; doctor: something is not well; registry: refused, or a "
+     "copy is not whole"},
     {exit_usage,
      "bad usage or configuration, or more than this machine permits: a sentence names the option "
      "or the limit"},

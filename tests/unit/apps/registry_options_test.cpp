@@ -42,6 +42,30 @@ TEST(RegistryOptions, AreTakenWhereTheySaySomething) {
     for (const Arguments& arguments : all) EXPECT_EQ(refusal_of(arguments), "") << arguments[0];
 }
 
+TEST(RegistryOptions, OfCopyAreItsOwn) {
+    const auto parse = [](Arguments arguments) {
+        arguments.insert(arguments.begin(), {"copy", "old:1", "new:2"});
+        return parse_inspect_options("registry", arguments);
+    };
+    const auto refusal = [&](const Arguments& arguments) {
+        const auto parsed = parse(arguments);
+        return std::holds_alternative<BadUsage>(parsed) ? std::get<BadUsage>(parsed).sentence : "";
+    };
+    EXPECT_EQ(refusal_of({"import", "--follow"}), "--follow is for copy, not for import");
+    EXPECT_EQ(refusal_of({"copy", "old:1", "new:2"}), "--connect is not for copy");
+    EXPECT_EQ(refusal({"web"}), R"(a path begins with /, which "web" does not)");
+    EXPECT_EQ(refusal({"--follow", "--dry-run"}), "--dry-run doesn't go with --follow");
+    EXPECT_EQ(refusal({"--to-auth", "secret"}), "--to-auth has a line that isn't USER:PASSWORD");
+    EXPECT_TRUE(refusal({"--from-auth-file", "/"}).ends_with("or can't be read"));
+    EXPECT_TRUE(refusal({"--map", "sasl:ann"}).starts_with("--map takes SCHEME:ID=SCHEME:ID"));
+
+    const auto parsed = parse({"--map", "x509:CN=ann=digest:ann:kd8=", "/web", "--trim"});
+    const CopyOptions& copy = std::get<InspectCommandOptions>(parsed).copy.value().copy;
+    EXPECT_EQ(copy.identities.at("x509:CN=ann"), "digest:ann:kd8=");
+    EXPECT_EQ(copy.path, "/web");
+    EXPECT_TRUE(copy.trim);
+}
+
 TEST(RegistryOptions, GoWithAPathThatIsOne) {
     EXPECT_EQ(refusal_of({"get", "config"}), R"(a path begins with /, which "config" does not)");
     EXPECT_EQ(refusal_of({"ls", ""}), R"(a path begins with /, which "" does not)");
