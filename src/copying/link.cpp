@@ -119,8 +119,8 @@ void Link::greet() {
     writer.number(0);  // the protocol's version
     writer.long_number(newest_change_);
     writer.number(wished_timeout_ms);
-    writer.long_number(0);  // a new session
-    writer.bytes(std::string(zookeeper::password_bytes, '\0'));
+    writer.long_number(session_);
+    writer.bytes(session_ != 0 ? password_ : std::string(zookeeper::password_bytes, '\0'));
     writer.flag(false);  // no server that only reads
     writer.end_frame(frame);
     state_ = State::greets;
@@ -133,7 +133,9 @@ void Link::greet() {
 void Link::log_in(RecordReader& greeting) {
     greeting.number();
     const std::int32_t timeout_ms = greeting.number();
-    if (timeout_ms <= 0) return break_off("it gives no session");
+    session_ = timeout_ms > 0 ? greeting.long_number() : 0;
+    password_ = greeting.buffer();
+    if (session_ == 0) return break_off("the session has expired");
     timeout_ = std::chrono::milliseconds(timeout_ms);
     for (const std::string& login : logins_) {
         std::string request = request_of(Operation::authenticate);
@@ -227,7 +229,7 @@ void Link::take(RecordReader frame) {
     if (state_ == State::logs_in && xid == first_sync_xid) {
         state_ = State::is_open;
         failures_ = 0;
-        ++sessions_;
+        ++connections_;
         return;
     }
     if (sent_ == 0 || xid != xid_of(answers_)) return break_off("it answers out of turn");

@@ -4,8 +4,9 @@
 //   while (link.is_busy()) { pollfd wanted = link.prepare(); poll(&wanted, 1, 100);
 //   link.go_on(wanted.revents); }
 //
-// After a break it begins a new session at the next server, and repeats what wasn't answered. So a
-// change may be done twice, unless it names the version that it expects.
+// After a break it goes on at the next server, and repeats what wasn't answered. So a change may be
+// done twice, unless it names the version that it expects. It keeps its session if it can: that
+// makes the servers drop what still comes by the former connection.
 #pragma once
 
 #include <poll.h>
@@ -58,8 +59,8 @@ public:
     std::optional<Error> find_failure(Clock::duration patience) const;
     /// The time out of reach counts from now.
     void forgive() { broken_at_ = Clock::now(); }
-    /// How many sessions it has begun. Watches end with each.
-    std::uint64_t sessions() const { return sessions_; }
+    /// How often it was connected. Watches end with their connection.
+    std::uint64_t connections() const { return connections_; }
     /// The newest change that a server has told of. No server with an older tree takes this client.
     std::int64_t newest_change() const { return newest_change_; }
 
@@ -109,7 +110,9 @@ private:
     std::optional<Error> refusal_;
     Clock::duration timeout_{};
     Clock::time_point due_{}, sent_at_{}, broken_at_ = Clock::now();
-    std::uint64_t sessions_ = 0;
+    std::int64_t session_ = 0;  ///< 0: none
+    std::string password_;
+    std::uint64_t connections_ = 0;
     std::int64_t newest_change_ = 0;
 };
 

@@ -112,7 +112,9 @@ void Pass::copy(std::span<Node> nodes) {
 
 void Pass::read(Node& node) {
     // Older servers tell anybody whether a node is ephemeral.
-    if (node.from.code == Code::no_access) sides_.from.read_numbers(node.path, node.from);
+    if (node.from.code == Code::no_access) {
+        sides_.from.read_numbers(node.path, node.from, [](Code) {});
+    }
     const bool at_from = node.from.is_there() && !node.from.is_ephemeral;
     const bool at_to = node.to.is_there();
     node.is_deep = is_whole_ || at_from != at_to;

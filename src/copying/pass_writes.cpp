@@ -59,28 +59,34 @@ void Pass::set_data(Node& node) {
     node.to.version += steps;
 }
 
-/// Each round asks how far a node has come, as a transaction's answer may have been lost.
+/// Each round first asks how far a node has come, as answers to earlier writes may have been lost.
 void Pass::raise_next_numbers(std::span<Node> nodes) {
     constexpr std::size_t most_bytes_a_round = 8 << 20;
-    for (bool has_asked = true; has_asked && sides_.await();) {
+    const auto is_behind = [](const Node& node) {
+        return node.plan == Plan::bring && node.is_deep &&
+               node.to.next_number < node.from.next_number;
+    };
+    for (bool has_asked = true; has_asked;) {
+        for (Node& node : nodes) {
+            if (!is_behind(node) || options_.dry_run) continue;
+            open(&node, registry::may_read | registry::may_create | registry::may_remove);
+            sides_.to.read_numbers(node.path, node.to,
+                                   [this, &node](Code code) { is_done(node, code); });
+        }
+        if (!sides_.await()) return;
         has_asked = false;
         for (Node& node : nodes) {
-            const bool is_behind = node.to.next_number < node.from.next_number;
-            if (node.plan != Plan::bring || !node.is_deep || !is_behind) continue;
+            if (!is_behind(node) || sides_.to.link.bytes_asked() > most_bytes_a_round) continue;
             const std::uint32_t steps = node.from.next_number - node.to.next_number;
             if (steps > options_.most_steps) {
                 name(node, why_not_raised("the number of its next sequential child"));
+                node.is_deep = false;  // it is asked about no more
                 continue;
             }
-            open(&node, registry::may_read | registry::may_create | registry::may_remove);
             target_.raise_next_number(node.path, steps, [this, &node](Code code) {
                 if (code != unanswered) is_done(node, code);
             });
-            // So it stays if the node can't be read, and this round is its last.
-            node.to.next_number = node.from.next_number;
-            if (!options_.dry_run) sides_.to.read_numbers(node.path, node.to);
-            has_asked = true;
-            if (sides_.to.link.bytes_asked() > most_bytes_a_round) break;
+            has_asked = !options_.dry_run;
         }
     }
 }

@@ -71,13 +71,13 @@ private:
     /// Whole passes bring these, in a tenth of the time at most.
     void follow() {
         Clock::time_point next_pass;
-        std::uint64_t sessions = 0;
+        std::uint64_t connections = 0;
         while (!sides_.failure && options_.follow_while()) {
-            const bool has_gap = has_lost_events_ || sessions != count_sessions();
+            const bool has_gap = has_lost_events_ || connections != count_connections();
             if (has_gap || Clock::now() >= next_pass) {
                 const Clock::time_point begun = Clock::now();
                 watch();
-                sessions = count_sessions();
+                connections = count_connections();
                 Pass pass = new_pass();
                 pass.over_all();
                 const Clock::duration took = Clock::now() - begun;
@@ -103,7 +103,7 @@ private:
         constexpr int most_passes = 20;
         for (int passes = 0, calm = 0; calm < most_calm_passes && passes < most_passes; ++passes) {
             watch();
-            const std::uint64_t sessions = count_sessions();
+            const std::uint64_t connections = count_connections();
             const std::uint64_t writes = tally_.writes;
             const auto before = sync();
             Pass pass = new_pass();
@@ -114,7 +114,7 @@ private:
             tally_.report.is_settled =
                 options_.dry_run || (!pass.was_overtaken() && (stood_still || found_nothing));
             if (tally_.report.is_settled || sides_.failure) return;
-            if (sessions == count_sessions()) ++calm;
+            if (connections == count_connections()) ++calm;
         }
     }
 
@@ -154,8 +154,8 @@ private:
 
     void bring_changes(Pass& pass) { pass.over(std::exchange(changed_, {})); }
     Pass new_pass() { return {sides_, target_, options_, tally_, Pass::Purpose::copy, trims_}; }
-    std::uint64_t count_sessions() const {
-        return sides_.from.link.sessions() + sides_.to.link.sessions();
+    std::uint64_t count_connections() const {
+        return sides_.from.link.connections() + sides_.to.link.connections();
     }
 
     const CopyOptions& options_;

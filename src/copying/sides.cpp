@@ -124,11 +124,11 @@ void Side::read_children(std::string_view path, Seen& into) {
     link.ask(Operation::get_children_and_stat, without_watch(body_for(path)), take);
 }
 
-void Side::read_numbers(std::string_view path, Seen& into) {
-    link.ask(Operation::exists, without_watch(body_for(path)),
-             [&into](Code code, RecordReader& reader) {
-                 if (code == Code::ok) take_stat(reader, into);
-             });
+void Side::read_numbers(std::string_view path, Seen& into, std::function<void(Code)> failed) {
+    const auto take = [&into, failed = std::move(failed)](Code code, RecordReader& reader) {
+        code == Code::ok ? take_stat(reader, into) : failed(code);
+    };
+    link.ask(Operation::exists, without_watch(body_for(path)), take);
 }
 
 Sides::Sides(const Place& source, const Place& target, const CopyOptions& options)
@@ -148,7 +148,7 @@ void Sides::turn() {
     (void)poll(wanted.data(), wanted.size(), wanted[0].fd < 0 || wanted[1].fd < 0 ? 10 : 100);
     from.link.go_on(wanted[0].revents);
     to.link.go_on(wanted[1].revents);
-    const bool follows = from.link.sessions() > 0 && to.link.sessions() > 0 &&
+    const bool follows = from.link.connections() > 0 && to.link.connections() > 0 &&
                          options_.follow_while && options_.follow_while();
     for (Link* link : {&from.link, &to.link}) {
         if (follows) link->forgive();

@@ -66,8 +66,8 @@ public:
     void read_list(std::string_view path, Seen& into);
     void read_data(std::string_view path, Seen& into);
     void read_children(std::string_view path, Seen& into);
-    /// The numbers alone; a failure leaves `into` as it is.
-    void read_numbers(std::string_view path, Seen& into);
+    /// The numbers alone. A failure leaves `into` as it is.
+    void read_numbers(std::string_view path, Seen& into, std::function<void(Code)> failed);
 
     Link link;
     const std::string top;

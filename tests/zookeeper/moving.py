@@ -37,7 +37,7 @@ def digest(login):
 
 
 def await_that(condition, what):
-    deadline = time.monotonic() + 120
+    deadline = time.monotonic() + 60
     while not condition():
         assert time.monotonic() < deadline, f"in vain: {what}"
         time.sleep(0.01)
@@ -366,7 +366,7 @@ def test_it_refuses_sides_that_look_mixed_up(old, new):
     assert "a part of the other" in copy(old.address + "/live", old.address + "/live/a", status=64)
     assert "HOST:PORT" in copy("tcp://" + old.address, new.address, status=64)
     closed = Relay(None)
-    assert "TO is out of reach" in copy(old.address, closed.address, "--patience-ms", "2000", status=69)
+    assert "is out of reach" in copy(old.address, closed.address, "--patience-ms", "200", status=69)
 
 
 def test_it_goes_on_after_breaks(old, new):
@@ -379,8 +379,13 @@ def test_it_goes_on_after_breaks(old, new):
         old.remove(last)
     wanted = old.dump("/broken")
     login = ("--to-auth", "copier:secret")
+
+    def lose_session(request):
+        """A greeting with another password is answered as if the session had expired."""
+        return request[:28] + bytes(16) + request[44:] if request[:4] == bytes(4) else request
+
     for source, target, top in ((old, new, "/broken"), (new, old, "/broken_back")):
-        ways = Relay(source.port, frames=150), Relay(target.port, frames=150)
+        ways = Relay(source.port, frames=150, change=lose_session), Relay(target.port, frames=150)
         copy(f"{Relay(None).address},{ways[0].address}/broken", ways[1].address + top, *AS_SUPER)
         assert min(way.connections for way in ways) > 3
         assert_same(wanted, target.dump(top))
@@ -396,8 +401,8 @@ def test_it_goes_on_after_breaks(old, new):
 
         running = Running(source.address + "/broken", Relay(target.port, change=stall).address + top + "_killed", *login)
         await_that(stalled.is_set, "it gets that far")
-        running.end(-signal.SIGKILL, signal.SIGKILL)
         await_that(lambda: len(target.children(top + "_killed/1")) == 11, "the server does what it was sent")
+        running.end(-signal.SIGKILL, signal.SIGKILL)
         assert target.dump(top + "_killed")["/1"][1] == [(ALL, b"digest", digest("copier:secret").encode())]
         copy(source.address + "/broken", target.address + top + "_killed", *login)
         assert_same(wanted, target.dump(top + "_killed"))
@@ -405,7 +410,8 @@ def test_it_goes_on_after_breaks(old, new):
 
 def test_it_follows(old, new):
     def as_before_3_6(request):
-        return request[:4] + wire.number(999) + request[8:] if request[4:8] == wire.number(wire.ADD_WATCH) else request
+        adds_watch = request[:4] != bytes(4) and request[4:8] == wire.number(wire.ADD_WATCH)
+        return request[:4] + wire.number(999) + request[8:] if adds_watch else request
 
     for top, way in (("/watched", Relay(old.port)), ("/unwatched", Relay(old.port, change=as_before_3_6))):
         old.make(top)

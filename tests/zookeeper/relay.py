@@ -7,7 +7,7 @@ import threading
 
 
 class Relay:
-    """`frames`: so many requests a connection carries before it breaks. `change`: makes another request of each one."""
+    """`frames`: so many a client can send before its connection breaks. `change`: makes another of each, of the same length."""
 
     def __init__(self, port, frames=None, change=lambda request: request):
         self.target, self.frames, self.change = port, frames, change
@@ -16,7 +16,6 @@ class Relay:
         self.lock = threading.Lock()
         self.open = []
         self.connections = 0  # that were passed on
-        self.requests = 0
         threading.Thread(target=self.accept, daemon=True).start()
 
     def lead_to(self, port):
@@ -57,9 +56,8 @@ class Relay:
         while count != self.frames:
             head = reader.read(4)
             request = reader.read(struct.unpack(">i", head)[0])
-            server.sendall(head + (self.change(request) if count > 0 else request))
+            server.sendall(head + self.change(request))
             count += 1
-            self.requests += 1
 
     @staticmethod
     def pass_answers(client, server):
