@@ -44,6 +44,9 @@ constexpr Name names[] = {
     {"ServeOptions::most_request_bytes", "jute.maxbuffer"},
     {"ServeOptions::needed_schemes", "enforce.auth.schemes"},
     {"InspectorOptions::endpoint", "--connect"},
+    {"CopyOptions::identities", "--map"},
+    {"CopyOptions::most_steps", "--most-steps"},
+    {"CopyOptions::trim", "--trim"},
 };
 
 }  // namespace
