@@ -25,7 +25,14 @@ EnsembleConfig servers_in(std::string_view text) {
 EnsembleKeeper::EnsembleKeeper(const ZooConfig& config)
     : config_(config),
       notes_(read_notes(config.member.data_dir)),
-      role_(notes_ ? notes_->role : config.member.role) {}
+      role_(notes_ ? notes_->role : config.member.role) {
+    if (notes_ && config.spec.size == 1 && servers_in(notes_->own_file).participants() > 1) {
+        complain(
+            "serve",
+            "warning: the server.N lines have become one or none. An ensemble that has had two "
+            "participants keeps two: to go on alone, copy its data to a new server");
+    }
+}
 
 MemberOptions EnsembleKeeper::member_options() const {
     MemberOptions options = config_.member;
@@ -67,6 +74,7 @@ bool EnsembleKeeper::look(Group& group) {
             take_notes(node);
             break;
         case Step::Kind::resize:
+            asked_size_ = step.size;
             is_busy_ = bool(group.resize(step.size, when_done()));
             break;
         case Step::Kind::change_role:
@@ -92,32 +100,30 @@ EnsembleKeeper::Step EnsembleKeeper::find_step(const GroupStatus& status, const 
     if (wanted.participants() == 0) return {};
     if (changes_role(wanted, status, config_.id, role_)) return {Step::Kind::change_role};
     const std::uint32_t size = next_size(wanted, status);
-    if (status.leader == status.id && size != status.size) return {Step::Kind::resize, size};
-    return {};
+    // A group of one may still wait for a second that is wanted no more: this calls that off.
+    const bool resizes = size != status.size || (size == 1 && asked_size_ != 1);
+    return status.leader == status.id && resizes ? Step{Step::Kind::resize, size} : Step{};
 }
 
-/// A file that has not changed may be older than what the group has: it says nothing. So it is
-/// with that of a new server, unless the ensemble was never changed, and has to grow for it.
+/// The file of a new server may be older than what the group has: it says nothing, unless the
+/// ensemble was never changed, and has to grow for it.
 bool EnsembleKeeper::has_news(const GroupStatus& status, const Node& node) const {
     const bool has_changed = notes_ && notes_->own_file != config_.serve.ensemble;
-    if (!node) return has_changed || (role_ == Role::member && config_.spec.size > status.size);
-    return has_changed && to_string(own_file_after(node)) != node.data();
+    const bool has_to_grow = !node && role_ == Role::member && config_.spec.size > status.size;
+    if (!has_changed && !has_to_grow) return false;
+    const EnsembleConfig after = with_own_file(node);
+    return after.participants() >= std::min(status.size, 2U) && to_string(after) != node.data();
 }
 
 /// With the version of `node`.
-EnsembleConfig EnsembleKeeper::own_file_after(const Node& node) const {
-    const EnsembleConfig before = servers_in(node.data());
-    EnsembleConfig after = config_.ensemble;
-    after.version = before.version;
-    // In containers each file has 0.0.0.0 for its own server. The others know where that is.
-    EnsembleServer& own = after.servers.at(config_.id);
-    const auto known = before.servers.find(config_.id);
-    if (is_any_address(own.host) && known != before.servers.end()) own.host = known->second.host;
-    return after;
+EnsembleConfig EnsembleKeeper::with_own_file(const Node& node) const {
+    EnsembleConfig file = servers_in(config_.serve.ensemble);
+    if (!node || !notes_) return file;
+    return with_changes_of_file(servers_in(node.data()), servers_in(notes_->own_file), file);
 }
 
 void EnsembleKeeper::tell_file(Registry& registry, const Node& node) {
-    EnsembleConfig after = own_file_after(node);
+    EnsembleConfig after = with_own_file(node);
     ++after.version;
     Transaction change;
     if (node) {

@@ -4,7 +4,7 @@
 //
 //   EnsembleKeeper keeper(config);
 //   Group& group = *coordinator.join_group(…, keeper.member_options());
-//   switch (keeper.look(group)) …      // every look_every
+//   if (keeper.look(group)) coordinator.leave_group(group);   // every look_every
 //
 // The component's thread. One for each time that the server joins its group.
 #pragma once
@@ -43,7 +43,7 @@ private:
 
     Step find_step(const GroupStatus& status, const Node& node) const;
     bool has_news(const GroupStatus& status, const Node& node) const;
-    EnsembleConfig own_file_after(const Node& node) const;
+    EnsembleConfig with_own_file(const Node& node) const;
     ServerNotes notes_of(const Node& node) const;
     void tell_file(Registry& registry, const Node& node);
     void take_notes(const Node& node);
@@ -59,6 +59,7 @@ private:
     bool is_synced_ = false;
     bool is_busy_ = false;
     bool has_warned_ = false;
+    std::uint32_t asked_size_ = 0;  ///< last, by this keeper
 };
 
 }  // namespace quorate::apps

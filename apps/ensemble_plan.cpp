@@ -45,6 +45,20 @@ std::optional<std::uint64_t> server_id_of(const MemberInfo& member) {
     return id;
 }
 
+EnsembleConfig with_changes_of_file(EnsembleConfig agreed, const EnsembleConfig& file_before,
+                                    const EnsembleConfig& file) {
+    for (const auto& [id, server] : file_before.servers) {
+        if (!file.servers.contains(id)) agreed.servers.erase(id);
+    }
+    for (const auto& [id, server] : file.servers) {
+        const auto before = file_before.servers.find(id);
+        if (before == file_before.servers.end() || before->second != server) {
+            agreed.servers.insert_or_assign(id, server);
+        }
+    }
+    return agreed;
+}
+
 std::uint32_t next_size(const EnsembleConfig& wanted, const GroupStatus& group) {
     const Places places = count_places(wanted, group);
     if (places.needed < group.size) return std::max(places.needed, places.taken);
@@ -56,8 +70,8 @@ bool changes_role(const EnsembleConfig& wanted, const GroupStatus& group, std::u
                   Role role) {
     if (role == Role::observer) return wanted.has_participant(id);
     const Places places = count_places(wanted, group);
-    // The place of the one that went before is given up first.
-    return places.next_to_go == id && group.size <= places.needed && group.may_fail > 0;
+    // Not while the size is to change: `may_fail` would be about to be another.
+    return places.next_to_go == id && group.size == places.needed && group.may_fail > 0;
 }
 
 }  // namespace quorate::apps

@@ -2,7 +2,8 @@
 // (docs/decisions/014-ensemble-in-the-registry.md). Values in, a value out.
 //
 // Invariant: no step takes the group's quorum away. The group grows by one place at a time, and
-// only while all places are taken. Participants go one at a time, while the group can spare one.
+// only while all places are taken. Participants go one at a time, while the group has the size that
+// it needs, and can spare one.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +19,11 @@ inline constexpr const char* server_id_property = "server";
 
 /// By its name, server-N, or by that property. Nothing: it is no server.
 std::optional<std::uint64_t> server_id_of(const MemberInfo& member);
+
+/// `agreed`, with the lines that were added to a server's file, changed or taken out. Its other
+/// lines may be out of date.
+EnsembleConfig with_changes_of_file(EnsembleConfig agreed, const EnsembleConfig& file_before,
+                                    const EnsembleConfig& file);
 
 /// For the leader. The group's present size: nothing is to be done.
 std::uint32_t next_size(const EnsembleConfig& wanted, const GroupStatus& group);

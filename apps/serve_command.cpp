@@ -119,9 +119,9 @@ private:
         split_ends_at_ = Clock::time_point::max();
         if (group.status().members.size() > 1) return;
         end(exit_refused,
-            "the new servers were started before this one had the new file, and clients have used "
-            "them. To keep this server's data: stop them, remove `quorate` from their dataDir, and "
-            "start this one first");
+            "the other servers have founded an ensemble without this one, and have not given way. "
+            "To keep this server's data, and lose what clients wrote there: stop them, remove "
+            "`quorate` from their dataDir, and start this one first");
         (void)coordinator_.stop_group(group);
     }
     void wait(Group& group) {

@@ -39,6 +39,20 @@ Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     return ensemble;
 }
 
+/// Curator gives up its own addresses for those that it reads. So it is told none, unless every
+/// line has one that a client can connect to.
+std::string text_for_clients(EnsembleConfig ensemble) {
+    const bool all_tell = std::ranges::all_of(ensemble.servers, [](const auto& each) {
+        const EnsembleServer& server = each.second;
+        return server.client_port != 0 &&
+               !is_any_address(server.client_host.empty() ? server.host : server.client_host);
+    });
+    for (auto& [id, server] : ensemble.servers) {
+        if (!all_tell) server.client_port = 0;
+    }
+    return to_string(ensemble);
+}
+
 /// Among several: which one this is, and who the others are.
 std::optional<Error> take_place(const std::string& my_id, bool listens_anywhere,
                                 ZooConfig& config) {
@@ -62,7 +76,7 @@ std::optional<Error> take_place(const std::string& my_id, bool listens_anywhere,
         if (!is_any_address(own.host)) config.member.advertise = endpoint_of(own);
     }
     config.member.role = own.observes ? Role::observer : Role::member;
-    config.serve.ensemble = to_string(config.ensemble);
+    config.serve.ensemble = text_for_clients(config.ensemble);
     return std::nullopt;
 }
 

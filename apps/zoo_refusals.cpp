@@ -40,9 +40,6 @@ struct Unobeyed {
     std::string_view why;
 
     bool names(std::string_view setting) const {
-        // So it is called as a property of the JVM, and so people write it into the file, too.
-        constexpr std::string_view of_the_jvm = "zookeeper.";
-        if (setting.starts_with(of_the_jvm)) setting.remove_prefix(of_the_jvm.size());
         return name.ends_with('.') ? setting.starts_with(name) : setting == name;
     }
 };
@@ -90,10 +87,13 @@ constexpr std::array unobeyed_settings = std::to_array<Unobeyed>({
 void refuse_what_cannot_be_obeyed(ZooSettings& settings, bool serves_tls) {
     const ZooSettings::Values rest = settings.rest();
     for (const auto& [name, value] : rest) {
-        const auto* found =
-            std::find_if(unobeyed_settings.begin(), unobeyed_settings.end(),
-                         [&name = name](const Unobeyed& each) { return each.names(name); });
-        if (found == unobeyed_settings.end() || (name.starts_with("ssl.") && !serves_tls)) continue;
+        // So it is called as a property of the JVM, and so people write it into the file, too.
+        constexpr std::string_view of_the_jvm = "zookeeper.";
+        const std::string plain = name.substr(name.starts_with(of_the_jvm) ? of_the_jvm.size() : 0);
+        const auto* found = std::find_if(unobeyed_settings.begin(), unobeyed_settings.end(),
+                                         [&](const Unobeyed& each) { return each.names(plain); });
+        if (found == unobeyed_settings.end() || (plain.starts_with("ssl.") && !serves_tls))
+            continue;
         settings.take(name);
         if (found->is_harmless(value)) continue;
         settings.refuse(name + '=' + value, "can't be obeyed: " + std::string(found->why));

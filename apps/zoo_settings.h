@@ -23,7 +23,8 @@ class ZooSettings {
 public:
     using Values = std::map<std::string, std::string, std::less<>>;
 
-    /// NAME=VALUE, NAME: VALUE or NAME VALUE, with Java's backslashes. The last of a name holds.
+    /// NAME=VALUE, NAME: VALUE or NAME VALUE, and the last of a name holds. A backslash makes the
+    /// next character plain, or continues the line.
     explicit ZooSettings(std::string_view text);
 
     bool has(std::string_view name) const { return values_.contains(name); }

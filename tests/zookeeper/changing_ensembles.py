@@ -62,12 +62,15 @@ class Site:
     def await_serving(self, n):
         eventually(f"server {n} serves", lambda: self.mode(n))
 
+    def status(self, n):
+        asked = subprocess.run([os.environ["QUORATE"], "status", "--json", "--connect", f"tcp://127.0.0.1:{self.ports[4 + n]}"],
+                               capture_output=True, text=True)
+        return json.loads(asked.stdout) if asked.returncode == 0 else {}
+
     def await_participants(self, *those):
         """They are the group, and each has its seat."""
         def are_seated():
-            asked = subprocess.run([os.environ["QUORATE"], "status", "--json", "--connect",
-                                    f"tcp://127.0.0.1:{self.ports[4 + those[0]]}"], capture_output=True, text=True)
-            status = json.loads(asked.stdout) if asked.returncode == 0 else {}
+            status = self.status(those[0])
             return (status.get("size"), status.get("may_fail")) == (len(those), (len(those) - 1) // 2)
         eventually(f"{those} are the participants",
                    lambda: are_seated() and all(self.mode(n) in ("leader", "follower") for n in those))
@@ -166,11 +169,14 @@ def is_changed_by_reconfig(site):
     assert is_refused(BadArgumentsError, admin, None, "2,3", None), "one alone can't be had"
     assert is_refused(BadArgumentsError, admin, "server.2=127.0.0.1:1:2", None, None), "nobody is moved"
 
-    site.start(4, [1, 2, 3, 4], settings)
     text, _ = admin.reconfig(site.line(4), "3", None, 0)
+    eventually("there is a place for 4", lambda: site.status(3).get("size") == 4)
+    assert site.mode(3) != "observer", "it stays until its successor is there"
+    site.start(4, [1, 2, 3, 4], settings)
     assert text.decode() == "\n".join([*map(site.line, (1, 2, 4)), "version=1"]), text
     eventually("3 observes", lambda: site.mode(3) == "observer")
     site.await_participants(1, 2, 4)
+    eventually("the watch fires", lambda: told)
     assert [event.type for event in told] == ["CHANGED"], told
 
     # All come back with the files that they had, and are what the request has made them.

@@ -39,6 +39,21 @@ TEST(EnsemblePlan, LetsOneGoAtATime) {
     EXPECT_FALSE(changes_role(wanted, group_with(3, {1, 2, 3}, 0), 3, Role::member));
 }
 
+TEST(EnsemblePlan, KeepsAServerUntilItsSuccessorHasASeat) {
+    // If it went while the group grew, two would be left for four seats.
+    const EnsembleConfig wanted = participants({1, 2, 4});
+    EXPECT_EQ(next_size(wanted, group_with(3, {1, 2, 3})), 4U);
+    EXPECT_FALSE(changes_role(wanted, group_with(3, {1, 2, 3}), 3, Role::member));
+    EXPECT_FALSE(changes_role(wanted, group_with(4, {1, 2, 3}, 0), 3, Role::member));
+    EXPECT_TRUE(changes_role(wanted, group_with(4, {1, 2, 3, 4}), 3, Role::member));
+}
+
+TEST(EnsemblePlan, TakesFromAFileOnlyWhatHasChangedInIt) {
+    const EnsembleConfig after = with_changes_of_file(
+        participants({1, 2, 4, 5}), participants({1, 2, 3}), participants({1, 3, 6}));
+    EXPECT_EQ(after.servers, participants({1, 4, 5, 6}).servers);
+}
+
 TEST(EnsemblePlan, ReplacesOneOfTwoByWayOfThree) {
     const EnsembleConfig wanted = participants({1, 3});
     GroupStatus group = group_with(2, {1}, 0);

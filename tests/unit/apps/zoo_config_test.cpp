@@ -23,6 +23,13 @@ TEST(ZooConfig, TellsClientsOfTheServersAsItNamesThem) {
     EXPECT_EQ(config->member.seeds, std::vector<std::string>{"tcp://10.0.0.2:2888"});
 }
 
+TEST(ZooConfig, TellsClientsNoAddressesUnlessAllAreOfUse) {
+    const auto config =
+        parse_zoo_config("dataDir=/d\nserver.1=0.0.0.0:1:2;2181\nserver.2=b:1:2;2181\n", "1");
+    EXPECT_EQ(config->serve.ensemble,
+              "server.1=0.0.0.0:1:2:participant\nserver.2=b:1:2:participant\nversion=0");
+}
+
 TEST(ZooConfig, LeavesContainersForAMinuteOrAsItSays) {
     EXPECT_EQ(parse_zoo_config(servers, "1")->member.container_grace, 60s);
     const std::string settings = std::string(servers) + "znode.container.checkIntervalMs=100\n";
