@@ -48,7 +48,8 @@ struct CopyOptions {
     std::string path = "/";  ///< this node and all below it
     /// In access lists, each SCHEME:ID on the left is replaced by that on the right.
     std::map<std::string, std::string> identities = {};
-    /// Removes nodes that only `to` has, and overwrites those that are newer there. Without it they stay, and are named.
+    /// Removes nodes that only `to` has, and overwrites those that are newer there. Without it they stay, and are named;
+    /// but if `to` has none such at the beginning, all that it has later counts as a copy.
     bool trim = false;
     bool dry_run = false;  ///< tells what it would do, and changes nothing
     /// If set, `from` is followed for as long as this returns true; then comes a last pass. It is asked ten times a

@@ -25,10 +25,6 @@ constexpr int most_breaks = 3;
 constexpr std::int32_t longest_answer = 1 << 30;
 constexpr std::int32_t first_sync_xid = 1;
 
-constexpr auto session_moved = static_cast<Code>(-118);
-constexpr auto login_needed = static_cast<Code>(-124);
-constexpr auto throttled = static_cast<Code>(-127);
-
 std::int32_t xid_of(std::size_t request) {
     return first_sync_xid + 1 + static_cast<std::int32_t>(request % (1U << 30));
 }
@@ -209,10 +205,11 @@ void Link::take(RecordReader frame) {
     const std::int64_t change = frame.long_number();
     const auto code = static_cast<Code>(frame.number());
     if (frame.broken()) return break_off("it speaks another protocol");
-    if (code == Code::not_authenticated || code == login_needed) {
-        const char* why = code == login_needed ? " serves only clients that log in, in a way that "
-                                                 "this one has not"
-                                               : " refuses the login";
+    if (code == Code::not_authenticated || code == Code::login_needed) {
+        const char* why = code == Code::login_needed
+                              ? " serves only clients that log in, in a way that "
+                                "this one has not"
+                              : " refuses the login";
         refusal_ = Error{ErrorCode::no_access, name_ + why};
         return disconnect();
     }
@@ -221,7 +218,7 @@ void Link::take(RecordReader frame) {
         return on_event(frame.buffer());
     }
     if (xid < 0) return;
-    if (code == Code::session_over || code == session_moved || code == throttled ||
+    if (code == Code::session_over || code == Code::session_moved || code == Code::throttled ||
         code == unanswered) {
         return break_off("it has ended the session");
     }

@@ -185,7 +185,12 @@ Pass::Plan Pass::plan_for_both(Node& node) {
     const bool counts_ahead = to.next_number > from.next_number;
     const bool is_stuck = target_.takes_numbers() ? counts_ahead && to.created_ms != from.created_ms
                                                   : counts_ahead || is_newer;
-    return is_stuck && trims_ && !is_root ? Plan::make_anew : Plan::bring;
+    if (!is_stuck || is_root) return Plan::bring;
+    if (trims_) return Plan::make_anew;
+    // It counts as equal, but it is the target's own: no later pass may remove it.
+    if (!spared_)
+        spared_ = shown(node) + ": it has had more children at TO: CopyOptions::trim makes it anew";
+    return Plan::bring;
 }
 
 Pass::Plan Pass::spare(Node& node, const std::string& why) {

@@ -10,6 +10,8 @@ namespace {
 
 using Deed = CopyNews::Kind;
 
+constexpr auto every_version = static_cast<std::uint32_t>(-1);
+
 std::string why_refused(Code code, const Seen& source) {
     if (code == Code::no_access) {
         return "an access list at TO forbids the change: log in there as the super user";
@@ -40,6 +42,7 @@ void Pass::make(Node& node) {
         if (code == Code::ok || code == Code::node_exists) node.to.code = Code::ok;
         if (!is_done(node, code, Deed::would_make)) return;
         node.to.data = node.from.data;
+        node.is_opened = node.to.list != node.list;
         node.to.created_ms = -1;  // unknown, and unlike any other
         if (parent) ++parent->to.next_number;
     });
@@ -95,7 +98,8 @@ void Pass::finish(Node& node) {
     if (node.plan == Plan::remove) {
         open(node.wanted->parent, registry::may_remove);
         return target_.remove(node.path, node.to.version, [this, &node](Code code) {
-            if (code != Code::no_node) is_done(node, code, Deed::would_remove);
+            if (code == Code::no_node || is_done(node, code, Deed::would_remove)) return;
+            if (node.is_opened) target_.set_list(node.path, node.list, every_version, noting(node));
         });
     }
     const bool has_other_list = !std::is_permutation(node.list.begin(), node.list.end(),
@@ -115,8 +119,7 @@ void Pass::finish(Node& node) {
         };
         if (numbers(from) != numbers(node.to)) target_.set_numbers(node.path, from, noting(node));
     }
-    constexpr auto any_version = static_cast<std::uint32_t>(-1);
-    if (sets_list) target_.set_list(node.path, node.list, any_version, noting(node));
+    if (sets_list) target_.set_list(node.path, node.list, every_version, noting(node));
 }
 
 /// Gives a node the working list, if the copier lacks `rights` and may do so. finish() undoes it.

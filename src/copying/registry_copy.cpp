@@ -20,6 +20,9 @@ bool is_within(std::string_view path, std::string_view top) {
     return path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/');
 }
 
+constexpr const char* trees_overlap =
+    "FROM and TO are the same tree, or one is a part of the other";
+
 class Copy {
 public:
     Copy(const Place& from, const Place& to, const CopyOptions& options)
@@ -39,8 +42,30 @@ public:
     }
 
 private:
+    /// One ensemble may go by several names. It shows by a node that both have from the same
+    /// change; for the root, which no change has made, by its children's last one.
+    bool do_trees_overlap() {
+        const std::string &from = sides_.from.top, &to = sides_.to.top;
+        if ((!is_within(from, to) && !is_within(to, from)) || (from + to).empty()) return false;
+        for (const std::string& top : {from, to}) {
+            Seen at_from, at_to;
+            sides_.from.read_numbers_at(top.empty() ? "/" : top, at_from, [](Code) {});
+            sides_.to.read_numbers_at(top.empty() ? "/" : top, at_to, [](Code) {});
+            if (!sides_.await()) return false;
+            const auto mark = [&](const Seen& of) {
+                return top.empty() ? of.children_at : of.created_at;
+            };
+            if (mark(at_from) > 0 && mark(at_from) == mark(at_to) &&
+                at_from.created_ms == at_to.created_ms) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// Looks before anything is written, as the two sides may have been mixed up.
     std::optional<Error> find_refusal() {
+        if (do_trees_overlap()) return Error{ErrorCode::bad_argument, trees_overlap};
         Seen from, to;
         sides_.from.read_list("", from);
         sides_.to.read_list("", to);
@@ -50,7 +75,7 @@ private:
         }
         // A root has the child `zookeeper`.
         const bool has_nothing =
-            sides_.from.top.empty() && from.is_there() && from.child_count <= 1;
+            from.is_there() && from.child_count <= (sides_.from.top.empty() ? 1 : 0);
         if (options_.trim && has_nothing && to.child_count > (sides_.to.top.empty() ? 1 : 0)) {
             return Error{ErrorCode::not_empty,
                          "FROM is empty, so CopyOptions::trim would remove all that TO has: are "
@@ -181,7 +206,7 @@ std::optional<std::string> find_problem_in(const CopyOptions& options, const Pla
         std::find_first_of(from.servers.begin(), from.servers.end(), to.servers.begin(),
                            to.servers.end()) != from.servers.end();
     if (share_a_server && (is_within(from.top, to.top) || is_within(to.top, from.top))) {
-        return "FROM and TO are the same tree, or one is a part of the other";
+        return trees_overlap;
     }
     return std::nullopt;
 }

@@ -23,7 +23,7 @@ void take_stat(RecordReader& reader, Seen& into) {
     into.is_ephemeral = reader.long_number() != 0;
     into.data_bytes = count();
     into.child_count = count();
-    reader.long_number();
+    into.children_at = reader.long_number();
     // A child that is gone was counted twice: when it came, and when it went.
     into.next_number = (children_version + into.child_count) / 2;
 }
@@ -124,11 +124,13 @@ void Side::read_children(std::string_view path, Seen& into) {
     link.ask(Operation::get_children_and_stat, without_watch(body_for(path)), take);
 }
 
-void Side::read_numbers(std::string_view path, Seen& into, std::function<void(Code)> failed) {
+void Side::read_numbers_at(std::string_view path, Seen& into, std::function<void(Code)> failed) {
     const auto take = [&into, failed = std::move(failed)](Code code, RecordReader& reader) {
         code == Code::ok ? take_stat(reader, into) : failed(code);
     };
-    link.ask(Operation::exists, without_watch(body_for(path)), take);
+    std::string body;
+    RecordWriter(body).bytes(path);
+    link.ask(Operation::exists, without_watch(std::move(body)), take);
 }
 
 Sides::Sides(const Place& source, const Place& target, const CopyOptions& options)

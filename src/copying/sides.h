@@ -25,6 +25,7 @@ struct Seen {
     std::optional<std::string> data;
     std::vector<std::string> children;  ///< sorted
     std::int64_t created_at = 0;
+    std::int64_t children_at = 0;
     std::int64_t created_ms = 0;
     std::int64_t changed_ms = 0;
     std::uint32_t version = 0;
@@ -67,7 +68,11 @@ public:
     void read_data(std::string_view path, Seen& into);
     void read_children(std::string_view path, Seen& into);
     /// The numbers alone. A failure leaves `into` as it is.
-    void read_numbers(std::string_view path, Seen& into, std::function<void(Code)> failed);
+    void read_numbers(std::string_view path, Seen& into, std::function<void(Code)> failed) {
+        read_numbers_at(whole(path), into, std::move(failed));
+    }
+    /// The same by a path from the ensemble's root.
+    void read_numbers_at(std::string_view path, Seen& into, std::function<void(Code)> failed);
 
     Link link;
     const std::string top;

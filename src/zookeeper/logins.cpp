@@ -6,13 +6,6 @@
 
 namespace quorate::zookeeper {
 
-namespace {
-
-constexpr auto sasl_step = static_cast<Operation>(102);
-constexpr auto login_needed = static_cast<Code>(-124);
-
-}  // namespace
-
 /// True: the request has its answer.
 bool Server::see_to_login(Client& client, const Request& request, RecordReader& reader,
                           base::Nanos now) {
@@ -20,7 +13,7 @@ bool Server::see_to_login(Client& client, const Request& request, RecordReader& 
         authenticate(client, request.xid, reader, now);
         return true;
     }
-    if (request.operation == sasl_step) {
+    if (request.operation == Operation::sasl_step) {
         // Java's and the C client don't look at the code. They read a token in any case, and give
         // up if there is none; without the field they take the connection for broken, and come
         // again.
@@ -33,7 +26,7 @@ bool Server::see_to_login(Client& client, const Request& request, RecordReader& 
     const auto& needed = settings_.needed_schemes;
     const auto is_shown = [&](const std::string& scheme) { return client.rights.has(scheme); };
     if (needed.empty() || std::any_of(needed.begin(), needed.end(), is_shown)) return false;
-    AnswerWriter(client.out, request.xid, store_.changed_at()).end(login_needed);
+    AnswerWriter(client.out, request.xid, store_.changed_at()).end(Code::login_needed);
     refuse_login(client, "it sends a request before it has logged in (enforce.auth.schemes)", now);
     return true;
 }

@@ -36,6 +36,7 @@ enum class Operation : std::int32_t {
     several_reads = 22,
     authenticate = 100,
     set_watches = 101,
+    sasl_step = 102,
     get_ephemerals = 103,
     count_all_below = 104,
     set_watches_of_all_kinds = 105,
@@ -61,8 +62,11 @@ enum class Code : std::int32_t {
     session_over = -112,
     unusable_access_list = -114,
     not_authenticated = -115,
+    session_moved = -118,
     only_read = -119,  ///< what was asked for is more than that
     no_watch = -121,
+    login_needed = -124,
+    throttled = -127,
 };
 
 /// In place of a request's own number.

@@ -31,6 +31,7 @@ foreach(story grows_and_shrinks_by_its_files is_changed_by_reconfig tells_of_new
               obeys_a_file_or_names_the_line)
   zookeeper_test(${story} changing_ensembles.py ${story})
 endforeach()
+zookeeper_test(moves_there_and_back moving.py)
 zookeeper_test(answers_every_request every_request.py)
 zookeeper_test(tells_probes_collectors_and_systemd operation.py)
 zookeeper_test(fails_logins_by_sasl sasl.py)

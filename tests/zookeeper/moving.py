@@ -350,6 +350,21 @@ def test_it_removes_only_when_told_to(old, new):
         assert_same(wanted, found)
 
 
+def test_what_stays_at_the_target_stays_as_it_was(old, new):
+    for tree in (old, new):
+        tree.make("/own")
+        tree.make("/own/hidden", acl=[(ALL, "digest", digest("ann:secret")), (READ, "world", "anyone")])
+    new.remove(new.make("/own/once"))
+    copy(old.address, new.address, "/own", "--to-auth", "super:test", status=1)
+    assert new.get("/own/hidden")
+
+    new.make("/own/only", acl=[(READ | ADMIN, "world", "anyone")])
+    new.make("/own/only/open")
+    new.make("/own/only/closed", acl=[(ALL, "digest", digest("ann:secret"))])
+    copy(old.address, new.address, "/own", "--trim", status=1)
+    assert new.dump("/own/only")[""][1] == [(READ | ADMIN, b"world", b"anyone")]
+
+
 def test_it_refuses_sides_that_look_mixed_up(old, new):
     for path in ("/live", "/live/a", "/live/z"):
         old.make(path)
@@ -362,6 +377,10 @@ def test_it_refuses_sides_that_look_mixed_up(old, new):
     with servers.Ensemble(1) as empty:
         assert "FROM is empty" in copy(empty.hosts, old.address, "--trim", status=1)
         assert "FROM has no node /live" in copy(empty.hosts, old.address, "/live", "--trim", status=1)
+    new.make("/bare")
+    assert "FROM is empty" in copy(new.address + "/bare", old.address + "/live", "--trim", status=1)
+    for tops in (("/live/z", "/live"), ("/live", "/live/missing"), ("", "/missing")):
+        assert "a part of the other" in copy(old.address + tops[0], Relay(old.port).address + tops[1], "--trim", status=64)
     assert_same(before, old.dump("/live", WRITTEN))
     assert "a part of the other" in copy(old.address + "/live", old.address + "/live/a", status=64)
     assert "HOST:PORT" in copy("tcp://" + old.address, new.address, status=64)

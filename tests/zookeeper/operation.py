@@ -137,6 +137,7 @@ def nobody_is_held_as_the_quorum_is_lost(three):
     other.process.kill()
     at_leader([leader, last], followers=1, synced_followers=1)
     until(lambda: servers.serves(last.port), "it doesn't serve")
+    expired = last.scraped()["sessionless_connections_expired"]
     # Its connections stay: for a while the last one takes it for alive.
     leader.process.send_signal(signal.SIGSTOP)
     os.waitpid(leader.process.pid, os.WUNTRACED)
@@ -145,7 +146,7 @@ def nobody_is_held_as_the_quorum_is_lost(three):
     until(lambda: last.has_told("STATUS=doesn't serve clients: it hears no quorum"), "systemd isn't told")
     uptime = last.scraped()["uptime"]
     until(lambda: last.scraped()["uptime"] > uptime, "the metrics stand still")
-    assert last.scraped()["sessionless_connections_expired"] == 0, "the client was held until its time was over"
+    assert last.scraped()["sessionless_connections_expired"] == expired, "the client was held until its time was over"
     last.process.terminate()
     assert last.process.wait(30) == 0
     assert last.has_told("STOPPING=1\n")
