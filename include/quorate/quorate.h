@@ -1,6 +1,6 @@
 // Includes everything except quorate/typed.h, which needs Cap'n Proto; the headers of the library
-// quorate::observe (metrics_server.h, log_to_stderr.h, inspector.h); and ensemble.h, of
-// quorate::ensemble. The version, for #if, is in quorate/version.h.
+// quorate::observe (metrics_server.h, log_to_stderr.h, inspector.h, registry_copy.h); and ensemble.h,
+// of quorate::ensemble. The version, for #if, is in quorate/version.h.
 #pragma once
 
 #include "quorate/address.h"
