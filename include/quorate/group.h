@@ -237,10 +237,10 @@ public:
     /// acknowledged it, so that nobody founds by the old size any more. Shortly before, decisions
     /// begin to take as many voters as the new size needs. The members present have to suffice for
     /// that, and fewer of them may fail until the new ones have come. So a group can grow only so
-    /// far at once: with the default max_voters, 1 grows to 2, 2 to 3, 3 to 5, 4 and more to any size.
+    /// far at once: with the default max_voters, 2 grow to 3, 3 to 5, 4 and more to any size.
     /// Growing waits until enough voters are alive. unknown_outcome after 5 s means that it still
-    /// waits; ask again to go on waiting. A group of one waits for its second member: start that one
-    /// without waiting for the outcome.
+    /// waits; ask again to go on waiting. A group of one grows only if it is durable, and to 2. It
+    /// waits for its second member: start that one without waiting for the outcome.
     ///
     /// To shrink it: let the surplus members leave, and stop them; call resize(); then change the
     /// configurations. The members that stay must still be able to decide by the old size, so a

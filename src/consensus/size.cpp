@@ -35,14 +35,14 @@ std::optional<Error> StateMachine::find_problem_in(const Resize& command) const 
     // From the greater size on a quorum takes more voters; who comes later can't be one of them, as
     // it is let in by that quorum. The second member of a pair may come early: it can found nothing
     // without the first. Two that came early would be a majority of three.
-    const bool becomes_pair = level_ >= 2 && command.size == 2;
+    const bool becomes_pair = level_ >= 2 && spec().durable && command.size == 2;
     if (wanted.seat_floor() > spec().seats() && !becomes_pair) {
         return Error{ErrorCode::bad_argument,
                      "a group of " + std::to_string(wanted.size) + " decides with " +
                          std::to_string(wanted.seat_floor()) +
                          " voters from the first moment on, and this one has " +
                          std::to_string(spec().seats()) +
-                         " seats: grow in steps (1 to 2, 2 to 3, 3 to 5)"};
+                         " seats: grow in steps (2 to 3, 3 to 5; 1 to 2 if it is durable)"};
     }
     if (witnesses() > max_witnesses(wanted)) {
         return Error{ErrorCode::bad_argument,

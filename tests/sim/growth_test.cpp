@@ -1,5 +1,5 @@
-// A group of one that grows, and members that are started before there is a place for them. Each
-// story is played with several seeds, and the referee looks on.
+// A durable group of one that grows, and members that are started before there is a place for them.
+// Each story is played with several seeds, and the referee looks on.
 #include <gtest/gtest.h>
 
 #include "tests/sim/small_world.h"
@@ -11,8 +11,8 @@ using namespace std::chrono_literals;
 
 class GrowingGroup : SmallWorld {
 public:
-    GrowingGroup(std::uint64_t seed, std::uint32_t size, std::uint32_t later, bool durable)
-        : SmallWorld(profile_of(size, later, durable), seed) {
+    GrowingGroup(std::uint64_t seed, std::uint32_t size, std::uint32_t later)
+        : SmallWorld(profile_of(size, later), seed) {
         world_.on_exit = [this](Node) { ++ended; };
         for (Node node = 0; node < size; ++node) world_.start(node);
         run_for(3s);
@@ -35,10 +35,10 @@ public:
     int ended = 0;
 
 private:
-    static Profile profile_of(std::uint32_t size, std::uint32_t later, bool durable) {
-        Profile profile = group_of(size, durable);
+    static Profile profile_of(std::uint32_t size, std::uint32_t later) {
+        Profile profile = group_of(size, true);
         profile.machines = profile.resize_to = profile.anchors = later;
-        profile.member.waits_for_place = durable;
+        profile.member.waits_for_place = true;
         return profile;
     }
 };
@@ -46,7 +46,7 @@ private:
 TEST(GroupOfOne, grows_to_two_once_the_second_is_there) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
-        GrowingGroup group(seed, 1, 2, seed % 2 == 0);
+        GrowingGroup group(seed, 1, 2);
         group.resize(0, 2);
         group.run_for(2s);
         ASSERT_EQ(group.status(0).size, 1U);
@@ -64,7 +64,7 @@ TEST(GroupOfOne, grows_to_two_once_the_second_is_there) {
 TEST(GroupOfOne, grows_to_three_whoever_is_killed_on_the_way) {
     for (std::uint64_t seed = 1; seed <= 24; ++seed) {
         SCOPED_TRACE(seed);
-        GrowingGroup group(seed, 1, 3, true);
+        GrowingGroup group(seed, 1, 3);
         group.world().start(1);
         group.world().start(2);
         group.run_for(1s);
@@ -89,7 +89,7 @@ TEST(GroupOfOne, grows_to_three_whoever_is_killed_on_the_way) {
 TEST(MemberWithoutAPlace, waits_for_one_and_so_does_whose_place_it_takes) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
-        GrowingGroup group(seed, 3, 4, true);
+        GrowingGroup group(seed, 3, 4);
         group.world().start(3);
         group.run_for(11s);
         ASSERT_FALSE(group.status(3).incarnation);

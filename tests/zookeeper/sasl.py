@@ -1,9 +1,9 @@
 """Clients that ask for SASL give up, and don't come again and again: kazoo, and Apache's in Java."""
 
 import pathlib
+import queue
 import shutil
 import subprocess
-import threading
 
 import servers
 
@@ -20,11 +20,12 @@ if shutil.which("javac") is None or JARS is None:
 def kazoo_gives_up(ensemble):
     client = KazooClient(ensemble.hosts, timeout=20,
                          sasl_options={"mechanism": "DIGEST-MD5", "username": "ann", "password": "secret"})
-    lost = threading.Event()
-    client.add_listener(lambda state: lost.set() if state == KazooState.LOST else None)
+    # It closes right afterwards: only the listener sees why.
+    reasons = queue.Queue()
+    client.add_listener(lambda state: reasons.put(client.client_state) if state == KazooState.LOST else None)
     client.start_async()
-    assert lost.wait(30), "it goes on"
-    assert client.client_state == KeeperState.AUTH_FAILED, client.client_state
+    reason = reasons.get(timeout=30)
+    assert reason == KeeperState.AUTH_FAILED, reason
 
 
 def java_gives_up(ensemble):

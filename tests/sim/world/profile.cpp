@@ -81,11 +81,7 @@ void draw_weather(base::Random& random, Profile& profile) {
 /// old one is within those that stay).
 void draw_resizing(base::Random& random, Profile& profile) {
     const std::uint32_t size = profile.spec.size;
-    if (profile.machines != size || profile.spec.max_voters < 7) return;
-    if (size == 1) {
-        profile.resize_to = profile.machines = 2;
-        return;
-    }
+    if (size < 2 || profile.machines != size || profile.spec.max_voters < 7) return;
     const std::uint32_t least = profile.spec.seat_floor();
     if (random.one_in(3) && least < size) {
         profile.resize_to = size - 1 - static_cast<std::uint32_t>(random.below(size - least));
@@ -185,6 +181,11 @@ Profile draw_durable_profile(std::uint64_t seed) {
     weigh(Fault::failed_sync, seed % 5);
     weigh(Fault::slow_disks, seed % 2);
     profile.spec.durable = true;
+    // Only a durable group of one can grow.
+    if (seed % 7 == 4 && profile.deployed() == 1) {
+        profile.resize_to = 2;
+        ++profile.machines;
+    }
     if (profile.resize_to > 0) return profile;
     profile.puts_back = seed % 3 == 1;
     profile.observers_keep_data = !profile.puts_back;

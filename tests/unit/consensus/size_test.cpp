@@ -61,6 +61,19 @@ TEST(Size, GrowsOnlyAsFarAsItsSeatsCanDecide) {
     EXPECT_TRUE(resize(four, 1000).empty()) << "seven seats at most";
 }
 
+TEST(Size, OfADurableOneHasASecondPlaceWhileItGrows) {
+    GroupStory group(1, GroupSpec{.size = 1, .durable = true});
+    group.join(2);
+    EXPECT_EQ(group.roster().size(), 1u);
+    EXPECT_TRUE(only<ResizeRejected>(resize(group, 3))) << "two new ones could found a group";
+    EXPECT_TRUE(resize(group, 2, 2).empty());
+    group.join(2);
+    group.join(3);
+    EXPECT_EQ(group.roster().size(), 2u);
+    EXPECT_TRUE(only<ResizeRejected>(resize(group, 1, 3))) << "it is too late to call that off";
+    EXPECT_TRUE(only<Resized>(finish(group)));
+}
+
 TEST(Size, OneGrowthAtATimeAndItCanBeCalledOff) {
     GroupStory group(3);
     resize(group, 5, 1);
