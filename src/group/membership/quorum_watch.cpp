@@ -113,7 +113,8 @@ std::uint32_t QuorumWatch::alive_count() const {
 void QuorumWatch::tell_quorum() {
     if (!context_.joined || seen_.has_quorum != told_quorum_lost_) return;
     told_quorum_lost_ = !seen_.has_quorum;
-    const std::uint32_t size = context_.options.spec.size;
+    // A group of one that grows has its second member before it has that size.
+    const std::uint32_t size = std::max(context_.options.spec.size, group_.machine->deployed());
     if (seen_.has_quorum) {
         context_.outbox.post(QuorumRegained{size, alive_count()});
     } else {

@@ -181,8 +181,8 @@ Profile draw_durable_profile(std::uint64_t seed) {
     weigh(Fault::failed_sync, seed % 5);
     weigh(Fault::slow_disks, seed % 2);
     profile.spec.durable = true;
-    // Only a durable group of one can grow.
-    if (seed % 7 == 4 && profile.deployed() == 1) {
+    // A group of one grows only if it is durable, and not at level 1.
+    if (seed % 7 == 4 && profile.deployed() == 1 && !profile.updates) {
         profile.resize_to = 2;
         ++profile.machines;
     }
