@@ -12,10 +12,10 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 
 import servers
 import wire
+from servers import await_that
 
 try:
     from kazoo.client import KazooClient
@@ -24,13 +24,6 @@ except ImportError as missing:
     servers.skip(f"{missing}: apt-get install python3-kazoo")
 
 RETRY = {"max_tries": -1, "max_delay": 0.2}
-
-
-def eventually(what, holds):
-    deadline = time.monotonic() + 90
-    while not holds():
-        assert time.monotonic() < deadline, f"never came about: {what}"
-        time.sleep(0.02)
 
 
 class Site:
@@ -60,7 +53,7 @@ class Site:
             return ""
 
     def await_serving(self, n):
-        eventually(f"server {n} serves", lambda: self.mode(n))
+        await_that(lambda: self.mode(n), f"server {n} serves")
 
     def status(self, n):
         asked = subprocess.run([os.environ["QUORATE"], "status", "--json", "--connect", f"tcp://127.0.0.1:{self.ports[4 + n]}"],
@@ -72,8 +65,8 @@ class Site:
         def are_seated():
             status = self.status(those[0])
             return (status.get("size"), status.get("may_fail")) == (len(those), (len(those) - 1) // 2)
-        eventually(f"{those} are the participants",
-                   lambda: are_seated() and all(self.mode(n) in ("leader", "follower") for n in those))
+        await_that(lambda: are_seated() and all(self.mode(n) in ("leader", "follower") for n in those),
+                   f"{those} are the participants")
 
     def client(self, *those, **options):
         client = KazooClient(",".join(f"127.0.0.1:{self.ports[n - 1]}" for n in those), connection_retry=RETRY, **options)
@@ -107,7 +100,7 @@ class Writer(threading.Thread):
     def check(self, reader):
         """It still can write, and `reader` sees all that was acknowledged."""
         before = len(self.acknowledged)
-        eventually("a write is acknowledged", lambda: len(self.acknowledged) > before)
+        await_that(lambda: len(self.acknowledged) > before, "a write is acknowledged")
         self.ends.set()
         self.join()
         reader.sync("/")
@@ -139,7 +132,7 @@ def grows_and_shrinks_by_its_files(site):
     # The one that has served alone goes, too.
     site.start(3, [3, 4, 5])
     site.await_participants(3, 4, 5)
-    eventually("1 and 2 observe", lambda: site.mode(1) == site.mode(2) == "observer")
+    await_that(lambda: site.mode(1) == site.mode(2) == "observer", "1 and 2 observe")
     site.start(4, range(1, 6))  # a file that hasn't changed says nothing
     site.await_participants(3, 4, 5)
     for n in (1, 2, 5):
@@ -170,13 +163,13 @@ def is_changed_by_reconfig(site):
     assert is_refused(BadArgumentsError, admin, "server.2=127.0.0.1:1:2", None, None), "nobody is moved"
 
     text, _ = admin.reconfig(site.line(4), "3", None, 0)
-    eventually("there is a place for 4", lambda: site.status(3).get("size") == 4)
+    await_that(lambda: site.status(3).get("size") == 4, "there is a place for 4")
     assert site.mode(3) != "observer", "it stays until its successor is there"
     site.start(4, [1, 2, 3, 4], settings)
     assert text.decode() == "\n".join([*map(site.line, (1, 2, 4)), "version=1"]), text
-    eventually("3 observes", lambda: site.mode(3) == "observer")
+    await_that(lambda: site.mode(3) == "observer", "3 observes")
     site.await_participants(1, 2, 4)
-    eventually("the watch fires", lambda: told)
+    await_that(lambda: told, "the watch fires")
     assert [event.type for event in told] == ["CHANGED"], told
 
     # All come back with the files that they had, and are what the request has made them.
@@ -185,11 +178,11 @@ def is_changed_by_reconfig(site):
     for n in (1, 2, 3, 4):
         site.all[n].start()
     site.await_participants(1, 2, 4)
-    eventually("3 observes", lambda: site.mode(3) == "observer")
+    await_that(lambda: site.mode(3) == "observer", "3 observes")
 
     admin = site.client(2, auth_data=[("digest", "super:test")])
     admin.reconfig(None, None, ",".join([site.line(1), site.line(2), site.line(3), site.line(4, "observer")]))
-    eventually("4 observes", lambda: site.mode(4) == "observer")
+    await_that(lambda: site.mode(4) == "observer", "4 observes")
     site.await_participants(1, 2, 3)
     site.all[1].kill()
     writer.check(site.client(3))

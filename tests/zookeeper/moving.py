@@ -19,6 +19,7 @@ import time
 import servers
 import wire
 from relay import Relay
+from servers import await_that
 
 try:
     from kazoo.client import KazooClient
@@ -34,13 +35,6 @@ READ, ADMIN, ALL = 1, 16, 31
 
 def digest(login):
     return login.split(":")[0] + ":" + base64.b64encode(hashlib.sha1(login.encode()).digest()).decode()
-
-
-def await_that(condition, what):
-    deadline = time.monotonic() + 60
-    while not condition():
-        assert time.monotonic() < deadline, f"in vain: {what}"
-        time.sleep(0.01)
 
 
 class Tree:

@@ -86,6 +86,14 @@ def serves(port):
         return False
 
 
+def await_that(condition, what):
+    """For what only a server can say: it is asked again and again."""
+    deadline = time.monotonic() + 90
+    while not condition():
+        assert time.monotonic() < deadline, f"in vain: {what}"
+        time.sleep(0.01)
+
+
 def await_serving(serves_now, process, seconds=60):
     """Nothing but the server itself says when it does: it is asked again and again."""
     deadline = time.monotonic() + seconds
