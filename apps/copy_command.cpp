@@ -3,16 +3,17 @@
 #include <signal.h>
 
 #include <algorithm>
-#include <charconv>
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
 #include <iostream>
+#include <limits>
 #include <sstream>
 
 #include "command_line.h"
 #include "encoding.h"
 #include "inspect_output.h"
+#include "option_values.h"
 #include "option_words.h"
 
 namespace quorate::apps {
@@ -34,17 +35,6 @@ void end_copy_at_a_signal() {
     action.sa_flags = SA_RESTART;
     sigaction(SIGINT, &action, nullptr);
     sigaction(SIGTERM, &action, nullptr);
-}
-
-std::uint32_t count_in(const po::variables_map& map, const std::string& option) {
-    const auto& text = map[option].as<std::string>();
-    std::uint32_t number = 0;
-    const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (problem != std::errc() || end != text.data() + text.size()) {
-        throw Unusable{"--" + option + " takes a whole number from 0 to 4294967295, not " +
-                       quoted(text)};
-    }
-    return number;
 }
 
 /// No sentence shows what was read: it may be a password.
@@ -163,8 +153,9 @@ CopyCommandOptions take_copy_options(const po::variables_map& map,
     }
     copy.trim = map["trim"].as<bool>();
     copy.dry_run = map["dry-run"].as<bool>();
-    copy.patience = std::chrono::milliseconds(count_in(map, "patience-ms"));
-    copy.most_steps = count_in(map, "most-steps");
+    constexpr std::uint32_t most = std::numeric_limits<std::uint32_t>::max();
+    copy.patience = std::chrono::milliseconds(number_in({map}, "patience-ms", 0, most));
+    copy.most_steps = static_cast<std::uint32_t>(number_in({map}, "most-steps", 0, most));
     options.follow = map["follow"].as<bool>();
     if (options.follow && copy.dry_run) throw Unusable{"--dry-run doesn't go with --follow"};
     return options;

@@ -37,7 +37,6 @@ public:
 
     /// Whether it has an identity of that scheme.
     bool has(std::string_view scheme) const;
-    bool may_do_all() const { return may_do_all_; }
     bool may(std::uint8_t rights, const registry::Shared<registry::AccessList>& list) const;
     bool may(std::uint8_t rights, const std::vector<registry::Access>& list) const;
 

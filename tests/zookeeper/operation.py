@@ -8,11 +8,11 @@ import signal
 import socket
 import subprocess
 import tempfile
-import time
 import urllib.request
 
 import servers
 import wire
+from servers import await_that
 
 UNIT = pathlib.Path(__file__).parents[2] / "packaging/quorate-serve@.service"
 PAGE = pathlib.Path(__file__).parents[2] / "docs/observability.md"
@@ -21,14 +21,6 @@ OF_ALL = """avg_latency min_latency max_latency packets_received packets_sent nu
     znode_count watch_count ephemerals_count approximate_data_size open_file_descriptor_count
     max_file_descriptor_count""".split()
 OF_LEADERS = "followers synced_followers pending_syncs last_proposal_size min_proposal_size max_proposal_size".split()
-
-
-def until(condition, what):
-    deadline = time.monotonic() + 60
-    while not (found := condition()):
-        assert time.monotonic() < deadline, what
-        time.sleep(0.02)
-    return found
 
 
 class Service:
@@ -81,24 +73,24 @@ def at_leader(three, **wanted):
             if "leader_uptime" in values and all(values[name] == str(wanted[name]) for name in wanted):
                 return each, values
         return None
-    return until(find, f"no leader has {wanted}")
+    return await_that(find, f"no leader has {wanted}")
 
 
 def the_first_runs_without_the_others(first):
     assert wire.word(first.port, "ruok") == "imok"
     assert not servers.serves(first.port)
     for part in ("READY=1\n", "STATUS=doesn't serve clients", "WATCHDOG=1\n"):
-        until(lambda: first.has_told(part), part)
-    until(lambda: first.has_logged("doesn't serve clients"), "the log doesn't say so")
-    until(lambda: first.scraped().get("quorum_size") == 3, "it has no metrics")
+        await_that(lambda: first.has_told(part), part)
+    await_that(lambda: first.has_logged("doesn't serve clients"), "the log doesn't say so")
+    await_that(lambda: first.scraped().get("quorum_size") == 3, "it has no metrics")
 
 
 def the_numbers_are_true(three):
     leader, _ = at_leader(three, followers=2, synced_followers=2, quorum_size=3, global_sessions=0)
     follower = next(each for each in three if each is not leader)
-    until(lambda: follower.has_logged(f"serves clients as follower; {leader.name} leads") or
+    await_that(lambda: follower.has_logged(f"serves clients as follower; {leader.name} leads") or
           leader is not at_leader(three)[0], "the log doesn't say who leads")
-    client = until(lambda: (c := wire.Connection(follower.port, (0, bytes(16), 20000))).session and c, "no session")
+    client = await_that(lambda: (c := wire.Connection(follower.port, (0, bytes(16), 20000))).session and c, "no session")
     for name, mode in (("/kept", 0), ("/a", 1), ("/b", 1)):
         body = wire.data(name) + wire.data("") + wire.access(wire.OPEN) + wire.number(mode)
         assert client.call(wire.CREATE, body)["err"] == 0
@@ -107,11 +99,11 @@ def the_numbers_are_true(three):
     assert len(wire.word(leader.port, "mntr")) < 4096, "collectd reads no more"
     assert int(values["cnt_fsynctime"]) > 0, values
     change = wire.data("/kept") + wire.data("x" * 9000) + wire.number(-1)
-    until(lambda: client.call(wire.SET_DATA, change) and 9000 < int(at_leader(three)[1]["max_proposal_size"]) < 9500,
+    await_that(lambda: client.call(wire.SET_DATA, change) and 9000 < int(at_leader(three)[1]["max_proposal_size"]) < 9500,
           "the longest command has another size")
-    until(lambda: follower.monitored().get("open_file_descriptor_count") ==
+    await_that(lambda: follower.monitored().get("open_file_descriptor_count") ==
           str(len(os.listdir(f"/proc/{follower.process.pid}/fd")) + 1), "other descriptors than it has, and the word's")
-    until(lambda: follower.scraped().get("ephemerals_count") == 2, "the metrics port lags")
+    await_that(lambda: follower.scraped().get("ephemerals_count") == 2, "the metrics port lags")
     scraped = follower.scraped()
     assert set(OF_ALL) | {"updatelatency_count", 'quorate_members{group="zookeeper.ensemble"}'} <= set(scraped)
     page = PAGE.read_text()
@@ -123,12 +115,12 @@ def the_numbers_are_true(three):
 
 def one_connection_too_many_is_told(server):
     held = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(20)]
-    until(lambda: server.scraped()["connection_rejected"] >= 15, "they aren't counted")
-    until(lambda: server.has_logged("127.0.0.1: its host has too many connections (maxClientCnxns is 5)"), "not told")
+    await_that(lambda: server.scraped()["connection_rejected"] >= 15, "they aren't counted")
+    await_that(lambda: server.has_logged("127.0.0.1: its host has too many connections (maxClientCnxns is 5)"), "not told")
     assert server.errors.read_text().count("maxClientCnxns") == 1
     for each in held:
         each.close()
-    until(lambda: wire.word(server.port, "ruok") == "imok", "it takes no connections any more")
+    await_that(lambda: wire.word(server.port, "ruok") == "imok", "it takes no connections any more")
 
 
 def nobody_is_held_as_the_quorum_is_lost(three):
@@ -136,16 +128,16 @@ def nobody_is_held_as_the_quorum_is_lost(three):
     last, other = (each for each in three if each is not leader)
     other.process.kill()
     at_leader([leader, last], followers=1, synced_followers=1)
-    until(lambda: servers.serves(last.port), "it doesn't serve")
+    await_that(lambda: servers.serves(last.port), "it doesn't serve")
     expired = last.scraped()["sessionless_connections_expired"]
     # Its connections stay: for a while the last one takes it for alive.
     leader.process.send_signal(signal.SIGSTOP)
     os.waitpid(leader.process.pid, os.WUNTRACED)
     assert wire.Connection(last.port).session is None
     assert wire.word(last.port, "ruok") == "imok"
-    until(lambda: last.has_told("STATUS=doesn't serve clients: it hears no quorum"), "systemd isn't told")
+    await_that(lambda: last.has_told("STATUS=doesn't serve clients: it hears no quorum"), "systemd isn't told")
     uptime = last.scraped()["uptime"]
-    until(lambda: last.scraped()["uptime"] > uptime, "the metrics stand still")
+    await_that(lambda: last.scraped()["uptime"] > uptime, "the metrics stand still")
     assert last.scraped()["sessionless_connections_expired"] == expired, "the client was held until its time was over"
     last.process.terminate()
     assert last.process.wait(30) == 0

@@ -87,11 +87,12 @@ def serves(port):
 
 
 def await_that(condition, what):
-    """For what only a server can say: it is asked again and again."""
-    deadline = time.monotonic() + 90
-    while not condition():
+    """For what only a server can say: it is asked again and again. Returns what `condition` has found."""
+    deadline = time.monotonic() + 60
+    while not (found := condition()):
         assert time.monotonic() < deadline, f"in vain: {what}"
-        time.sleep(0.01)
+        time.sleep(0.02)
+    return found
 
 
 def await_serving(serves_now, process, seconds=60):
