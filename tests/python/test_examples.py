@@ -1,0 +1,148 @@
+"""The programs of examples/python as their users run them: as processes."""
+
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import threading
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from members import PATIENCE, until
+
+EXAMPLES = Path(__file__).parents[2] / "examples" / "python"
+
+
+class Member:
+    def __init__(self, command: list[str]) -> None:
+        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.lines: list[str] = []
+        self.reader = threading.Thread(target=self.read)
+        self.reader.start()
+
+    def read(self) -> None:
+        assert self.process.stdout
+        for line in self.process.stdout:
+            print(self.process.pid, line, end="")  # pytest shows it if the test fails
+            self.lines.append(line.rstrip("\n"))
+
+    def type(self, text: str) -> None:
+        assert self.process.stdin
+        print(text, file=self.process.stdin, flush=True)
+
+    def all(self, pattern: str, since: int = 0) -> list[str]:
+        """The pattern's group, of each line that it matches."""
+        return [match[1] for line in self.lines[since:] if (match := re.fullmatch(pattern, line))]
+
+    def first(self, pattern: str, since: int = 0) -> str:
+        return until(lambda: self.all(pattern, since))[0]
+
+    def end(self, how: signal.Signals) -> int:
+        self.process.send_signal(how)
+        status = self.process.wait(PATIENCE)
+        self.reader.join()
+        return status
+
+
+class Members:
+    """Each has those before it as seeds. The first has one where nobody listens, which turns its beacon off."""
+
+    def __init__(self, nobody: str) -> None:
+        self.seeds = [nobody]
+        self.started: list[Member] = []
+
+    def example(self, program: str, *arguments: str) -> Member:
+        self.started.append(member := Member([sys.executable, str(EXAMPLES / program), *arguments, *self.seeds]))
+        self.seeds.append(member.first("listening at (.*)"))
+        return member
+
+    def in_cpp(self, *arguments: str) -> Member:
+        seeds = [f"--seed={seed}" for seed in self.seeds]
+        command = [os.environ["QUORATE"], "member", "--json", "--beacon=off", *seeds, *arguments]
+        self.started.append(member := Member(command))
+        return member
+
+    def one_may_fail(self) -> bool:
+        ask = [os.environ["QUORATE"], "status", "--json", "--connect"]
+        return all(b'"may_fail":1' in subprocess.run([*ask, at], capture_output=True).stdout for at in self.seeds[1:])
+
+
+@pytest.fixture
+def members() -> Iterator[Members]:
+    with socket.socket() as nobody:
+        nobody.bind(("127.0.0.1", 0))
+        members = Members(f"tcp://127.0.0.1:{nobody.getsockname()[1]}")
+        yield members
+        for member in members.started:
+            member.end(signal.SIGKILL)
+
+
+def voter(members: Members, file: Path) -> Member:
+    file.write_text("set point 0.8")
+    return members.example("vote.py", file.name, str(file))
+
+
+def test_vote_follows_the_files_and_outlives_its_leader(members: Members, tmp_path: Path) -> None:
+    voters = {name: voter(members, tmp_path / name) for name in ("anna", "bert", "carl")}
+    agreed = voters["carl"].first(r"decision (\d+): yes, 3 yes and 0 no of 3")
+    for member in voters.values():
+        member.first(f"decision {agreed}: (yes), .*")
+
+    until(members.one_may_fail)
+    voters.pop(voters["carl"].all(r"(\w+) leads, .*")[-1]).end(signal.SIGKILL)
+    (name, one), (_, other) = voters.items()
+    one.first(r"decision (\d+): yes, 2 yes and 0 no of 2", since=len(one.lines))
+
+    since = len(one.lines)
+    (tmp_path / name).write_text("set point 0.9")
+    refused = one.first(r"decision (\d+): no, . yes and 1 no of 2", since)
+    other.first(f"decision {refused}: (no), .*")
+    assert one.end(signal.SIGTERM) == 0
+
+
+def test_vote_decides_together_with_a_member_in_cpp(members: Members, tmp_path: Path) -> None:
+    anna, _ = voter(members, tmp_path / "anna"), voter(members, tmp_path / "bert")
+    carl = members.in_cpp("--group=consensus.A", "--size=3", "--vote=yes")
+    anna.first(r"decision (\d+): yes, 3 yes and 0 no of 3")
+
+    def refused() -> bool:
+        return bool(carl.all(r'.*"event":"vote_result".*"outcome":"(no)".*'))
+
+    carl.type("request-vote consensus 20000 set point 0.9")
+    until(refused)
+    anna.first(r"decision (\d+): no, .* of 3")
+
+
+@pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGUSR1], ids=["dies", "hangs"])
+def test_standby_goes_on_at_the_set_point(members: Members, fault: signal.Signals) -> None:
+    third, anna = members.example("standby.py", "third"), members.example("standby.py", "anna")
+    anna.first(r"driving at ([1-9]), .*")
+    bert = members.example("standby.py", "bert")
+    until(members.one_may_fail)
+
+    since = len(bert.lines)
+    anna.process.send_signal(fault)
+    taken_over = int(bert.first(r"driving at (\d+), .*", since))
+    assert taken_over >= 1
+    bert.first(f"driving at ({taken_over + 1}), .*", since)
+    assert bert.end(signal.SIGTERM) == 0
+    assert not third.all("(driving) .*")
+
+
+def test_configuration_loses_no_setting_of_two_that_write_at_once(members: Members) -> None:
+    anna, bert = members.example("configuration.py", "anna"), members.example("configuration.py", "bert")
+    for member in anna, bert:
+        member.first("(connected)")
+    anna.type("threads=4\ncolour=red")
+    bert.type("limit=a=b")
+    for member in anna, bert:
+        member.first(r"version (\d+): \{'colour': 'red', 'limit': 'a=b', 'threads': '4'\}")
+
+    assert anna.process.stdin
+    anna.process.stdin.close()  # it goes on showing what others set
+    bert.type("threads=8")
+    anna.first(r"version (\d+): \{'colour': 'red', 'limit': 'a=b', 'threads': '8'\}")
+    assert anna.end(signal.SIGTERM) == 0
