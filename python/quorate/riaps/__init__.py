@@ -1,0 +1,27 @@
+"""Runs components that were written for the groups of RIAPS. docs/riaps.md tells what differs.
+
+    from quorate.riaps import Component, run
+
+    class Relay(Component):
+        def handleActivate(self):
+            self.joinGroup("Feeder", "A")
+
+        def handleLeaderElected(self, group, leaderId):
+            self.logger.info("I lead" if group.isLeader() else "I follow")
+
+    run(Relay())
+
+Names in camel case are RIAPS's, and have its units. The others stand in for its platform, and count in seconds.
+"""
+
+from .component import Component, run, start, stop, wait
+from .errors import BuildError, OperationError, PortError, RIAPSError
+from .fsm import FSM
+from .group import Group, Poll
+from .ports import Publisher, Subscriber, Timer
+from .settings import GroupType, configure
+
+__all__ = [
+    "BuildError", "Component", "FSM", "Group", "GroupType", "OperationError", "Poll", "PortError", "Publisher",
+    "RIAPSError", "Subscriber", "Timer", "configure", "run", "start", "stop", "wait",
+]

@@ -1,0 +1,139 @@
+"""Runs an actor of a RIAPS model, or one component, until SIGINT or SIGTERM.
+
+  python3 -m quorate.riaps plant.riaps RelayActor limit=0.8
+  python3 -m quorate.riaps Relay.py limit=0.8 --timer clock=1000
+"""
+
+import argparse
+import importlib
+import signal
+import sys
+import types
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import quorate
+from quorate import riaps
+
+from .model import Instance, Model, value_of
+
+USAGE, REFUSED = 64, 77  # as of `quorate member`
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser("python3 -m quorate.riaps", description=__doc__, allow_abbrev=False,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("file", type=Path, help="a model, with its components' files beside it; or one such file, TYPE.py")
+    add("words", nargs="*", metavar="WORD", help="the model's actor; then parameters, as NAME=VALUE")
+    add("--size", action="append", default=[], metavar="[TYPE=]N",
+        help="how many members all groups are deployed with, or those of one type (default: 3)")
+    add("--timer", action="append", default=[], metavar="NAME[=MS]", help="a timer; sporadic without a period")
+    add("--profile", choices=["rt", "lan", "wan", "riaps"], default="lan", help="timing, unless the model has one")
+    for name in ("listen", "advertise", "beacon", "beacon-interface", "key", "authorized-keys", "token-file"):
+        add(f"--{name}", help="as for `quorate member`")
+    add("--seed", action="append", default=[], help="as for `quorate member`")
+    return parser
+
+
+def _number(option: str, word: str) -> int:
+    if not word.isdecimal():
+        raise riaps.BuildError(f"{option} takes a whole number, not `{word}`")
+    return int(word)
+
+
+def _settings(asked: argparse.Namespace, groups: dict[str, riaps.GroupType]) -> dict[str, Any]:
+    """The keywords for configure()."""
+    settings = {name: value for name in ("listen", "advertise", "beacon", "beacon_interface")
+                if (value := getattr(asked, name)) is not None}
+    if asked.beacon == "off":
+        settings["beacon"] = ""
+    for type_, _, size in (word.rpartition("=") for word in asked.size):
+        if type_:
+            groups[type_] = replace(groups.get(type_, riaps.GroupType()), size=_number("--size", size))
+        else:
+            settings["size"] = _number("--size", size)
+    security = quorate.Security(secret_key=quorate.load_secret_key(asked.key) if asked.key else "",
+                                authorized_keys=asked.authorized_keys or "",
+                                token=quorate.load_token(asked.token_file) if asked.token_file else "")
+    timing = quorate.find_timing(asked.profile)
+    return {**settings, "groups": groups, "seeds": asked.seed, "security": security, "timing": timing}
+
+
+def _plan(asked: argparse.Namespace) -> tuple[list[Instance], dict[str, Any]]:
+    actors = [word for word in asked.words if "=" not in word]
+    given = {name: value_of(value) for name, is_pair, value in (word.partition("=") for word in asked.words) if is_pair}
+    if asked.file.suffix == ".py":
+        if actors:
+            raise riaps.BuildError(f"a parameter is NAME=VALUE, not `{actors[0]}`")
+        instances, settings = [Instance(asked.file.stem, asked.file.stem, given)], _settings(asked, {})
+    else:
+        if len(actors) != 1:
+            raise riaps.BuildError("name one actor of the model")
+        model = Model(asked.file.read_text(errors="replace"))
+        instances = model.instances(actors[0], given)
+        settings = {**_settings(asked, model.groups), "app": model.app, "actor": actors[0]}
+    for name, _, period in (word.partition("=") for word in asked.timer):
+        for instance in instances:
+            if asked.file.suffix == ".py" or name in instance.timers:
+                instance.timers[name] = _number("--timer", period or "0") / 1000 or None
+    return instances, settings
+
+
+def _stand_in_for_riaps() -> None:
+    """A file may keep its imports: RIAPS's modules are this package."""
+    top, run = types.ModuleType("riaps"), types.ModuleType("riaps.run")
+    vars(top).update(run=run)
+    sys.modules.update({"riaps": top, "riaps.run": run})
+    for name in ("comp", "dc", "exc", "fsm"):
+        vars(run)[name] = sys.modules[f"riaps.run.{name}"] = riaps
+
+
+def _class_of(directory: Path, name: str) -> type[riaps.Component]:
+    file = directory / f"{name}.py"
+    if not file.is_file():
+        raise riaps.BuildError(f"there is no file {file}")
+    found = getattr(importlib.import_module(name), name, None)
+    if not (isinstance(found, type) and issubclass(found, riaps.Component)):
+        raise riaps.BuildError(f"{file} has no class {name} that derives from Component")
+    return found
+
+
+def _end(status: int, problem: Exception) -> int:
+    print(f"quorate.riaps: {problem}", file=sys.stderr)
+    return status
+
+
+def main() -> int:
+    try:
+        asked = _parser().parse_intermixed_args()
+    except SystemExit as end:
+        return USAGE if end.code else 0
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    _stand_in_for_riaps()
+    sys.path.insert(0, str(asked.file.parent.resolve()))
+    try:
+        instances, settings = _plan(asked)
+    except (riaps.BuildError, quorate.Error, OSError) as problem:
+        return _end(USAGE, problem)
+    components = []
+    try:
+        for instance in instances:
+            riaps.configure(name=instance.name, **settings)
+            components.append(_class_of(asked.file.parent, instance.type)(**instance.arguments))
+        for instance, component in zip(instances, components):
+            riaps.start(component, timers=instance.timers, publishes=instance.publishes, subscribes=instance.subscribes)
+    except riaps.BuildError as problem:
+        return _end(USAGE, problem)
+    except KeyboardInterrupt:
+        return 0
+    try:
+        riaps.wait(*components)
+    except riaps.BuildError as problem:
+        return _end(REFUSED, problem)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

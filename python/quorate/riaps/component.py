@@ -1,0 +1,271 @@
+"""The base class of components, and their life from start() to stop()."""
+
+import atexit
+import logging
+import os
+import sys
+import uuid
+from abc import ABCMeta
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import quorate
+
+from . import settings
+from .errors import BuildError
+from .group import Group
+from .loop import Loop, endings
+from .ports import Application, Publisher, Subscriber, Timer
+
+# An actor is a process.
+_actor = uuid.uuid4()
+_running: set[Loop] = set()
+
+
+class _Logger(logging.Logger):
+    """Python's logger, with the calls of spdlog's that components use."""
+
+    def __init__(self, name: str) -> None:
+        super().__init__(name, logging.INFO)
+        self.parent = logging.getLogger(__package__)
+        if not self.parent.hasHandlers():
+            lines = logging.StreamHandler(sys.stdout)
+            lines.setFormatter(logging.Formatter("%(asctime)s %(levelname)s %(name)s: %(message)s"))
+            self.addHandler(lines)
+
+    def isEnabledFor(self, level: int) -> bool:
+        return level >= self.level  # logging clears its cache of this only in loggers that it has made itself
+
+    def set_level(self, level: int) -> None:
+        self.setLevel(max(1, 10 * int(level)))  # spdlog counts from trace, 0, to off, 6
+
+    def set_pattern(self, pattern: str) -> None:
+        """Does nothing: logging's formatters decide."""
+
+    def flush(self) -> None:
+        """Does nothing: each line is flushed."""
+
+
+class _Threaded(ABCMeta):
+    """Starts a component's thread when the last constructor has returned, so that no handler sees it half made."""
+
+    def __call__(cls, *arguments: Any, **keywords: Any) -> Any:
+        component: Any = object.__new__(cls)  # type: ignore[arg-type]
+        try:
+            component.__init__(*arguments, **keywords)
+        except BaseException:
+            if hasattr(component, "_riaps"):
+                component._riaps.loop.close()
+            raise
+        if not hasattr(component, "_riaps"):
+            raise BuildError(f"{cls.__name__}.__init__ must call super().__init__()")
+        _running.add(component._riaps.loop)
+        component._riaps.loop.thread.start()
+        return component
+
+
+class _Life:
+    """All that a component keeps. It is one attribute there, since subclasses take any names for their own."""
+
+    def __init__(self, component: "Component") -> None:
+        self.component = component
+        self.settings = settings.current
+        self.name = self.settings.name or type(component).__name__
+        self.groups: dict[tuple[str, str], Group] = {}
+        self.active = False
+        whole_name = f"{self.settings.actor}.{self.name}"
+        # RIAPS doesn't check clocks before an action vote, and nothing here acts at the moment.
+        options = {"component": whole_name[-64:], "clock_error": 0.0, **self.settings.options}
+        self.loop = Loop(options, _Logger(whole_name), self.end)
+
+    def activate(self, timers: Mapping[str, float | None], publishes: Mapping[str, str],
+                 subscribes: Mapping[str, str]) -> None:
+        component = self.component
+        handlers: dict[str, Callable[[], None]] = {}
+        for name in [*timers, *subscribes]:
+            if not hasattr(component, f"on_{name}"):
+                raise BuildError(f"{type(component).__name__} has no method on_{name}")
+            handlers[name] = getattr(component, f"on_{name}")
+        if publishes or subscribes or self.settings.app:
+            spec = quorate.GroupSpec(size=1000, kind=quorate.Kind.membership,
+                                     timing=self.settings.timing or quorate.Timing())
+            with self.loop.lock:
+                core = self.loop.join("riaps", component.getAppName(), spec)
+                application = Application(self.loop, core, component.getUUID(), publishes.values(),
+                                          component.handlePeerStateChange)
+            for name, message_type in publishes.items():
+                setattr(component, name, Publisher(application, message_type))
+            for name, message_type in subscribes.items():
+                setattr(component, name, Subscriber(application, message_type, handlers[name]))
+        for name, period in timers.items():
+            setattr(component, name, Timer(self.loop, handlers[name], period))
+        component.handleActivate()
+        self.active = True
+
+    def end(self) -> None:
+        if self.active:
+            self.loop.call(self.component.handleDeactivate)
+        self.loop.call(self.component.__destroy__)
+        _running.discard(self.loop)
+
+
+class Component(metaclass=_Threaded):
+    """Each component has a thread of its own, which calls its handlers one at a time. It lives until stop().
+
+    A handler for a message or a request to vote gets its content by group.recv() or group.recv_pyobj().
+    """
+
+    GROUP_PRIORITY_MAX = 0
+    GROUP_PRIORITY_MIN = 256
+
+    def __init__(self) -> None:
+        self._riaps = _Life(self)
+        self.logger = self._riaps.loop.logger
+
+    def getName(self) -> str:
+        return self._riaps.name
+
+    def getTypeName(self) -> str:
+        return type(self).__name__
+
+    def getActorName(self) -> str:
+        return self._riaps.settings.actor
+
+    def getAppName(self) -> str:
+        return self._riaps.settings.app or "app"
+
+    def getLocalID(self) -> int:
+        """Unique in this process."""
+        return id(self)
+
+    def getActorID(self) -> bytes:
+        """8 bytes that are unique to this process."""
+        return _actor.bytes[8:]
+
+    def getUUID(self) -> str:
+        """32 hexadecimal digits that are unique to this process."""
+        return _actor.hex.upper()
+
+    def joinGroup(self, groupName: str, instName: str, groupMinSize: int = 2,
+                  groupPriority: int = GROUP_PRIORITY_MIN) -> Group:
+        """Joins groupName.instName, or returns that group again. `groupPriority` has no effect.
+
+        Unless configure() says the group's size, it is `groupMinSize`, and 3 at least.
+        """
+        life = self._riaps
+        with life.loop.lock:
+            if (groupName, instName) not in life.groups:
+                core = life.loop.join(groupName, instName, life.settings.spec(groupName, groupMinSize))
+                vote_timeout = life.settings.group_type(groupName).vote_timeout
+                life.groups[groupName, instName] = Group(self, life.loop, core, vote_timeout)
+            return life.groups[groupName, instName]
+
+    def leaveGroup(self, group: Group) -> bool:
+        """Returns when the others know it; without a quorum after about 2 s. No handler hears of the group again."""
+        life = self._riaps
+        with life.loop.lock:
+            life.groups = {key: other for key, other in life.groups.items() if other is not group}
+            group._leave()
+        return True
+
+    def handleActivate(self) -> None:
+        """start() has made the timers and ports. This is the place to join groups."""
+
+    def handleDeactivate(self) -> None:
+        """A component that was started stops. It is still in its groups."""
+
+    def __destroy__(self) -> None:
+        """The last call."""
+
+    def handlePeerStateChange(self, state: str, uuid: str) -> None:
+        """Another process of the application has come ("on") or gone ("off")."""
+
+    def handleMemberJoined(self, group: Group, memberId: bytes) -> None:
+        """Called for each member, this one first."""
+
+    def handleMemberLeft(self, group: Group, memberId: bytes) -> None:
+        """A member has left, or was lost."""
+
+    def handleLeaderElected(self, group: Group, leaderId: bytes) -> None:
+        """That member leads. It may be this one."""
+
+    def handleLeaderExited(self, group: Group, leaderId: bytes) -> None:
+        """That member leads no more."""
+
+    def handleGroupMessage(self, group: Group) -> None:
+        """A member has sent a message to all."""
+
+    def handleMessageToLeader(self, group: Group) -> None:
+        """The member group.identity has sent a message to this one, the leader."""
+
+    def handleMessageFromLeader(self, group: Group) -> None:
+        """The leader has sent a message to this member."""
+
+    def handleVoteRequest(self, group: Group, rfvId: str) -> None:
+        """A member asks for a vote. Answer by group.sendVote()."""
+
+    def handleActionVoteRequest(self, group: Group, rfvId: str, when: float) -> None:
+        """A member asks whether to act at the time.time() `when`. Answer by group.sendVote()."""
+
+    def handleVoteResult(self, group: Group, rfvId: str, vote: str) -> None:
+        """A vote has ended with "yes", "no" or "timeout"."""
+
+
+def start(component: Component, *, timers: Mapping[str, float | None] | None = None,
+          publishes: Mapping[str, str] | None = None, subscribes: Mapping[str, str] | None = None) -> None:
+    """Gives the component its ports, and returns after its handleActivate(). If that raises, the component stops.
+
+    The keys are the ports' names. `timers` has their periods in seconds, None for a sporadic one. The other two have
+    their types of message.
+    """
+    life = component._riaps
+    if life.active:
+        raise BuildError("the component was started already")
+    try:
+        life.loop.do(lambda: life.activate(timers or {}, publishes or {}, subscribes or {}))
+    except BaseException:
+        stop(component)
+        raise
+
+
+def stop(component: Component) -> None:
+    """Calls handleDeactivate() and __destroy__(), and leaves all groups. In a handler it returns before that."""
+    component._riaps.loop.stop()
+
+
+def wait(*components: Component) -> None:
+    """Waits until one of them stops, or for Ctrl-C; then stops all. Raises BuildError if a group has refused one."""
+    loops = [component._riaps.loop for component in components]
+    try:
+        with endings:
+            endings.wait_for(lambda: not loops or any(loop.ended for loop in loops))
+    except KeyboardInterrupt:
+        pass
+    finally:
+        for loop in loops:
+            loop.stop()
+    for loop in loops:
+        if loop.failure:
+            raise loop.failure
+
+
+def run(component: Component, *, timers: Mapping[str, float | None] | None = None,
+        publishes: Mapping[str, str] | None = None, subscribes: Mapping[str, str] | None = None) -> None:
+    """start(), then wait()."""
+    start(component, timers=timers, publishes=publishes, subscribes=subscribes)
+    wait(component)
+
+
+@atexit.register
+def _stop_all() -> None:
+    for loop in list(_running):
+        loop.stop()
+
+
+def _become_another_actor() -> None:
+    global _actor
+    _actor = uuid.uuid4()
+    _running.clear()  # their threads stay with the parent
+
+
+os.register_at_fork(after_in_child=_become_another_actor)

@@ -1,0 +1,96 @@
+"""Components that are state machines."""
+
+from collections.abc import Callable
+from enum import Enum
+from functools import partial
+from typing import Any, ClassVar, NamedTuple, TypeVar
+
+from .component import Component
+from .errors import BuildError
+
+Method = TypeVar("Method", bound=Callable[[Any], object])
+
+
+class _Transition(NamedTuple):
+    state: Enum
+    guard: Callable[[Any], object] | None
+    action: Callable[[Any], object]
+    then: Enum | None
+
+
+# The decorators run before their class exists. Its enums do, and tell the machines apart.
+_transitions: dict[Enum, list[_Transition]] = {}
+_entries: dict[Enum, Callable[[Any], object]] = {}
+_exits: dict[Enum, Callable[[Any], object]] = {}
+
+
+def _noting(note: Callable[[Callable[[Any], object]], None]) -> Callable[[Method], Method]:
+    def decorate(method: Method) -> Method:
+        note(method)
+        return method
+
+    return decorate
+
+
+class FSM(Component):
+    """A subclass has the enums `states` and `events`. An event has the name of a timer or a subscribing port.
+
+    Guards and actions get the event's message by the port's msg() or msg_pyobj().
+    """
+
+    states: ClassVar[type[Enum]]
+    events: ClassVar[type[Enum]]
+
+    def __init__(self, initial: Enum | None = None) -> None:
+        super().__init__()
+        if not isinstance(initial, self.states):
+            raise BuildError(f"the initial state {initial!r} is not one of `states`")
+        self.state: Enum = initial
+        for event in self.events:
+            setattr(self, f"on_{event.name}", partial(self.__step, event))
+
+    @staticmethod
+    def on(event: Enum, state: Enum, guard: Callable[[Any], object] | None = None,
+           then: Enum | None = None) -> Callable[[Method], Method]:
+        """The method runs at `event` in `state`, if `guard` holds. `then` is the next state."""
+        return _noting(lambda action: _transitions.setdefault(event, []).append(
+            _Transition(state, guard, action, then)))
+
+    @staticmethod
+    def entry(state: Enum) -> Callable[[Method], Method]:
+        """The method runs after each transition to `state`, also from itself."""
+        return _noting(partial(_entries.__setitem__, state))
+
+    @staticmethod
+    def exit(state: Enum) -> Callable[[Method], Method]:
+        """The method runs before each transition from `state`, also to itself."""
+        return _noting(partial(_exits.__setitem__, state))
+
+    def handleNoTransition(self, event: Enum) -> None:
+        self.logger.info("no state has a transition for %s", event)
+
+    def handleUnhandledEvent(self, event: Enum, state: Enum) -> None:
+        self.logger.info("%s has no transition for %s", state, event)
+
+    def handleNondeterminism(self, event: Enum, state: Enum) -> None:
+        self.logger.error("%s has several transitions for %s, and took the first", state, event)
+
+    def __step(self, event: Enum) -> None:
+        if event not in _transitions:
+            return self.handleNoTransition(event)
+        state = self.state
+        known = [way for way in _transitions[event] if way.state is state]
+        if not known:
+            return self.handleUnhandledEvent(event, state)
+        possible = [way for way in known if way.guard is None or way.guard(self)]
+        if not possible:
+            return
+        if state in _exits:
+            _exits[state](self)
+        possible[0].action(self)
+        target = possible[0].then or self.state  # the action may have set it
+        if target in _entries:
+            _entries[target](self)
+        self.state = target
+        if len(possible) > 1:
+            self.handleNondeterminism(event, state)

@@ -1,0 +1,208 @@
+"""A group as a RIAPS component sees it: its calls, and which handler each event goes to."""
+
+from __future__ import annotations
+
+import pickle
+import time
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, Final
+
+import quorate
+
+from .errors import PortError, as_port_error
+from .loop import Loop
+from .ports import Inbox, checked
+
+if TYPE_CHECKING:
+    from .component import Component
+
+
+class Poll:
+    """The kinds of votes, and their subjects."""
+
+    MAJORITY: Final = "majority"
+    CONSENSUS: Final = "consensus"
+    VALUE: Final = "value"
+    ACTION: Final = "action"
+
+
+class Group(Inbox):
+    """Made by Component.joinGroup(). Any thread may send and ask; recv() belongs in the handler.
+
+    Members' ids are 16 bytes. `core` is the quorate.Group below, for its requests and queries; its events go here.
+    """
+
+    def __init__(self, component: Component, loop: Loop, core: quorate.Group, vote_timeout: float) -> None:
+        super().__init__()
+        self.core = core
+        self.coordinated = core.spec().kind == "coordinated"
+        self.identity: bytes | None = None  # who sent the last message to the leader
+        self._component = component
+        self._loop = loop
+        self._vote_timeout = vote_timeout
+        self._told: list[str] = []  # the members that the component knows of
+        self._last_id: bytes | None = None  # once left: `core` may be joined again, by another Group
+        loop.groups[core] = self._handle
+
+    def getGroupName(self) -> str:
+        """TYPE.INSTANCE."""
+        return self.core.name()
+
+    def getGroupId(self) -> bytes:
+        """This member's id."""
+        return self._last_id or bytes.fromhex(self.core.id())
+
+    def groupSize(self) -> int:
+        """How many members there are now, this one included."""
+        return 1 if self._last_id else max(1, self.core.size())
+
+    def getLeaderId(self) -> bytes | None:
+        return None if self._last_id else bytes.fromhex(self.core.leader()) or None
+
+    def hasLeader(self) -> bool:
+        return self.getLeaderId() is not None
+
+    def isLeader(self) -> bool:
+        """True from the election on, as in RIAPS. Only core.am_leader() also rules out that a former leader acts."""
+        return self.getLeaderId() == self.getGroupId()
+
+    def send(self, msg: bytes) -> bool:
+        """To all members, this one included."""
+        return self._send(self.core.send, checked(msg))
+
+    def send_pyobj(self, msg: Any) -> bool:
+        return self.send(pickle.dumps(msg))
+
+    def sendToLeader(self, msg: bytes) -> bool:
+        """False without a leader."""
+        return self._is_led() and self._send(self.core.send_to_leader, checked(msg))
+
+    def sendToLeader_pyobj(self, msg: Any) -> bool:
+        return self.sendToLeader(pickle.dumps(msg))
+
+    def sendToMember(self, msg: bytes, identity: bytes | None = None) -> bool:
+        """From the leader to one member; by default to `self.identity`. False if this member doesn't lead."""
+        if not (self._is_led() and self.isLeader()):
+            return False
+        self.identity = identity or self.identity
+        if self.identity is None:
+            raise PortError("no member has written to the leader yet: say whom the message is for")
+        return self._send(self.core.send_to_member, self.identity.hex(), checked(msg))
+
+    def sendToMember_pyobj(self, msg: Any, identity: bytes | None = None) -> bool:
+        return self.sendToMember(pickle.dumps(msg), identity)
+
+    def requestVote(self, topic: bytes, kind: str = Poll.MAJORITY, timeout: float | None = None) -> str | None:
+        """Returns the vote's id when it is open; None without a leader. `timeout` is in milliseconds."""
+        options = quorate.VoteOptions(kind=quorate.Voting(kind), timeout=self._seconds(timeout))
+        return self._open(lambda: self.core.request_vote(checked(topic), options))
+
+    def requestVote_pyobj(self, topic: Any, kind: str = Poll.MAJORITY, timeout: float | None = None) -> str | None:
+        return self.requestVote(pickle.dumps(topic), kind, timeout)
+
+    def requestActionVote(self, action: bytes, when: float, kind: str = Poll.CONSENSUS,
+                          timeout: float | None = None) -> str | None:
+        """As requestVote(), about an action at the time.time() `when`. Also None if that is too soon for a vote."""
+        def request() -> int | None:
+            # The group must have decided a heartbeat before the moment.
+            room = when - time.time() - self.core.spec().timing.heartbeat
+            if room < 0.001:
+                self._loop.logger.warning("%s: no vote: the action's moment is too near, or past", self.core.name())
+                return None
+            options = quorate.ActionOptions(kind=quorate.Voting(kind), timeout=min(room, self._seconds(timeout)))
+            return self.core.request_action(checked(action), when, options)
+
+        return self._open(request)
+
+    def requestActionVote_pyobj(self, action: Any, when: float, kind: str = Poll.CONSENSUS,
+                                timeout: float | None = None) -> str | None:
+        return self.requestActionVote(pickle.dumps(action), when, kind, timeout)
+
+    def sendVote(self, rfvId: str, vote: bool) -> bool:
+        """Only True is a yes. Returns False without a leader; the vote still counts if one is elected in time."""
+        led = self._is_led()
+        return self._send(self.core.send_vote, rfvId, vote in (True,)) and led
+
+    def sendActionVote(self, rfvId: str, vote: bool) -> bool:
+        return self.sendVote(rfvId, vote)
+
+    def _seconds(self, timeout: float | None) -> float:
+        return timeout / 1000 if timeout else self._vote_timeout
+
+    def _check_joined(self) -> None:
+        if self._last_id or self._loop.ended:
+            raise PortError(f"{self.core.name()} was left", PortError.ETERM)
+
+    def _is_led(self) -> bool:
+        self._check_joined()
+        if not self.coordinated:
+            raise PortError(f"{self.core.name()} is a group without a leader", PortError.EPROTO)
+        return self.hasLeader()
+
+    def _send(self, request: Callable[..., int], *arguments: object) -> bool:
+        self._check_joined()
+        with as_port_error():
+            request(*arguments)
+        return True
+
+    def _open(self, request: Callable[[], int | None]) -> str | None:
+        """The group chooses a poll's id, so that all members know it by the same one. That takes a commit."""
+        if not self._is_led():
+            return None
+        with self._loop.lock:
+            with as_port_error():
+                number = request()
+            try:
+                return None if number is None else str(self.core.wait(number).poll)
+            except quorate.Error as error:
+                self._loop.logger.warning("%s: no vote: %s", self.core.name(), error.message)
+                return None
+
+    def _leave(self) -> None:
+        if not self._last_id:
+            self._last_id = self.getGroupId()
+            self._loop.leave(self.core)
+
+    def _handle(self, event: quorate.Event) -> None:
+        component = self._component
+        match event:
+            case quorate.Started() | quorate.GroupReset():
+                self._tell_members([event.id])
+            case quorate.Joined() | quorate.StateRestored():
+                self._tell_members([member.id for member in event.members])
+            case quorate.MemberJoined() if event.id not in self._told:
+                self._tell_members([*self._told, event.id])
+            case quorate.MemberLeft():
+                self._tell_members([member for member in self._told if member != event.id])
+            case quorate.LeaderElected():
+                component.handleLeaderElected(self, bytes.fromhex(event.leader))
+            case quorate.LeaderLost():
+                component.handleLeaderExited(self, bytes.fromhex(event.leader))
+            case quorate.Message():
+                self._put(event.data, event.sent_ns, event.received_ns)
+                component.handleGroupMessage(self)
+            case quorate.MessageToLeader():
+                self._put(event.data, event.sent_ns, event.received_ns)
+                self.identity = bytes.fromhex(event.from_)
+                component.handleMessageToLeader(self)
+            case quorate.MessageToMember() if event.from_leader:
+                self._put(event.data, event.sent_ns, event.received_ns)
+                component.handleMessageFromLeader(self)
+            case quorate.VoteRequest():
+                self._put(event.topic)
+                if event.subject == Poll.ACTION:
+                    component.handleActionVoteRequest(self, str(event.poll), event.at)
+                else:
+                    component.handleVoteRequest(self, str(event.poll))
+            case quorate.VoteResult():
+                outcome = "timeout" if event.outcome == "lost" else event.outcome.value
+                component.handleVoteResult(self, str(event.poll), outcome)
+
+    def _tell_members(self, members: list[str]) -> None:
+        """RIAPS tells of each member once: of this one, too, and of those that were there before it."""
+        before, self._told = self._told, members
+        changes = [(self._component.handleMemberLeft, member) for member in before if member not in members]
+        changes += [(self._component.handleMemberJoined, member) for member in members if member not in before]
+        for handler, member in changes:
+            if not self._last_id:
+                self._loop.call(handler, self, bytes.fromhex(member))

@@ -1,0 +1,166 @@
+"""A component's thread. It runs all of its handlers, one at a time."""
+
+import logging
+import os
+import select
+import threading
+import time
+from collections import deque
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any
+
+import quorate
+
+from .errors import BuildError
+
+# So many events of one group are handled in a row. Then timers and other groups get their turn.
+BATCH = 64
+
+# Notified when a loop has ended.
+endings = threading.Condition()
+
+
+class Loop:
+    """Any thread may call the methods."""
+
+    def __init__(self, options: dict[str, Any], logger: logging.Logger, last: Callable[[], None]) -> None:
+        self.coordinator = quorate.Coordinator(**options)
+        self.logger = logger
+        # Held while events are pulled, never while a handler runs. Who waits for an outcome holds it, and so keeps
+        # the loop from taking that outcome away. It also guards the fields below.
+        self.lock = threading.RLock()
+        self.groups: dict[quorate.Group, Callable[[quorate.Event], None]] = {}
+        # Each fires if it is due, and returns when it is due next, on time.monotonic().
+        self.timers: list[Callable[[], float | None]] = []
+        self.failure: Exception | None = None
+        self.ended = False
+        self._last = last
+        self._jobs: deque[tuple[Callable[[], None], Future[None]]] = deque()
+        self._stopping = False
+        self._longest_sleep = options.get("component_timeout", 0) / 4 or 3600.0
+        self._bell = open(os.eventfd(0, os.EFD_CLOEXEC), "r+b", buffering=0)
+        self.thread = threading.Thread(target=self._run, name=logger.name, daemon=True)
+
+    def join(self, type_: str, instance: str, spec: quorate.GroupSpec) -> quorate.Group:
+        """The caller holds the lock until the group is in `groups`."""
+        try:
+            group = self.coordinator.join_group(type_, instance, spec)
+        except quorate.Error as error:
+            raise BuildError(f"can't join {type_}.{instance}: {error.message}") from error
+        group.pull_events()
+        return group
+
+    def leave(self, group: quorate.Group) -> None:
+        """Returns when the group can be joined again. Its last events are dropped."""
+        with self.lock:
+            if self.groups.pop(group, None) is None:
+                return
+            try:
+                self.coordinator.leave_group(group)
+            except quorate.Error:
+                pass  # it was refused, and leaves already
+            waiting = select.poll()
+            waiting.register(group.descriptor(), select.POLLIN)
+            while not isinstance(event := group.next_event(), quorate.Left):
+                if event is None:
+                    waiting.poll()
+
+    def call(self, handler: Callable[..., object], *arguments: object) -> None:
+        """A component outlives an exception in a handler, as it does in RIAPS."""
+        try:
+            handler(*arguments)
+        except Exception:
+            self.logger.exception("a handler has failed")
+
+    def do(self, job: Callable[[], None]) -> None:
+        """Runs `job` on the component's thread, waits for it, and raises what it raises."""
+        if threading.current_thread() is self.thread:
+            return job()
+        outcome: Future[None] = Future()
+        with self.lock:
+            if self._stopping:
+                raise BuildError("the component has stopped")
+            self._jobs.append((job, outcome))
+        self.wake()
+        outcome.result()
+
+    def wake(self) -> None:
+        with self.lock:
+            if not self._bell.closed:
+                os.eventfd_write(self._bell.fileno(), 1)
+
+    def stop(self) -> None:
+        """Waits for the end, unless a handler calls it."""
+        self._stopping = True
+        self.wake()
+        if self.thread.is_alive() and threading.current_thread() is not self.thread:
+            self.thread.join()
+
+    def close(self) -> None:
+        with self.lock:
+            self._stopping = True
+            self.groups.clear()
+            self._bell.close()
+            for _, outcome in self._jobs:
+                outcome.set_exception(BuildError("the component has stopped"))
+        self.coordinator.close()
+        with endings:
+            self.ended = True
+            endings.notify_all()
+
+    def _run(self) -> None:
+        waiting = select.poll()
+        waiting.register(self.coordinator.descriptor(), select.POLLIN)
+        waiting.register(self._bell, select.POLLIN)
+        try:
+            while not self._stopping:
+                self._do_jobs()
+                self._handle_events()
+                due = [moment for timer in self.timers if not self._stopping and (moment := timer()) is not None]
+                sleep = min([self._longest_sleep, *(moment - time.monotonic() for moment in due)])
+                if any(ready == self._bell.fileno() for ready, _ in waiting.poll(max(0.0, sleep) * 1000)):
+                    os.eventfd_read(self._bell.fileno())
+        finally:
+            self.call(self._last)
+            self.close()
+
+    def _do_jobs(self) -> None:
+        while self._jobs:
+            job, outcome = self._jobs.popleft()
+            try:
+                job()
+                outcome.set_result(None)
+            except BaseException as error:
+                outcome.set_exception(error)
+
+    def _handle_events(self) -> None:
+        with self.lock:
+            self.coordinator.dispatch(0)  # the sign of life; it leaves pulled events alone
+            groups = list(self.groups)
+        for group in groups:
+            for _ in range(BATCH):
+                with self.lock:
+                    handle = self.groups.get(group)
+                    if self._stopping or handle is None or (event := group.next_event()) is None:
+                        break
+                    if isinstance(event, quorate.Left):
+                        del self.groups[group]
+                self._report(group, event)
+                self.call(handle, event)
+
+    def _report(self, group: quorate.Group, event: quorate.Event) -> None:
+        """Logs what RIAPS has no handler for."""
+        match event:
+            case quorate.Refused():
+                self.failure = BuildError(f"{group.name()} refuses this component: {event.reason}")
+                self.logger.error("%s", self.failure)
+                self.stop()
+            case quorate.SecurityNotice():
+                self.logger.warning("%s: %s", group.name(), event.sentence)
+            case quorate.EventsLost() | quorate.MessagesLost():
+                self.logger.warning("%s: %d messages or events were lost", group.name(), event.count)
+            case quorate.RequestDone() if event.error is not None:
+                # A vote comes too late whenever the majority was quicker.
+                level = logging.DEBUG if event.error.code == "too_late" else logging.WARNING
+                self.logger.log(level, "%s: not sent: %s", group.name(), event.error.message)

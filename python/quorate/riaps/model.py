@@ -1,0 +1,131 @@
+"""Reads from a .riaps file what one actor needs: the types of groups, its components, their ports and parameters.
+
+It doesn't check the model as RIAPS does. What has no effect here, such as limits on resources, is passed over.
+"""
+
+import ast
+import os
+import re
+import socket
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+import quorate
+
+from .errors import BuildError
+from .settings import GroupType
+
+_STRING = r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'"""
+_ARGUMENTS = r"(?:\(([^)]*)\))?"
+_SECONDS = {"": 0.001, "msec": 0.001, "sec": 1.0, "min": 60.0}
+_TIMING = {"heartbeat": "heartbeat", "electionMin": "election_min", "electionMax": "election_max",
+           "peerTimeout": "peer_timeout"}
+
+
+@dataclass
+class Instance:
+    """One component of an actor. Its class is in the file of the type's name."""
+
+    name: str
+    type: str
+    arguments: dict[str, object]
+    timers: dict[str, float | None] = field(default_factory=dict)
+    publishes: dict[str, str] = field(default_factory=dict)
+    subscribes: dict[str, str] = field(default_factory=dict)
+
+
+def value_of(word: str) -> object:
+    """A number, a truth value or a quoted string. Any other word stands for itself."""
+    try:
+        value = ast.literal_eval({"true": "True", "false": "False"}.get(word, word))
+    except (ValueError, SyntaxError):
+        return word
+    return value if isinstance(value, (str, int, float)) else word
+
+
+class Model:
+    def __init__(self, text: str) -> None:
+        self._strings: list[str] = []
+        self._text = re.sub(rf"({_STRING})|//[^\n]*|/\*.*?\*/", self._set_aside, text, flags=re.DOTALL)
+        apps = re.findall(r"\bapp\s+(\w+)\s*\{", self._text)
+        if len(apps) != 1:
+            raise BuildError(f"a model has one app, and this has {len(apps)}")
+        self.app: str = apps[0]
+        self.groups = {name: _group_type(bool(kind), rest) for name, kind, rest in re.findall(
+            r"\bgroup\s+(\w+)\s+(with\s+\w+\s+)?using\b([^;]*);", self._text)}
+
+    def instances(self, actor: str, given: Mapping[str, object]) -> list[Instance]:
+        """`given` has the actor's arguments, as a deployment would."""
+        formals, _, body = self._block("actor", actor)
+        values = self._bind(actor, formals, given)
+        # A `local` message stays on the host, an `internal` one in the actor.
+        host = socket.gethostname()
+        scopes = {name: f"@{host}" if scope == "local" else f"@{host}/{os.getpid()}"
+                  for scope, names in re.findall(r"\b(local|internal)\s+(\w[\w\s,]*);", body)
+                  for name in re.findall(r"\w+", names)}
+        return [self._instance(name, type_, self._arguments(actuals, values), scopes)
+                for name, type_, actuals in re.findall(rf"(\w+)\s*:\s*(\w+)\s*{_ARGUMENTS}\s*;", body)]
+
+    def _instance(self, name: str, type_: str, given: Mapping[str, object], scopes: Mapping[str, str]) -> Instance:
+        formals, head, body = self._block("component|device", type_)
+        if re.search(r"\bin\s+[cC]", head):
+            raise BuildError(f"{type_} is written in C++: only components in Python run here")
+        instance = Instance(name, type_, self._bind(type_, formals, given))
+        for port in filter(None, map(str.strip, body.split(";"))):
+            if timer := re.match(r"timer\s+(\w+)\s*(\d*)\s*(msec|sec|min|)", port):
+                instance.timers[timer[1]] = int(timer[2] or 0) * _SECONDS[timer[3]] or None
+            elif news := re.match(r"(pub|sub)\s+(\w+)\s*:\s*(\w+)", port):
+                ports = instance.publishes if news[1] == "pub" else instance.subscribes
+                ports[news[2]] = news[3] + scopes.get(news[3], "")
+            else:
+                raise BuildError(f"{type_} has the port `{port}`: only timer, pub and sub are here")
+        return instance
+
+    def _set_aside(self, found: re.Match[str]) -> str:
+        """Drops a comment, and puts a number in place of a string. No pattern can then match inside of them."""
+        if not found[1]:
+            return " "
+        self._strings.append(found[1])
+        return f"${len(self._strings) - 1}"
+
+    def _block(self, keyword: str, name: str) -> tuple[str, str, str]:
+        """A definition's parameters, the words behind them, and what is between its braces."""
+        heads = {head[1]: head for head in re.finditer(
+            rf"\b(?:{keyword})\s+(\w+)\s*{_ARGUMENTS}([^{{}}]*)\{{", self._text)}
+        if name not in heads:
+            raise BuildError(f"the model has no {keyword.split('|')[0]} {name}; it has {', '.join(heads) or 'none'}")
+        head, depth = heads[name], 1
+        for at in range(head.end(), len(self._text)):
+            depth += {"{": 1, "}": -1}.get(self._text[at], 0)
+            if depth == 0:
+                return head[2] or "", head[3], self._text[head.end():at]
+        raise BuildError(f"the braces of {name} don't close")
+
+    def _arguments(self, text: str, known: Mapping[str, object]) -> dict[str, object]:
+        values: dict[str, object] = {}
+        for name, word in re.findall(r"(\w+)\s*=\s*([^,\s]+)", text):
+            if re.fullmatch(r"\$\d+", word):
+                values[name] = value_of(self._strings[int(word[1:])])
+            elif word in known:
+                values[name] = known[word]
+            elif isinstance(value := value_of(word), str):
+                raise BuildError(f"{name}={word}: that is neither a value nor a parameter of the actor")
+            else:
+                values[name] = value
+        return values
+
+    def _bind(self, owner: str, formals: str, given: Mapping[str, object]) -> dict[str, object]:
+        names = re.findall(r"(?:^|,)\s*(\w+)", formals)
+        values = {**self._arguments(formals, {}), **given}
+        for name in sorted(values.keys() ^ names):
+            raise BuildError(f"{owner} {'needs a value for' if name in names else 'has no parameter'} {name}")
+        return values
+
+
+def _group_type(coordinated: bool, parameters: str) -> GroupType:
+    given = {name: int(number) / 1000 for name, number in re.findall(r"(\w+)\s*=\s*(\d+)", parameters) if int(number)}
+    timing = None
+    if given.keys() & _TIMING:  # these were chosen to go with RIAPS's defaults for the rest
+        usual = quorate.Timing.riaps()
+        timing = quorate.Timing(**{ours: given.get(theirs, getattr(usual, ours)) for theirs, ours in _TIMING.items()})
+    return GroupType(None, coordinated, timing, given.get("consensusTimeout", GroupType.vote_timeout))

@@ -1,0 +1,207 @@
+"""A component's timers, and its ports that publish and subscribe."""
+
+import math
+import pickle
+import struct
+import time
+import zlib
+from collections.abc import Callable, Iterable
+from typing import Any
+
+import quorate
+
+from .errors import OperationError, PortError, as_port_error
+from .loop import Loop
+
+
+def checked(message: bytes) -> bytes:
+    if not isinstance(message, (bytes, bytearray, memoryview)):
+        raise TypeError(f"a message is bytes, not {type(message).__name__}: the calls that end in _pyobj take objects")
+    return bytes(message)
+
+
+class Inbox:
+    """Holds the message that a handler was called for. The next one replaces it, read or not."""
+
+    def __init__(self) -> None:
+        self.sendTime = 0.0
+        self.recvTime = 0.0
+        self._message = b""
+        self._unread = False
+
+    def recv(self) -> bytes:
+        if not self._unread:
+            raise PortError("there is no message to receive", PortError.EFAULT)
+        self._unread = False
+        return self._message
+
+    def recv_pyobj(self) -> Any:
+        """Unpickles the message. Its sender can run any code in this process."""
+        return pickle.loads(self.recv())
+
+    def msg(self) -> bytes:
+        """The last message, as often as you ask."""
+        return self._message
+
+    def msg_pyobj(self) -> Any:
+        return pickle.loads(self._message)
+
+    def get_sendTime(self) -> float:
+        return self.sendTime
+
+    def get_recvTime(self) -> float:
+        return self.recvTime
+
+    def _put(self, message: bytes, sent_ns: int = 0, received_ns: int = 0) -> None:
+        self._message, self._unread = message, True
+        self.sendTime, self.recvTime = sent_ns / 1e9, received_ns / 1e9
+
+
+class Timer(Inbox):
+    """Fires each period. One without a period fires once, a delay after launch(). Times are seconds.
+
+    Its message is the time.time() of the firing. Firings that a busy component has missed are left out.
+    """
+
+    def __init__(self, loop: Loop, handler: Callable[[], None], period: float | None) -> None:
+        super().__init__()
+        self._loop = loop
+        self._handler = handler
+        self._period = _positive(period) if period else None
+        self._delay: float | None = None
+        self._due: float | None = None
+        loop.timers.append(self._tick)
+        if period:
+            self.launch()
+
+    def recv(self) -> bytes:
+        """The time as a C float, which is what RIAPS gives."""
+        return struct.pack("f", self.recv_pyobj())
+
+    def recv_pyobj(self) -> Any:
+        return pickle.loads(super().recv())
+
+    def getPeriod(self) -> float | None:
+        return self._period
+
+    def setPeriod(self, period: float) -> None:
+        """Holds from the next firing on."""
+        if self._period is None:
+            raise OperationError("this timer is sporadic: it has a delay, and no period")
+        self._period = _positive(period)
+
+    def getDelay(self) -> float | None:
+        return self._delay
+
+    def setDelay(self, delay: float) -> None:
+        self._delay = _positive(delay)
+
+    def launch(self) -> None:
+        span = self._period or self._delay
+        if span is None:
+            raise OperationError("call setDelay() before launch()")
+        with self._loop.lock:
+            self._due = time.monotonic() + span
+        self._loop.wake()
+
+    def running(self) -> bool:
+        return self._due is not None
+
+    def cancel(self) -> None:
+        """Leaves the next firing out."""
+        with self._loop.lock:
+            self._due = self._due + self._period if self._due and self._period else None
+
+    def halt(self) -> None:
+        """No more firings, until launch()."""
+        with self._loop.lock:
+            self._due = None
+
+    def _tick(self) -> float | None:
+        with self._loop.lock:
+            now = time.monotonic()
+            if self._due is None or now < self._due:
+                return self._due
+            self._due = now + self._period - (now - self._due) % self._period if self._period else None
+        self._put(pickle.dumps(time.time()))
+        self._loop.call(self._handler)
+        return self._due
+
+
+def _positive(seconds: float) -> float:
+    if not (isinstance(seconds, (int, float)) and 0 < seconds < math.inf):
+        raise OperationError(f"a timer takes seconds above 0, not {seconds!r}")
+    return seconds
+
+
+class Application:
+    """The components of one application, in a group without a leader. Their ports' messages are its news."""
+
+    def __init__(self, loop: Loop, core: quorate.Group, uuid: str, published: Iterable[str],
+                 on_peer: Callable[[str, str], None]) -> None:
+        self.loop = loop
+        self.core = core
+        self.subscribers: dict[str, list[Callable[[quorate.News], None]]] = {}
+        self._uuid = uuid
+        self._on_peer = on_peer
+        self._peers: set[str] = set()
+        loop.groups[core] = self._handle
+        core.set_property("uuid", uuid)
+        core.set_property("publishes", " ".join(map(_short, published)))
+
+    def shown(self, name: str) -> list[str]:
+        """The words that the members show under this name."""
+        return [word for member in self.core.members() for shown in member.properties if shown.name == name
+                for word in shown.value.split()]
+
+    def _handle(self, event: quorate.Event) -> None:
+        match event:
+            case quorate.News():
+                for subscriber in self.subscribers.get(event.topic.decode(errors="replace"), []):
+                    self.loop.call(subscriber, event)
+            case quorate.Joined() | quorate.MemberJoined() | quorate.MemberChanged() | quorate.MemberLeft():
+                before, self._peers = self._peers, set(self.shown("uuid")) - {self._uuid}
+                for uuid in before ^ self._peers:
+                    self.loop.call(self._on_peer, "off" if uuid in before else "on", uuid)
+
+
+def _short(message_type: str) -> str:
+    """A property holds 1 KiB. With checksums in place of names, that is enough for 113 ports."""
+    return f"{zlib.crc32(message_type.encode()):08x}"
+
+
+class Publisher:
+    """A `pub` port."""
+
+    def __init__(self, application: Application, message_type: str) -> None:
+        self._core = application.core
+        self._type = message_type
+
+    def send(self, msg: bytes) -> bool:
+        """To all ports that subscribe to this type of message."""
+        with as_port_error():
+            self._core.publish(self._type, checked(msg))
+        return True
+
+    def send_pyobj(self, msg: Any) -> bool:
+        return self.send(pickle.dumps(msg))
+
+
+class Subscriber(Inbox):
+    """A `sub` port."""
+
+    def __init__(self, application: Application, message_type: str, handler: Callable[[], None]) -> None:
+        super().__init__()
+        self._application = application
+        self._type = message_type
+        self._handler = handler
+        application.subscribers.setdefault(message_type, []).append(self._take)
+        application.core.subscribe(message_type)
+
+    def connected(self) -> int:
+        """How many ports publish this type of message, those of this component included."""
+        return self._application.shown("publishes").count(_short(self._type))
+
+    def _take(self, news: quorate.News) -> None:
+        self._put(news.data, news.sent_ns, news.received_ns)
+        self._handler()

@@ -1,0 +1,418 @@
+"""quorate.riaps: components in this process, as programs, and beside a member of another kind."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from enum import Enum
+from pathlib import Path
+from typing import Any, TypeVar
+
+import pytest
+from members import CALM, PATIENCE, free_beacon, until
+
+import quorate
+from quorate import riaps
+from quorate.riaps import FSM, BuildError, Component, Group, GroupType, OperationError, Poll, PortError
+from quorate.riaps.model import Model
+
+C = TypeVar("C", bound=Component)
+
+
+class Recorder(Component):
+    """Notes each handler's call. It votes as `opinion` says; None: not at all."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.calls: list[tuple[Any, ...]] = []
+        self.opinion: bool | None = True
+        self.read: Callable[[Group], Any] = Group.recv_pyobj
+        self.group = self.joinGroup("Feeder", "A")
+
+    def seen(self, what: str) -> list[Any]:
+        return [call[1] if len(call) == 2 else call[1:] for call in list(self.calls) if call[0] == what]
+
+    def result(self, poll: str | None) -> Any:
+        return until(lambda: dict(self.seen("result")).get(poll))
+
+    def handleMemberJoined(self, group: Group, memberId: bytes) -> None:
+        self.calls.append(("joined", memberId))
+
+    def handleMemberLeft(self, group: Group, memberId: bytes) -> None:
+        self.calls.append(("left", memberId))
+
+    def handleLeaderElected(self, group: Group, leaderId: bytes) -> None:
+        self.calls.append(("elected", leaderId, group.isLeader()))
+
+    def handleLeaderExited(self, group: Group, leaderId: bytes) -> None:
+        self.calls.append(("exited", leaderId))
+
+    def handleGroupMessage(self, group: Group) -> None:
+        self.calls.append(("message", self.read(group)))
+
+    def handleMessageToLeader(self, group: Group) -> None:
+        self.calls.append(("to leader", group.identity, self.read(group)))
+        group.sendToMember_pyobj("noted")
+
+    def handleMessageFromLeader(self, group: Group) -> None:
+        self.calls.append(("from leader", self.read(group)))
+
+    def handleVoteRequest(self, group: Group, rfvId: str) -> None:
+        self.calls.append(("asked", rfvId, self.read(group)))
+        if self.opinion is not None:
+            group.sendVote(rfvId, self.opinion)
+
+    def handleActionVoteRequest(self, group: Group, rfvId: str, when: float) -> None:
+        self.calls.append(("action", rfvId, self.read(group), when))
+        group.sendActionVote(rfvId, bool(self.opinion))
+
+    def handleVoteResult(self, group: Group, rfvId: str, vote: str) -> None:
+        self.calls.append(("result", rfvId, vote))
+
+
+class Program:
+    """A child process, and the lines that it has printed."""
+
+    def __init__(self, *words: str | Path) -> None:
+        self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                        text=True, bufsize=1)
+        self.lines: list[str] = []
+        self.reader = threading.Thread(target=lambda: self.lines.extend(self.process.stdout or []), daemon=True)
+        self.reader.start()
+
+    def says(self, pattern: str) -> re.Match[str]:
+        return until(lambda: re.search(pattern, "".join(self.lines)))
+
+    def event(self, name: str, **fields: object) -> dict[str, Any]:
+        wanted = dict(fields, event=name).items()
+        return until(lambda: next((told for told in map(json.loads, self.lines) if wanted <= told.items()), None))
+
+    def type(self, line: str) -> None:
+        print(line, file=self.process.stdin)
+
+    def status(self) -> int:
+        self.reader.join(PATIENCE)
+        return self.process.wait(PATIENCE)
+
+
+class Plant:
+    """A beacon for one test, and all that it has started."""
+
+    def __init__(self) -> None:
+        self.beacon = free_beacon()
+        self.components: list[Component] = []
+        self.programs: list[Program] = []
+        self.configure()
+
+    def configure(self, **settings: Any) -> None:
+        riaps.configure(beacon=self.beacon, timing=CALM, **settings)
+
+    def make(self, kind: type[C]) -> C:
+        self.components.append(made := kind())
+        return made
+
+    def led(self, count: int = 3) -> list[Recorder]:
+        """So many members, the leader first."""
+        all_ = [self.make(Recorder) for _ in range(count)]
+        until(lambda: all(one.seen("elected") and len(one.seen("joined")) == count for one in all_))
+        until(lambda: all_[0].group.core.status().may_fail == (count - 1) // 2)
+        return sorted(all_, key=lambda one: not one.group.isLeader())
+
+    def start(self, *words: str | Path) -> Program:
+        self.programs.append(Program(*words))
+        return self.programs[-1]
+
+    def actor(self, *words: str | Path) -> Program:
+        return self.start(sys.executable, "-m", "quorate.riaps", *words, "--beacon", self.beacon)
+
+
+@pytest.fixture
+def plant() -> Iterator[Plant]:
+    made = Plant()
+    yield made
+    for component in made.components:
+        riaps.stop(component)
+    for program in made.programs:
+        program.process.kill()
+        print(program.status(), *program.lines)
+
+
+def test_without_a_leader_requests_say_so(plant: Plant) -> None:
+    alone = plant.make(Recorder)
+    group = alone.group
+    assert until(lambda: alone.seen("joined")) == [group.getGroupId()]
+    assert alone.joinGroup("Feeder", "A") is group
+    assert (group.getGroupName(), group.groupSize(), len(group.getGroupId())) == ("Feeder.A", 1, 16)
+    assert (group.hasLeader(), group.isLeader(), group.getLeaderId()) == (False, False, None)
+    assert group.sendToLeader(b"x") is False and group.sendToMember_pyobj("x") is False
+    assert group.requestVote(b"x") is None and group.requestVote_pyobj("x") is None
+    assert group.requestActionVote_pyobj("x", time.time() + 60) is None
+    with pytest.raises(PortError) as raised:
+        group.recv()
+    assert raised.value.errno == PortError.EFAULT
+    with pytest.raises(TypeError, match="_pyobj"):
+        group.send("text")  # type: ignore[arg-type]
+    with pytest.raises(PortError):
+        group.send(bytes(2 << 20))
+    with pytest.raises(BuildError, match="Feeder.a b"):
+        alone.joinGroup("Feeder", "a b")
+
+
+def test_messages_reach_the_group_the_leader_and_the_sender(plant: Plant, caplog: pytest.LogCaptureFixture) -> None:
+    leader, anna, bert = all_ = plant.led()
+    for one in all_:
+        assert sorted(one.seen("joined")) == sorted(other.group.getGroupId() for other in all_)
+        assert one.seen("elected")[-1] == (leader.group.getGroupId(), one is leader)
+    assert anna.group.send(b"no pickle") and anna.group.send_pyobj({"volts": (230, 231)})
+    assert [until(lambda: one.seen("message")) for one in all_] == [[{"volts": (230, 231)}]] * 3
+    assert caplog.text.count("a handler has failed") == 3
+    assert bert.group.sendToLeader_pyobj({1, 2})
+    assert until(lambda: bert.seen("from leader")) == ["noted"]
+    assert leader.seen("to leader") == [(bert.group.getGroupId(), {1, 2})]
+    assert bert.group.sendToMember_pyobj("no", anna.group.getGroupId()) is False
+    assert leader.group.sendToMember_pyobj("yours", anna.group.getGroupId())
+    assert until(lambda: anna.seen("from leader")) == ["yours"]
+
+
+def test_a_value_needs_a_majority_and_an_action_all(plant: Plant) -> None:
+    leader, anna, bert = all_ = plant.led()
+    bert.opinion = False
+    long = PATIENCE * 1000
+    poll = anna.group.requestVote_pyobj(["open", 7], timeout=long)
+    assert [(one.result(poll), one.seen("asked")) for one in all_] == [("yes", [(poll, ["open", 7])])] * 3
+    assert leader.result(leader.group.requestVote_pyobj(0, Poll.CONSENSUS, long)) == "no"
+    when = time.time() + PATIENCE / 2  # sooner than the timeout
+    poll = anna.group.requestActionVote_pyobj("close", when, timeout=long)
+    assert bert.result(poll) == "no"
+    assert bert.seen("action") == [(poll, "close", pytest.approx(when, abs=1e-6))]
+    assert bert.result(anna.group.requestActionVote_pyobj("close", time.time() + 60, Poll.MAJORITY, long)) == "yes"
+    assert anna.group.requestActionVote(b"close", time.time() - 1) is None
+    anna.opinion = None
+    assert bert.result(anna.group.requestVote_pyobj(0, timeout=100.0)) == "timeout"
+
+
+def test_the_leader_leaves_and_comes_back(plant: Plant) -> None:
+    leader, anna, _ = plant.led()
+    old, old_id = leader.group, leader.group.getGroupId()
+    assert leader.leaveGroup(old)
+    new = leader.joinGroup("Feeder", "A")
+    until(lambda: old_id in anna.seen("exited") and new.getGroupId() in anna.seen("joined"))
+    assert anna.seen("left") == [old_id] == [old.getGroupId()]
+    until(lambda: new.hasLeader() and new.groupSize() == 3)
+    assert not old.hasLeader()
+    with pytest.raises(PortError) as raised:
+        old.send(b"x")
+    assert raised.value.errno == PortError.ETERM
+
+
+def test_a_member_too_many_is_refused(plant: Plant) -> None:
+    plant.configure(size=5, groups={"Feeder": GroupType(size=2)})
+    pair = plant.led(2)
+    assert pair[0].joinGroup("Other", "A").core.spec().size == 5
+    with pytest.raises(BuildError, match="Feeder.A refuses"):
+        riaps.wait(plant.make(Recorder))
+
+
+def test_a_group_without_a_leader_has_messages_only(plant: Plant) -> None:
+    plant.configure(groups={"Feeder": GroupType(coordinated=False)})
+    anna, bert = plant.make(Recorder), plant.make(Recorder)
+    until(lambda: len(anna.seen("joined")) == len(bert.seen("joined")) == 2)
+    anna.group.send_pyobj(1)
+    assert until(lambda: bert.seen("message")) == [1]
+    with pytest.raises(PortError, match="without a leader"):
+        anna.group.requestVote(b"x")
+
+
+def test_a_plain_member_shares_bytes_and_votes(plant: Plant) -> None:
+    riaps.configure(beacon=plant.beacon)  # both have their defaults
+    relay = plant.make(Recorder)
+    relay.read = Group.recv
+    plain = plant.start(os.environ["QUORATE"], "member", "--group", "Feeder.A", "--beacon", plant.beacon, "--json",
+                        "--vote", "yes", "--clock-error-us", "0")
+    plain.event("leader_elected")
+    assert bytes.fromhex(plain.event("started")["id"]) in until(lambda: relay.seen("joined")[1:])
+    relay.group.send(b"from Python")
+    assert plain.event("message", data="from Python")["from"] == relay.group.getGroupId().hex()
+    plain.type("send from C++")
+    until(lambda: b"from C++" in relay.seen("message"))
+    plain.type("request-vote consensus 20000 lunch")
+    poll = plain.event("vote_result", outcome="yes", yes=2)["poll"]
+    assert (relay.result(poll), relay.seen("asked")) == ("yes", [(poll, b"lunch")])
+    poll = until(lambda: relay.group.requestVote(b"tea"))
+    plain.event("vote_requested", poll=poll, topic="tea", kind="majority", timeout_ms=1500)
+    poll = until(lambda: relay.group.requestActionVote(b"close", time.time() + 60, timeout=20000.0))
+    plain.event("vote_requested", poll=poll, topic="close", kind="consensus", subject="action")
+    assert relay.result(poll) == "yes"
+
+
+def test_timers_and_the_order_of_a_life(plant: Plant) -> None:
+    story: list[str] = []
+    threads = set()
+
+    class Ticker(Component):
+        clock: riaps.Timer
+        alarm: riaps.Timer
+        never: riaps.Timer
+
+        def note(self, what: str) -> None:
+            story.append(what)
+            threads.add(threading.current_thread())
+
+        def handleActivate(self) -> None:
+            self.note("active")
+            with pytest.raises(OperationError):
+                self.alarm.launch()
+            self.never.setDelay(0.001)
+            self.never.launch()
+            self.never.cancel()
+
+        def on_clock(self) -> None:
+            self.note("tick" if abs(self.clock.recv_pyobj() - time.time()) < PATIENCE else "wrong")
+            if story.count("tick") == 3:
+                self.clock.halt()
+                self.alarm.setDelay(0.05)
+                self.alarm.launch()
+
+        def on_alarm(self) -> None:
+            self.note(f"alarm {self.alarm.running()}")
+            riaps.stop(self)
+
+        def on_never(self) -> None:
+            self.note("never")
+
+        def handleDeactivate(self) -> None:
+            self.note("inactive")
+
+        def __destroy__(self) -> None:
+            self.note("gone")
+
+    riaps.run(plant.make(Ticker), timers={"clock": 0.005, "alarm": None, "never": None})
+    assert story == ["active", "tick", "tick", "tick", "alarm False", "inactive", "gone"]
+    assert len(threads) == 1 and threading.current_thread() not in threads
+    with pytest.raises(BuildError, match="on_clok"):
+        riaps.start(plant.make(Ticker), timers={"clok": 1})
+
+
+def test_a_state_machine_follows_its_ports(plant: Plant) -> None:
+    story: list[str] = []
+
+    class Breaker(FSM):
+        class states(Enum):
+            closed = 1
+            open = 2
+
+        class events(Enum):
+            amps = 1
+
+        amps: riaps.Subscriber
+
+        def __init__(self) -> None:
+            super().__init__(initial=Breaker.states.closed)
+
+        @FSM.on(events.amps, states.closed, guard=lambda self: self.amps.msg_pyobj() > 16, then=states.open)
+        def trip(self) -> None:
+            story.append(f"trip at {self.amps.msg_pyobj()}")
+
+        @FSM.exit(states.closed)
+        def before(self) -> None:
+            story.append("exit")
+
+        @FSM.entry(states.open)
+        def after(self) -> None:
+            story.append("entry")
+
+        def handleUnhandledEvent(self, event: Enum, state: Enum) -> None:
+            story.append(f"unhandled in {state.name}")
+
+    class Meter(Component):
+        out: riaps.Publisher
+        peak: riaps.Publisher
+
+    breaker, meter = plant.make(Breaker), plant.make(Meter)
+    riaps.start(breaker, subscribes={"amps": "Amps"})
+    assert breaker.amps.connected() == 0
+    riaps.start(meter, publishes={"out": "Amps", "peak": "AmpsPeak"})
+    until(lambda: breaker.amps.connected() == 1)
+    meter.peak.send_pyobj(99)
+    for amps in (10, 20, 30):
+        meter.out.send_pyobj(amps)
+    until(lambda: len(story) == 4)
+    assert story == ["exit", "trip at 20", "entry", "unhandled in open"]
+
+
+MODEL = """
+app Plant {  // actor Commented { }
+    message Reading; message Note;
+    group Feeder with consensus using Note heartbeat = 100, consensusTimeout = 700;
+    group Crowd using Note timed;
+    component Meter(label, scale=2) { timer clock 20; timer slow 2 sec within 1 msec; timer once; pub out : Reading; }
+    component Display() scheduler rr; { sub inp : Reading timed; }
+    component Asker { req ask : (Note, Note); }
+    actor Meters(label="a; // {b}") { uses { cpu max 10 % over 1; } { first : Meter(label=label); } }
+    actor Displays { { shown : Display; } }
+    actor Local { local Reading; { shown : Display(); } }
+    actor Askers { { one : Asker; } }
+}
+"""
+
+
+def test_a_model_tells_groups_ports_and_parameters() -> None:
+    model = Model(MODEL)
+    timing = quorate.Timing(heartbeat=0.1, election_min=1.5, election_max=2.0, peer_timeout=3.0)
+    assert model.groups == {"Feeder": GroupType(None, True, timing, 0.7), "Crowd": GroupType(coordinated=False)}
+    [meter] = model.instances("Meters", {})
+    assert (meter.name, meter.type, meter.arguments) == ("first", "Meter", {"label": "a; // {b}", "scale": 2})
+    assert (meter.timers, meter.publishes) == ({"clock": 0.02, "slow": 2.0, "once": None}, {"out": "Reading"})
+    assert model.instances("Local", {})[0].subscribes["inp"].startswith("Reading@")
+    for actor, problem in [("Commented", "it has Meters, Displays"), ("Askers", "req ask")]:
+        with pytest.raises(BuildError, match=problem):
+            model.instances(actor, {})
+    with pytest.raises(BuildError, match="no parameter lable"):
+        model.instances("Meters", {"lable": 1})
+
+
+def test_actors_of_a_model_run_with_their_old_imports(plant: Plant, tmp_path: Path) -> None:
+    model = tmp_path / "plant.riaps"
+    model.write_text(MODEL)
+    (tmp_path / "Meter.py").write_text("""
+from riaps.run.comp import Component
+class Meter(Component):
+    def __init__(self, label, scale):
+        super().__init__()
+        self.reading = (self.getActorName(), self.getName(), label * scale, self.getUUID())
+    def on_clock(self): self.out.send_pyobj(self.reading)
+    def on_slow(self): pass
+    def on_once(self): pass
+""")
+    (tmp_path / "Display.py").write_text("""
+from riaps.run.comp import Component
+from riaps.run.exc import PortError
+class Display(Component):
+    def on_inp(self): self.logger.info("%s.%s read %r at %s" % self.inp.recv_pyobj())
+    def handlePeerStateChange(self, state, uuid): self.logger.info(f"{uuid} is {state}")
+    def __destroy__(self): self.logger.info("the end")
+""")
+    meter, display = plant.actor(model, "Meters", "label=21"), plant.actor(model, "Displays")
+    wrong = plant.actor(model, "Askers")
+    uuid = display.says(r"Displays.shown: Meters.first read 42 at (\w+)\n")[1]
+    display.says(f"{uuid} is on")
+    meter.process.kill()
+    display.says(f"{uuid} is off")
+    display.process.terminate()
+    assert display.status() == 0 and display.says("the end")
+    assert wrong.status() == 64 and wrong.says("only timer, pub and sub")
+
+
+def test_the_program_of_the_manual_runs_both_ways(plant: Plant, tmp_path: Path) -> None:
+    page = (Path(__file__).parents[2] / "docs/riaps.md").read_text()
+    file = tmp_path / "Relay.py"
+    file.write_text(page.split("```python\n")[1].split("```")[0])
+    by_itself = plant.start(sys.executable, "-c", "import runpy, quorate.riaps\n"
+                            f"quorate.riaps.configure(beacon='{plant.beacon}')\n"
+                            f"runpy.run_path('{file}', run_name='__main__')")
+    by_command = plant.actor(file, "--timer", "clock=100", "--size", "Feeder=3")
+    by_itself.says(by_command.says(r"vote \w+: yes")[0])
