@@ -184,7 +184,7 @@ struct VoteResult {
     /// As in the VoteRequest. Empty if this member was never asked, because it was given a state in
     /// place of the log between the poll's opening and its end.
     std::string topic = {};
-    bool yes() const { return outcome == Outcome::yes; }
+    bool yes() const { return outcome == Outcome::yes; }  ///< whether the group said yes
 };
 
 /// The moment of an agreed action, at a member that had a vote in it. Times on its clock.
@@ -193,7 +193,7 @@ struct ActionDue {
     std::string topic;
     Duration scheduled{};
     Duration actual{};  ///< when the library woke up for it
-    Duration lateness() const { return actual - scheduled; }
+    Duration lateness() const { return actual - scheduled; }  ///< how late the library woke up
 };
 /// This member could not act in time, and has not acted. `topic` is empty if that of VoteResult is.
 struct ActionMissed {
@@ -215,7 +215,7 @@ struct PartDone {
     std::string path = {};       ///< of the node that was made, with its number if it has one
     std::uint32_t version = 0;   ///< the node's version now
     std::uint64_t created_at = 0;  ///< Node::created_at()
-    bool ok() const { return !error.has_value(); }
+    bool ok() const { return !error.has_value(); }  ///< whether the part was done
 };
 
 /// The outcome of one request, exactly once for each accepted one.
@@ -226,7 +226,7 @@ struct RequestDone {
     PollId poll;              ///< request_vote, request_action: the poll's id
     Payload data = {};        ///< ask: the answer
     std::vector<PartDone> parts = {};  ///< registry: one for each part of the transaction, if it was decided
-    bool ok() const { return !error.has_value(); }
+    bool ok() const { return !error.has_value(); }  ///< whether the request was done
 };
 
 /// The group refuses this member for good; the sentence names the difference. Left follows.

@@ -165,7 +165,7 @@ public:
     }
     /// From now on this member gets the News whose topic begins with `topic`; empty: all.
     Request subscribe(std::string topic, Completion done = {});
-    Request unsubscribe(std::string topic, Completion done = {});
+    Request unsubscribe(std::string topic, Completion done = {});  ///< takes a subscribe() back
 
     /// Shows a small value beside this member's name, as long as it is a member (in every incarnation). An empty value
     /// removes it. At most 16, names up to 64 bytes, values up to 1 KiB. All members, this one included, get MemberChanged

@@ -76,8 +76,8 @@ public:
 
     // Block until the answer comes; at most for the timeout.
     // Error: no_answer, with a sentence that says what is known of the reason.
-    Result<InspectedStatus> status();
-    Result<InspectedElections> elections();
+    Result<InspectedStatus> status();  ///< its Group::status()
+    Result<InspectedElections> elections();  ///< its Group::elections()
 
     /// The node at `path` and `levels` levels below it, as they were at one moment: each after its parent, and sorted by
     /// name. Empty: there is no such node. Further errors: not_coordinated, no_quorum (the member is in no group yet),

@@ -56,7 +56,7 @@ struct LogOptions {
 
     bool wants(LogModule module, LogLevel level) const {
         return level <= levels[static_cast<std::size_t>(module)] && sink;
-    }
+    }  ///< whether such a line is logged
 };
 
 /// "debug": for all modules; "raft=debug,net=info": for these, and the others are off.

@@ -35,8 +35,8 @@ public:
 
     /// A negative duration counts as zero.
     void add(Duration duration);
-    std::uint64_t count() const;
-    Duration sum() const { return sum_; }
+    std::uint64_t count() const;  ///< of all ranges
+    Duration sum() const { return sum_; }  ///< of all durations
     /// How many fell into range `i`: above bounds_ns[i-1], up to bounds_ns[i].
     std::uint64_t in_range(std::size_t i) const { return counts_[i]; }
 

@@ -34,7 +34,7 @@ public:
     MetricsServer(const MetricsServer&) = delete;
     MetricsServer& operator=(const MetricsServer&) = delete;
 
-    std::string url() const;
+    std::string url() const;  ///< where Prometheus asks, with the port that was bound
     /// Shows these beside the groups' metrics, until the next call: ServeOptions::on_metrics has them. Any thread.
     void show(std::vector<ServerMetric> metrics);
 

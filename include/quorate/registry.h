@@ -56,7 +56,7 @@ struct Access {
     bool remove = false;      ///< children
     bool administer = false;  ///< change this list
 
-    static Access all(std::string who) { return {std::move(who), true, true, true, true, true}; }
+    static Access all(std::string who) { return {std::move(who), true, true, true, true, true}; }  ///< every right
 };
 
 /// How a node is made.
@@ -80,18 +80,18 @@ class Node {
 public:
     Node() = default;
 
-    bool exists() const { return node_ != nullptr; }
+    bool exists() const { return node_ != nullptr; }  ///< false: it is absent
     explicit operator bool() const { return exists(); }
 
     // An absent node returns empty values, 0 or false.
     std::string_view name() const { return name_; }  ///< the last part of its path; empty: the root
-    std::string_view data() const;
+    std::string_view data() const;  ///< any bytes
     std::uint32_t version() const;     ///< how often its data was changed
     std::uint64_t created_at() const;  ///< the number of the change that made it: they only grow
     std::uint64_t changed_at() const;  ///< the number of the last change of its data
     std::int64_t created_ms() const;   ///< since 1970, by the clock of the leader at that time
-    std::int64_t changed_ms() const;
-    bool ephemeral() const;
+    std::int64_t changed_ms() const;  ///< when its data was changed, by the same clock
+    bool ephemeral() const;  ///< it goes with its maker's session
     std::uint64_t children_version() const;     ///< how often a child came or went
     std::uint64_t children_changed_at() const;  ///< the number of the last change by which one did
     std::uint32_t access_version() const;       ///< how often its access list was changed
@@ -218,9 +218,9 @@ public:
 
     /// The transaction fails unless the node is there and has that version.
     Transaction& check(std::string path, std::int64_t version = any_version);
-    Transaction& create(std::string path, std::string data = {}, NodeOptions options = {});
-    Transaction& set(std::string path, std::string data, std::int64_t version = any_version);
-    Transaction& remove(std::string path, std::int64_t version = any_version);
+    Transaction& create(std::string path, std::string data = {}, NodeOptions options = {});  ///< as in Registry
+    Transaction& set(std::string path, std::string data, std::int64_t version = any_version);  ///< as in Registry
+    Transaction& remove(std::string path, std::int64_t version = any_version);  ///< as in Registry
     /// The transaction fails with no_node unless this component holds the lock (lock.h).
     Transaction& held(const Lock& lock);
 
@@ -252,8 +252,8 @@ public:
     /// Done: the node has the new data, and the version in PartDone::version.
     Request set(std::string path, std::string data, std::int64_t version = any_version,
                 Completion done = {});
-    Request remove(std::string path, std::int64_t version = any_version, Completion done = {});
-    Request commit(Transaction parts, Completion done = {});
+    Request remove(std::string path, std::int64_t version = any_version, Completion done = {});  ///< done: it is gone
+    Request commit(Transaction parts, Completion done = {});  ///< done: all parts are
     /// Repeats a change that ended as unknown_outcome or no_leader, as Group::retry() does: it is done once. If the first
     /// attempt was refused: rolled_back.
     Request retry(RequestId request, Completion done = {});
@@ -288,11 +288,11 @@ public:
     [[nodiscard]] Presence announce(std::string path, std::string data = {}, NodeOptions options = {},
                                     std::function<void(const PartDone&)> told = {});
 
-    Session session() const;
+    Session session() const;  ///< how it is now
     /// Tells the present session, unless it is `lost`, and each change. There is one handler, and
     /// any number of views.
     void on_session(std::function<void(Session)> handler);
-    [[nodiscard]] View watch_session(std::function<void(Session)> handler);
+    [[nodiscard]] View watch_session(std::function<void(Session)> handler);  ///< as on_session(), while the view lives
 
 private:
     friend class Group;

@@ -39,7 +39,7 @@ struct Security {
     /// has made; a SecurityNotice tells of one that is easily guessed.
     std::string token = {};
 
-    bool enabled() const { return !secret_key.empty(); }
+    bool enabled() const { return !secret_key.empty(); }  ///< whether connections are encrypted
     bool operator==(const Security&) const = default;
 };
 /// What is wrong with it, as one sentence naming the option; nothing if it looks usable. Doesn't

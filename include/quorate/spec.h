@@ -91,7 +91,7 @@ struct GroupSpec {
     bool durable = false;
     bool operator==(const GroupSpec&) const = default;
 
-    std::uint32_t seats() const { return size < max_voters ? size : max_voters; }
+    std::uint32_t seats() const { return size < max_voters ? size : max_voters; }  ///< how many may be voters
     /// The fewest voters that may elect or commit, whatever the configuration (rule 1).
     std::uint32_t seat_floor() const { return seats() / 2 + 1; }
     /// The fewest members that may found an incarnation.

@@ -49,7 +49,7 @@ std::vector<Advert> discover_all(const Group& group);
 std::vector<Advert> discover_group(const Group& group, const std::string& prefix,
                                    const std::string& separator = "/",
                                    const std::vector<std::string>& exclude = {});
-std::optional<Advert> discover(const Group& group, const std::string& name);
+std::optional<Advert> discover(const Group& group, const std::string& name);  ///< the advert of that name
 /// Dispatches the coordinator's groups until the advert is there. Returns nothing if it doesn't come in time. Don't call
 /// it in a handler: dispatch() does nothing there.
 std::optional<Advert> discover(Coordinator& coordinator, const Group& group,

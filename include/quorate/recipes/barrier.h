@@ -27,8 +27,8 @@ public:
     Barrier& operator=(Barrier&&) noexcept;
     ~Barrier();
 
-    void enter();
-    void leave();
+    void enter();  ///< this component is there
+    void leave();  ///< this component has done its part
     /// Told once after each enter(), when all participants were there at the same time. A component that looks late is
     /// told, too.
     void on_all_there(std::function<void()> handler);

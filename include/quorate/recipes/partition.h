@@ -33,7 +33,7 @@ public:
     const std::set<std::string>& mine() const;
     /// Whether the thing belongs to this component for certain, at this moment (Lock::held()).
     bool owns(const std::string& thing) const;
-    void on_changed(std::function<void(const std::set<std::string>& mine)> handler);
+    void on_changed(std::function<void(const std::set<std::string>& mine)> handler);  ///< told what is its own now
     /// Tells why this component can't have anything, as Lock::on_refused() does.
     void on_refused(std::function<void(const Error&)> handler);
 

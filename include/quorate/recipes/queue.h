@@ -39,7 +39,7 @@ public:
         Held& operator=(Held&&) noexcept;
         ~Held();  ///< gives it back, unless it was finished
 
-        const std::string& data() const;
+        const std::string& data() const;  ///< as it was put in
         /// Removes it from the queue. An error says that it is there still, or that another component has it by now,
         /// because this one was out of the group. bad_argument: it was finished already, or moved elsewhere.
         void finish(const Completion& done = {});
@@ -56,7 +56,7 @@ public:
     Queue& operator=(Queue&&) noexcept;
     ~Queue();  ///< work that wasn't handed out yet goes to others
 
-    Request put(std::string data, Completion done = {});
+    Request put(std::string data, Completion done = {});  ///< done: the work is in the queue
     /// Error: bad_argument (the priority).
     Request put(std::string data, Priority priority, Completion done = {});
     /// Each call takes one piece of work, in the order of the queue. No other component gets the same one.
