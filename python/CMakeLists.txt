@@ -1,0 +1,46 @@
+# The Python package. BUILD/python holds it as it is installed, so PYTHONPATH=BUILD/python is enough to use it.
+set(site ${PROJECT_BINARY_DIR}/python)
+set(package ${site}/quorate)
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
+
+file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/quorate/*.h)
+file(GLOB generator CONFIGURE_DEPENDS generate/*.py)
+add_custom_command(
+  OUTPUT ${generated}/generated.cpp ${package}/__init__.py ${package}/__init__.pyi
+  COMMAND Python3::Interpreter -B -m generate ${PROJECT_SOURCE_DIR}/include/quorate ${generated}
+  COMMAND ${CMAKE_COMMAND} -E copy ${generated}/__init__.py ${generated}/__init__.pyi ${package}
+  DEPENDS ${headers} ${generator} by_hand.py
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMENT "Writing the Python package from the headers" VERBATIM)
+
+file(GLOB_RECURSE modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} quorate/*.py quorate/*.pyi quorate/py.typed)
+foreach(module IN LISTS modules)
+  add_custom_command(OUTPUT ${site}/${module} DEPENDS ${module} COMMENT ""
+                     COMMAND ${CMAKE_COMMAND} -E copy ${CMAKE_CURRENT_SOURCE_DIR}/${module} ${site}/${module})
+endforeach()
+list(TRANSFORM modules PREPEND ${site}/)
+
+# By this tooz finds its driver, and pip the version.
+set(described ${site}/quorate-${PROJECT_VERSION}.dist-info)
+configure_file(METADATA.in ${described}/METADATA @ONLY)
+file(CONFIGURE OUTPUT ${described}/entry_points.txt CONTENT "[tooz.backends]\nquorate = quorate.tooz:Driver\n")
+
+file(GLOB sources CONFIGURE_DEPENDS native/*.cpp)
+Python3_add_library(quorate_python MODULE WITH_SOABI ${sources} ${generated}/generated.cpp ${modules})
+set_target_properties(quorate_python PROPERTIES OUTPUT_NAME _native LIBRARY_OUTPUT_DIRECTORY ${package})
+if(BUILD_SHARED_LIBS)
+  set_target_properties(quorate_python PROPERTIES INSTALL_RPATH $ORIGIN/../../..)  # from lib/python3.N/site-packages
+endif()
+# It is long, and only passes values on.
+set_source_files_properties(${generated}/generated.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -O1)
+target_include_directories(quorate_python PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(quorate_python PRIVATE quorate::observe pybind11::headers quorate_flags)
+# A program may load another copy of the library, of another version.
+file(CONFIGURE OUTPUT ${generated}/exports.map CONTENT "{ global: PyInit__native; local: *; };\n")
+target_link_options(quorate_python PRIVATE -Wl,--version-script=${generated}/exports.map)
+
+# quorate_install_python(DESTINATION OPTION...): as install() takes them.
+function(quorate_install_python destination)
+  install(TARGETS quorate_python LIBRARY DESTINATION ${destination}/quorate ${ARGN})
+  install(DIRECTORY ${PROJECT_BINARY_DIR}/python/ DESTINATION ${destination} ${ARGN}
+          PATTERN __pycache__ EXCLUDE PATTERN *.so EXCLUDE)
+endfunction()

@@ -1,0 +1,48 @@
+"""The functions that Python gets: one for each of the headers' that Python can tell from the others."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from . import table
+from .headers import Function, Scope
+
+
+@dataclass
+class Call:
+    scope: Scope
+    function: Function
+    number: int  # among those of its name, from 1; 0: it is the only one
+
+    @property
+    def full_name(self) -> str:
+        return self.scope.full_name(self.function.name)
+
+    @property
+    def native_name(self) -> str:
+        """Its name in the module _native."""
+        return self.full_name.replace("::", "_") + (f"_{self.number}" if self.number else "")
+
+    @property
+    def is_constructor(self) -> bool:
+        return not self.function.returns
+
+    @property
+    def has_self(self) -> bool:
+        return bool(self.scope.name) and not self.function.is_static
+
+
+def calls_of(scope: Scope) -> dict[str, list[Call]]:
+    """By their names in C++."""
+    functions = list(scope.functions)
+    if scope.name in table.PLAIN and all(each.returns for each in functions):
+        functions.insert(0, Function(scope.name, "", [], ""))
+    by_name: dict[str, dict[str, Function]] = {}
+    for function in functions:
+        # send(Payload) and send(std::string) are one.
+        shape = repr([each.type.replace("Payload", "std::string") for each in function.parameters])
+        by_name.setdefault(function.name, {}).setdefault(shape, function)
+    return {
+        name: [Call(scope, each, number if len(all) > 1 else 0) for number, each in enumerate(all.values(), 1)]
+        for name, all in by_name.items()
+    }

@@ -1,0 +1,55 @@
+"""What the headers don't tell the generator. All else in them becomes Python by itself."""
+
+# Headers, classes and functions that have no counterpart, and why.
+LEFT_OUT = {
+    "typed.h": "templates for Cap'n Proto's C++ code; pycapnp makes and reads the same bytes",
+    "ensemble.h": "needs Apache's C library; Python programs reach an ensemble by kazoo",
+    "registry_copy.h": "runs for minutes, where Ctrl-C couldn't reach it; `quorate registry copy` does it",
+    "zookeeper_servers.h": "reads zoo.cfg for `quorate serve`",
+    "log_to_stderr.h": "a sink is any function of a line, such as print",
+    "safety.h": "a process that aborts can't wait for the interpreter's lock; faulthandler tells where it was",
+    "Payload": "is bytes",
+    "Result": "an error is raised",
+    "JoinResult": "an error is raised",
+    "Done": "is None",
+    "Node::Children": "is a list",
+    "Queue::Priority": "is a number",
+}
+
+# Classes that by_hand.py has in Python's own manner: an exception, a number, a string.
+BY_HAND = {"Error", "Request", "Id"}
+
+# Names that Python has taken.
+RENAMED = {"await": "wait", "from": "from_"}
+
+# Strings that may hold any bytes. They come back as bytes, all others as str.
+BYTES = {"data", "topic"}
+
+# Strings that repr() leaves out, so that no log has them.
+SECRETS = {"secret_key", "token", "key_password", "trust_password", "super_digest"}
+
+# Classes that stand on no Coordinator, and need no close().
+PLAIN = {"Transaction", "Lease", "DurationHistogram", "Node"}
+
+# Functions that may wait. Other threads of Python run meanwhile. They call no handlers.
+WAITING = {
+    "Coordinator::join_group",
+    "Coordinator::serve_registry",
+    "Inspector::change",
+    "Inspector::elections",
+    "Inspector::open",
+    "Inspector::registry",
+    "Inspector::status",
+    "MetricsServer::start",
+    "examine",
+    "inspect_data",
+    "recover_data",
+    "repair_data",
+}
+
+
+def is_for_any_thread(owner: str, name: str, returns: str, is_const: bool) -> bool:
+    """Whether C++ lets any thread call it. Then it needs no turn (native/component.h)."""
+    if owner in ("Group", "Registry") and returns == "Request":
+        return True
+    return (owner == "Group" and is_const) or (owner, name) == ("Lock", "held")

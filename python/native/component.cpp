@@ -1,0 +1,243 @@
+#include "python/native/component.h"
+
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <set>
+
+#include "python/native/convert.h"
+#include "quorate/registry.h"
+
+namespace quorate::python {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+thread_local const Turn* innermost = nullptr;
+/// The one that ends the interpreter; none before that.
+std::thread::id exiting_thread;
+
+/// All that are not destroyed yet. It outlives whatever runs at exit.
+std::set<Component*>& all_components() {
+    static auto* const all = new std::set<Component*>;
+    return *all;
+}
+
+[[noreturn]] void raise_ended(const char* sentence) {
+    const bool is_daemon =
+        exiting_thread != std::thread::id() && exiting_thread != std::this_thread::get_id();
+    if (!is_daemon) raise({ErrorCode::left, sentence});
+    PyErr_SetNone(PyExc_SystemExit);  // ends its thread without a word
+    throw py::error_already_set();
+}
+
+}  // namespace
+
+void LogBook::add(const Kept& sink, const LogLine& line) {
+    constexpr std::size_t most = 10'000;
+    const std::scoped_lock lock(mutex_);
+    if (lines_.size() < most) lines_.emplace_back(sink, line);
+}
+
+bool LogBook::take(Kept& sink, LogLine& line) {
+    const std::scoped_lock lock(mutex_);
+    if (lines_.empty()) return false;
+    sink.swap(lines_.front().first);
+    line = std::move(lines_.front().second);
+    lines_.pop_front();
+    return true;
+}
+
+// ---- Component ----
+
+thread_local bool Component::in_actuator = false;
+
+struct Component::Waiter {
+    std::thread::id thread = std::this_thread::get_id();
+    std::mutex mutex;
+    std::condition_variable woken;
+    bool has_turn = false;
+};
+
+std::shared_ptr<Component> Component::current() {
+    return innermost != nullptr ? innermost->component_ : nullptr;
+}
+
+std::shared_ptr<Component> Component::make() {
+    if (exiting_thread != std::thread::id()) raise_ended("the interpreter is ending");
+    auto* const made = new Component;
+    all_components().insert(made);
+    return {made, [](Component* component) {
+                // An actuator would wait for its own end: close_all() sees to it.
+                if (component->forked_ || in_actuator || exiting_thread != std::thread::id())
+                    return;
+                all_components().erase(component);
+                component->destroy_objects();
+                delete component;
+            }};
+}
+
+void Component::close_all() {
+    exiting_thread = std::this_thread::get_id();  // from now on none is made, and none deleted
+    // A daemon thread may hang in a handler. Then its groups end with the process.
+    for (Component* each : all_components()) each->close(1s);
+}
+
+void Component::disown_all() {
+    for (Component* each : all_components()) each->forked_ = true;
+}
+
+bool Component::enter(Duration patience) {
+    const std::thread::id me = std::this_thread::get_id();
+    constexpr Duration between_signals = 100ms;
+    while (holder_ != me && holder_ != std::thread::id()) {
+        if (patience <= Duration::zero()) return false;
+        patience -= between_signals;
+        Waiter waiter;
+        waiters_.push_back(&waiter);
+        without_gil([&] {
+            std::unique_lock lock(waiter.mutex);
+            waiter.woken.wait_for(lock, between_signals, [&] { return waiter.has_turn; });
+        });
+        std::erase(waiters_, &waiter);
+        if (holder_ != me) check_signals();
+    }
+    holder_ = me;
+    ++depth_;
+    return true;
+}
+
+void Component::leave() {
+    if (forked_) return;
+    // What is destroyed may hold the last reference to more.
+    while (depth_ == 1 && (!dropped_.empty() || (closed_ && first_))) {
+        const py::error_scope raised;
+        std::exchange(dropped_, {});
+        if (closed_) destroy_objects();
+    }
+    if (--depth_ > 0) return;
+    holder_ = {};
+    if (waiters_.empty()) return;
+    Waiter& next = *waiters_.front();
+    holder_ = next.thread;
+    const std::scoped_lock lock(next.mutex);
+    next.has_turn = true;
+    next.woken.notify_one();
+}
+
+void Component::close(Duration patience) {
+    if (forked_) return;
+    closed_ = true;  // whoever has the turn destroys the objects at its end
+    if (!in_actuator && enter(patience)) leave();
+}
+
+void Component::destroy_objects() {
+    closed_ = true;
+    while (!handles_.empty()) {
+        Handle& last = *handles_.extract(std::prev(handles_.end())).mapped();
+        std::exchange(last.object_, nullptr);
+    }
+    std::exchange(dropped_, {});
+    without_gil([first = std::exchange(first_, nullptr)]() mutable { first.reset(); });
+    log_ = std::make_shared<LogBook>();
+}
+
+void Component::check_open() const {
+    if (forked_) raise_ended("this process was forked from the member's: make a Coordinator here");
+    if (closed_) raise_ended("the Coordinator is closed");
+}
+
+// ---- Turn ----
+
+Turn::Turn(Need need, std::initializer_list<py::handle> objects) : outer_(innermost), need_(need) {
+    for (py::handle each : objects) {
+        if (PyList_Check(each.ptr()) || PyTuple_Check(each.ptr())) {
+            if (PySequence_Fast_GET_SIZE(each.ptr()) == 0) continue;
+            each = PySequence_Fast_GET_ITEM(each.ptr(), 0);
+        }
+        const Handle* handle = Handle::of(each);
+        if (handle != nullptr && !component_) component_ = handle->component();
+    }
+    if (!component_) component_ = Component::make();
+    component_->check_open();
+    if (need_ == needed) {
+        if (Component::in_actuator) {
+            raise({ErrorCode::bad_argument,
+                   "an actuator may only send, and ask its group's queries"});
+        }
+        component_->enter();
+        if (component_->has_ended()) component_->leave();
+        component_->check_open();
+    }
+    innermost = this;
+}
+
+Turn::~Turn() {
+    innermost = outer_;
+    if (need_ == needed) component_->leave();
+}
+
+// ---- Handle ----
+
+Handle::Handle(std::shared_ptr<void> object, const std::type_info& type, bool plain)
+    : object_(std::move(object)), type_(type), component_(plain ? nullptr : Component::current()) {
+    if (!component_) return;
+    number_ = ++component_->made_;
+    made_after_ = component_->dispatches_;
+    component_->handles_[number_] = this;
+    if (number_ == 1) component_->first_ = object_;
+}
+
+Handle::~Handle() {
+    if (!component_ || !object_) return;
+    const py::error_scope raised;
+    warn_if_unused();
+    component_->handles_.erase(number_);
+    component_->dropped_.push_back(std::move(object_));
+    // The garbage collector runs anywhere, so this never waits for the turn.
+    const bool may_enter = !component_->forked_ && !Component::in_actuator;
+    if (may_enter && component_->enter(Duration::zero())) component_->leave();
+}
+
+void Handle::warn_if_unused() const {
+    const bool is_view = type_ == typeid(View);
+    if (!is_view && type_ != typeid(Presence)) return;
+    if (has_ended() || made_after_ != component_->dispatches_) return;
+    const int failed =
+        PyErr_WarnFormat(PyExc_RuntimeWarning, 1,
+                         "a %s has ended unused: keep it in a variable as long as it is needed",
+                         is_view ? "View" : "Presence");
+    if (failed != 0) PyErr_WriteUnraisable(nullptr);
+}
+
+Handle* Handle::of(py::handle object) {
+    static PyObject* const name = PyUnicode_InternFromString("_handle");
+    const py::object handle = py::getattr(object, name, py::none());
+    py::detail::make_caster<Handle> caster;
+    return caster.load(handle, false) ? static_cast<Handle*>(caster) : nullptr;
+}
+
+std::shared_ptr<void> Handle::object() const {
+    if (!component_) return object_;
+    component_->check_open();
+    if (!object_) raise({ErrorCode::bad_argument, "this object is closed"});
+    if (component_ != Component::current()) {
+        raise({ErrorCode::bad_argument, "the arguments belong to different Coordinators"});
+    }
+    return object_;
+}
+
+void Handle::close() {
+    if (number_ == 1) return component_->close();
+    if (has_ended()) return;
+    component_->handles_.erase(number_);
+    component_->dropped_.push_back(std::move(object_));
+    if (Component::in_actuator) return;
+    const std::shared_ptr<Component> component = component_;
+    component->enter();
+    std::exchange(component->dropped_, {});  // at once: a view is told no more in this dispatch
+    component->leave();
+}
+
+}  // namespace quorate::python

@@ -1,0 +1,350 @@
+#include "python/native/convert.h"
+
+#include <cxxabi.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+
+namespace quorate::python {
+
+namespace {
+
+PyObject* package_names = nullptr;
+
+std::string name_of(const std::type_info& type) {
+    const std::unique_ptr<char, decltype(&std::free)> name(
+        abi::__cxa_demangle(type.name(), nullptr, nullptr, nullptr), &std::free);
+    const std::string_view full = name ? name.get() : type.name();
+    return std::string(full.substr(full.rfind(':') + 1));
+}
+
+/// The component owns it.
+template <class T>
+py::object borrowed(Class& type, T& object) {
+    return type.adopt(std::shared_ptr<T>(&object, [](T*) {}), false);
+}
+
+struct SinkInPython {
+    Kept sink;
+    std::weak_ptr<LogBook> book;
+    void operator()(const LogLine& line) const {
+        if (const auto open = book.lock()) open->add(sink, line);
+    }
+};
+
+}  // namespace
+
+void raise(const Error& error) {
+    const py::object exception = to_python(error);
+    PyErr_SetObject(py::type::handle_of(exception).ptr(), exception.ptr());
+    throw py::error_already_set();
+}
+
+void wrong_type(py::handle given, const char* what, std::string_view wanted) {
+    throw py::type_error(std::string(what) + " must be " + std::string(wanted) + ", not " +
+                         Py_TYPE(given.ptr())->tp_name);
+}
+
+// ---- objects of C++'s classes ----
+
+void attach_handle(py::handle to, std::shared_ptr<void> object, const std::type_info& type,
+                   bool plain) {
+    to.attr("_handle") = py::cast(std::make_unique<Handle>(std::move(object), type, plain));
+}
+
+std::shared_ptr<void> object_of(py::handle from, const std::type_info& type, const char* what) {
+    const Handle* handle = Handle::of(from);
+    if (handle == nullptr || handle->type() != type) wrong_type(from, what, name_of(type));
+    return handle->object();
+}
+
+template <>
+std::shared_ptr<Node> object_of<Node>(py::handle from, const char* what) {
+    static constinit Class type("Node");
+    type.check(from, what);
+    if (Handle::of(from) == nullptr) return std::make_shared<Node>();
+    std::string path;
+    read(from.attr("_path"), path, what);
+    const Node root = object_of<Registry>(from, what)->find("/");
+    return std::make_shared<Node>(root.below(std::string_view(path).substr(1)));
+}
+
+bool has_ended(py::handle object) {
+    const Handle* handle = Handle::of(object);
+    return handle == nullptr || handle->has_ended();
+}
+
+void Class::look_in(const py::dict& package) {
+    package_names = package.inc_ref().ptr();
+}
+
+py::handle Class::get() {
+    if (type_ != nullptr) return type_;
+    const std::string_view name = name_;
+    const std::size_t dot = name.find('.');
+    py::object found = py::handle(package_names)[py::str(name.substr(0, dot))];
+    if (dot != name.npos) found = found.attr(py::str(name.substr(dot + 1)));
+    return type_ = found.release().ptr();
+}
+
+py::handle Class::parts() {
+    if (parts_ != nullptr) return parts_;
+    const bool is_enum = py::hasattr(get(), "__members__");
+    const py::object listed = call(reinterpret_cast<PyObject*>(&PyTuple_Type),
+                                   {is_enum ? get() : py::handle(py::getattr(get(), "__slots__"))});
+    return parts_ = listed.inc_ref().ptr();
+}
+
+void Class::check(py::handle given, const char* what) {
+    if (!py::isinstance(given, get())) wrong_type(given, what, name_);
+}
+
+py::object Class::allocate() {
+    auto* const type = reinterpret_cast<PyTypeObject*>(get().ptr());
+    return checked(PyBaseObject_Type.tp_new(type, py::tuple().ptr(), nullptr));
+}
+
+py::object Class::make(std::initializer_list<py::object> fields) {
+    py::object made = allocate();
+    Py_ssize_t index = 0;
+    for (const py::object& each : fields) {
+        py::setattr(made, PyTuple_GET_ITEM(parts().ptr(), index++), each);
+    }
+    return made;
+}
+
+py::object Class::enumerator(std::size_t index) {
+    return py::reinterpret_borrow<py::tuple>(parts())[index];
+}
+
+std::size_t Class::index_of(py::handle given, const char* what) {
+    if (!PyUnicode_CheckExact(given.ptr())) check(given, what);
+    const auto all = py::reinterpret_borrow<py::tuple>(parts());
+    for (std::size_t index = 0; index < all.size(); ++index) {
+        if (given.equal(all[index])) return index;
+    }
+    throw py::value_error(std::string(what) + " must be one of " +
+                          py::str(", ").attr("join")(all).cast<std::string>());
+}
+
+py::object Class::id(const std::string& digits) {
+    return call(get(), {py::str(digits)});
+}
+
+std::string Class::digits_of(py::handle given, const char* what) {
+    std::string digits;
+    if (given.is_none()) return digits;
+    if (!PyUnicode_CheckExact(given.ptr())) check(given, what);
+    read(given, digits, what);
+    return digits;
+}
+
+// ---- to Python ----
+
+py::object to_python(bool value) {
+    return py::bool_(value);
+}
+py::object to_python(double value) {
+    return py::float_(value);
+}
+py::object to_python(std::string_view text) {
+    return checked(PyUnicode_DecodeUTF8(text.data(), std::ssize(text), "surrogateescape"));
+}
+py::object to_bytes(std::string_view data) {
+    return checked(PyBytes_FromStringAndSize(data.data(), std::ssize(data)));
+}
+py::object to_bytes(const Payload& data) {
+    return to_bytes(data.view());
+}
+py::object to_python(Duration time) {
+    return to_python(std::chrono::duration<double>(time).count());
+}
+py::object to_python(std::chrono::steady_clock::time_point time) {
+    return to_python(time.time_since_epoch());
+}
+py::object to_python(Done) {
+    return py::none();
+}
+
+py::object to_python(const Error& error) {
+    static constinit Class type("Error");
+    return call(type.get(), {to_python(error.code), to_python(error.message)});
+}
+
+py::object to_python(const Request& request) {
+    static constinit Class type("Request");
+    if (!request) raise(request.error());
+    return call(type.get(), {to_python(*request)});
+}
+
+py::object to_python(const JoinResult& joined) {
+    if (!joined) raise(joined.error());
+    return to_python(&*joined);
+}
+
+py::object to_python(Group* group) {
+    static constinit Class type("Group");
+    return group != nullptr ? borrowed(type, *group) : py::none();
+}
+
+py::object to_python(Registry& registry) {
+    static constinit Class type("Registry");
+    return borrowed(type, registry);
+}
+
+py::object to_python(const Node& node) {
+    static constinit Class type("Node");
+    py::list access;
+    for (const Access& each : node.access()) access.append(to_python(each));
+    using py::literals::operator""_a;
+    py::object made = type.allocate();
+    made.attr("_read") =
+        py::dict("exists"_a = node.exists(), "name"_a = to_python(node.name()),
+                 "data"_a = to_bytes(node.data()), "version"_a = node.version(),
+                 "created_at"_a = node.created_at(), "changed_at"_a = node.changed_at(),
+                 "created_ms"_a = node.created_ms(), "changed_ms"_a = node.changed_ms(),
+                 "ephemeral"_a = node.ephemeral(), "children_version"_a = node.children_version(),
+                 "children_changed_at"_a = node.children_changed_at(),
+                 "access_version"_a = node.access_version(), "access"_a = access);
+    return made;
+}
+
+py::object to_python(const LogSink& sink) {
+    const auto* in_python = sink.target<SinkInPython>();
+    return py::reinterpret_borrow<py::object>(in_python ? in_python->sink.get() : Py_None);
+}
+
+// ---- from Python ----
+
+void read(py::handle from, bool& value, const char* what) {
+    // Not whatever is true: the vote "no" would count as yes. NumPy's has no common base with bool.
+    const bool is_numpys = std::string_view(Py_TYPE(from.ptr())->tp_name).starts_with("numpy.bool");
+    if (!PyLong_Check(from.ptr()) && !is_numpys) wrong_type(from, what, "True or False");
+    value = py::bool_(py::reinterpret_borrow<py::object>(from));
+}
+
+void read(py::handle from, double& value, const char* what) {
+    if (PyNumber_Check(from.ptr()) == 0) wrong_type(from, what, "a number");
+    value = py::float_(py::reinterpret_borrow<py::object>(from));
+    if (std::isnan(value)) throw py::value_error(std::string(what) + " must be a number, not NaN");
+}
+
+py::int_ whole_number(py::handle from, const py::int_& least, const py::int_& most,
+                      const char* what) {
+    if (PyIndex_Check(from.ptr()) == 0) wrong_type(from, what, "a whole number");
+    py::int_ number = checked(PyNumber_Index(from.ptr()));
+    if (least <= number && number <= most) return number;
+    throw py::value_error(py::str("{} must be from {} to {}").format(what, least, most));
+}
+
+void read(py::handle from, std::string& text, const char* what) {
+    auto bytes = py::reinterpret_borrow<py::object>(from);
+    if (PyObject_CheckBuffer(from.ptr()) != 0) {
+        bytes = checked(PyBytes_FromObject(from.ptr()));
+    } else if (!PyUnicode_Check(from.ptr())) {
+        if (!py::hasattr(from, "__fspath__")) wrong_type(from, what, "str or bytes");
+        bytes = checked(PyOS_FSPath(from.ptr()));
+    }
+    if (PyUnicode_Check(bytes.ptr())) {
+        bytes = checked(PyUnicode_AsEncodedString(bytes.ptr(), "utf-8", "surrogateescape"));
+    }
+    text.assign(PyBytes_AS_STRING(bytes.ptr()), PyBytes_GET_SIZE(bytes.ptr()));
+}
+
+void read(py::handle from, Payload& data, const char* what) {
+    // A copy: the worker would need the interpreter's lock to let go of Python's bytes.
+    std::string text;
+    read(from, text, what);
+    data = Payload(std::move(text));
+}
+
+void read(py::handle from, Duration& time, const char* what) {
+    double seconds = 0;
+    read(from, seconds, what);
+    constexpr double most = 4e9;  // 126 years: the sum of two still fits
+    time = Duration(std::llround(std::clamp(seconds, -most, most) * 1e9));
+}
+
+void read(py::handle from, Error& error, const char* what) {
+    static constinit Class type("Error");
+    type.check(from, what);
+    read(from.attr("code"), error.code, what);
+    read(from.attr("message"), error.message, what);
+}
+
+void read(py::handle from, const Group*& group, const char* what) {
+    group = object_of<Group>(from, what).get();
+}
+
+Kept read_function(py::handle from, const char* what) {
+    if (from.is_none()) return nullptr;
+    if (PyCallable_Check(from.ptr()) == 0) wrong_type(from, what, "a function or None");
+    return keep(from);
+}
+
+void read(py::handle from, LogSink& sink, const char* what) {
+    const Kept function = read_function(from, what);
+    const std::shared_ptr<Component> component = Component::current();
+    if (function) sink = SinkInPython{function, component ? component->log() : nullptr};
+}
+
+void read(py::handle from, std::function<void(Registration&)>& add, const char* what) {
+    const Kept function = read_function(from, what);
+    if (!function) return;
+    add = [function](Registration& server) {
+        const py::object shown = to_python(server);
+        call(function.get(), {shown});
+        server.properties.clear();
+        for (const auto& [name, value] : py::dict(shown.attr("properties"))) {
+            std::string key;
+            read(name, key, "a property's name");
+            read(value, server.properties[key], "a property");
+        }
+    };
+}
+
+std::function<void(const ActionDue&)> read_actuator(py::handle from) {
+    const Kept function = read_function(from, "actuator");
+    if (!function) return {};
+    return [function](const ActionDue& due) {
+        Component::in_actuator = true;  // this thread does nothing else with Python
+        const WithGil locked;
+        try {
+            call(function.get(), {to_python(due)});
+        } catch (py::error_already_set& raised) {
+            raised.discard_as_unraisable("an actuator");
+        }
+    };
+}
+
+Completion Asking::completion() const {
+    return [done = done_, outcome = outcome_](const RequestDone& told) {
+        if (outcome.use_count() > 1) *outcome = told;
+        if (done && handlers_may_run()) run_handler(done, {to_python(told)});
+    };
+}
+
+py::object Asking::asked(const Request& request) const {
+    py::object made = to_python(request);
+    attach(made, outcome_, true);
+    return made;
+}
+
+bool handlers_may_run() {
+    const std::shared_ptr<Component> component = Component::current();
+    return component && !component->has_ended();
+}
+
+py::object run_handler(const Kept& handler, std::initializer_list<py::handle> arguments) {
+    const Kept running = handler;  // it may replace itself
+    py::object result = call(running.get(), arguments);
+    if (PyCoro_CheckExact(result.ptr())) {
+        result.attr("close")();
+        throw py::type_error(
+            "nobody awaits a handler: use `async for event in group`, or let it make a task");
+    }
+    return result;
+}
+
+}  // namespace quorate::python

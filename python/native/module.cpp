@@ -1,0 +1,151 @@
+// The module quorate._native: the generated calls, and those that wait. These sleep without the
+// interpreter's lock and without the turn, and look for signals in between.
+#include <poll.h>
+#include <pthread.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "python/native/containers.h"
+#include "quorate/version.h"
+
+namespace quorate::python {
+
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+void tell_log(Component& component) {
+    const std::shared_ptr<LogBook> book = component.log();
+    Kept sink;
+    LogLine line;
+    for (; handlers_may_run() && book->take(sink, line); sink = nullptr) {
+        run_handler(sink, {to_python(line)});
+    }
+}
+
+/// As poll(2) returns it: below 0 after a signal.
+int sleep_on(int descriptor, Duration longest) {
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(longest);
+    const timespec time{static_cast<time_t>(seconds.count()),
+                        static_cast<long>((longest - seconds).count())};
+    pollfd ready{descriptor, POLLIN, 0};
+    return without_gil([&] { return ppoll(&ready, 1, &time, nullptr); });
+}
+
+bool is_in_handler(py::handle object) {
+    const Handle* handle = Handle::of(object);
+    return handle != nullptr && handle->component() && handle->component()->is_in_turn();
+}
+
+/// `until_woken`: returns after the first dispatch that something woke it for, even if that ran no
+/// handler.
+std::size_t dispatch(py::handle self, py::handle timeout, py::handle longest_sleep,
+                     bool until_woken) {
+    const Clock::time_point deadline = Clock::now() + read_as<Duration>(timeout, "timeout");
+    const auto longest = read_as<Duration>(longest_sleep, "component_timeout");
+    if (is_in_handler(self)) return 0;
+    bool is_last = false;
+    while (true) {
+        int descriptor = -1;
+        {
+            const Turn turn(Turn::needed, {self});
+            const auto coordinator = object_of<Coordinator>(self, "self");
+            turn.component().count_dispatch();
+            tell_log(turn.component());
+            if (const std::size_t handled = coordinator->dispatch()) return handled;
+            descriptor = coordinator->descriptor();
+        }
+        const Duration left = deadline - Clock::now();
+        if (is_last || left <= Duration::zero() || has_ended(self)) return 0;
+        const int woken = sleep_on(descriptor, std::min(left, longest));
+        check_signals();
+        if (has_ended(self)) return 0;
+        is_last = woken < 0 || (woken > 0 && until_woken);
+    }
+}
+
+/// Nothing: it has not come in time.
+KnownOutcome await_outcome(Group& group, RequestId request, Duration timeout) {
+    const auto is = [](const Result<RequestDone>& told, ErrorCode code) {
+        return !told && told.error().code == code;
+    };
+    Result<RequestDone> told = without_gil([&] { return group.await(request, timeout); });
+    if (is(told, ErrorCode::unknown_outcome)) {
+        // Either the time is over, or this is the outcome: then the request is known no more.
+        Result<RequestDone> again = group.await(request, Duration::zero());
+        if (is(again, ErrorCode::unknown_outcome)) return std::nullopt;
+        if (!is(again, ErrorCode::bad_argument)) told = std::move(again);
+    }
+    if (told) return std::move(*told);
+    RequestDone failed;
+    failed.error = told.error();
+    return failed;
+}
+
+py::object wait(py::handle self, py::handle request, py::handle timeout) {
+    const auto number = read_as<RequestId>(request, "request");
+    const Clock::time_point deadline = Clock::now() + read_as<Duration>(timeout, "timeout");
+    const auto outcome = Handle::of(request) != nullptr
+                             ? object_of<KnownOutcome>(request, "request")
+                             : std::make_shared<KnownOutcome>();
+    // C++'s await() needs the turn while it sleeps. Other threads get it this often.
+    constexpr Duration longest = std::chrono::milliseconds(10);
+    while (true) {
+        {
+            const Turn turn(Turn::needed, {self});
+            const Duration left = std::clamp<Duration>(deadline - Clock::now(), {}, longest);
+            if (!*outcome) *outcome = await_outcome(*object_of<Group>(self, "self"), number, left);
+        }
+        if (const KnownOutcome& known = *outcome) {
+            if (known->error) raise(*known->error);
+            return to_python(*known);
+        }
+        check_signals();
+        if (Clock::now() >= deadline) {
+            raise({ErrorCode::unknown_outcome,
+                   "no outcome within the timeout: it comes as an event later"});
+        }
+    }
+}
+
+py::list children(py::handle registry, py::handle path) {
+    const auto parent = read_as<std::string>(path, "path");
+    const Turn turn(Turn::needed, {registry});
+    return list_of(object_of<Registry>(registry, "registry")->find(parent).children());
+}
+
+/// The package calls it once it has its classes.
+void begin(const py::dict& package) {
+    Class::look_in(package);
+    pthread_atfork(nullptr, nullptr, Component::disown_all);
+    py::module_::import("atexit").attr("register")(py::cpp_function(Component::close_all));
+}
+
+}  // namespace
+
+PYBIND11_MODULE(_native, module) {
+    const py::class_<Handle> handle(module, "Handle");
+    module.attr("version") = QUORATE_VERSION;
+    module.def("begin", begin);
+    module.def("dispatch", dispatch);
+    module.def("wait", wait);
+    module.def("children", children);
+    module.def("has_ended", has_ended);
+    module.def("is_in_handler", is_in_handler);
+    module.def("close", [](py::handle object) {
+        if (Handle* found = Handle::of(object)) found->close();
+    });
+    module.def("tell_log", [](py::handle object) {
+        const Turn turn(Turn::needed, {object});
+        turn.component().count_dispatch();
+        tell_log(turn.component());
+    });
+    module.def("absent_node", [] { return to_python(Node()); });
+    module.def("copy_histogram", [](py::handle histogram) {
+        return to_python(*object_of<DurationHistogram>(histogram, "self"));
+    });
+    add_generated(module);
+}
+
+}  // namespace quorate::python

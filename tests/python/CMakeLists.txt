@@ -1,0 +1,35 @@
+# The Python package: each file of pytest's is one test.
+if(NOT TARGET quorate_python)
+  return()
+endif()
+
+set(libraries ${quorate_modules} observe)
+list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:quorate_\\0>")
+list(JOIN libraries ":" libraries)
+set(environment PYTHONPATH=${PROJECT_BINARY_DIR}/python PYTHONDONTWRITEBYTECODE=1 QUORATE=$<TARGET_FILE:quorate_cli>
+                QUORATE_LIBRARIES=${libraries})
+if(QUORATE_SANITIZE MATCHES "address")
+  # The interpreter isn't built with the sanitizer, which has to be loaded first and to find C++'s exceptions. It
+  # sees each of Python's objects. It looks for no leaks: the interpreter doesn't free all that it has.
+  foreach(library IN ITEMS asan stdc++)
+    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=lib${library}.so OUTPUT_VARIABLE ${library}
+                    OUTPUT_STRIP_TRAILING_WHITESPACE)
+  endforeach()
+  list(APPEND environment LD_PRELOAD=${asan}:${stdc++} PYTHONMALLOC=malloc ASAN_OPTIONS=detect_leaks=0)
+elseif(QUORATE_SANITIZE)
+  return()
+endif()
+
+function(python_test name)
+  add_test(NAME Python.${name} COMMAND Python3::Interpreter ${ARGN} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(Python.${name} PROPERTIES TIMEOUT 600 LABELS python SKIP_RETURN_CODE 77
+                       ENVIRONMENT "${environment}")
+endfunction()
+
+file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.py)
+foreach(file IN LISTS files)
+  string(REGEX REPLACE "test_(.*)\\.py" "\\1" name ${file})
+  # What a sanitizer says goes to the real standard error, not to a file that nobody reads after a crash.
+  python_test(${name} -m pytest -q -p no:cacheprovider --capture=sys --tb=short ${file})
+endforeach()
+python_test(passes_toozs_own_tests tooz_suite.py)

@@ -1,0 +1,77 @@
+"""Python has all that C++ has, or python/generate/table.py says why not. And it tells of it: docstrings and types."""
+
+import dataclasses
+import inspect
+import os
+import re
+import runpy
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+import quorate
+
+ROOT = Path(__file__).parents[2]
+TABLE = runpy.run_path(str(ROOT / "python/generate/table.py"))
+
+
+def public_functions() -> set[str]:
+    """As the compiler has seen them, so that this doesn't rest on the generator's reading: what the libraries show."""
+    listed = subprocess.check_output(["readelf", "-sWC", *os.environ["QUORATE_LIBRARIES"].split(":")], text=True)
+    shown = re.findall(r"FUNC +GLOBAL +DEFAULT +\d+ quorate::([\w:]+)(?:\[abi:\w+\])?\(", listed)
+    return {name for name in shown if not name.startswith("detail::")}
+
+
+def test_each_public_function_has_a_counterpart_or_a_reason() -> None:
+    headers = "".join((ROOT / "include/quorate" / each).read_text() for each in TABLE["LEFT_OUT"] if "." in each)
+    left_out = {*TABLE["LEFT_OUT"], *re.findall(r"(?m)^(?:struct |class |[^ /].* (?=\w+\())(\w+)", headers)}
+    functions = public_functions() - {"Group::impl"}  # it is private
+    assert len(functions) > 150 and "Group::send_vote" in functions
+    missing = []
+    for name in sorted(functions):
+        *owners, own = name.split("::")
+        found: object = quorate
+        for part in owners if owners[-1:] == [own] else [*owners, TABLE["RENAMED"].get(own, own)]:
+            found = getattr(found, part, None)
+        if found is None and not left_out & {name, "::".join(owners)}:
+            missing.append(name)
+    assert not missing, " ".join(missing)
+
+
+@pytest.mark.parametrize(
+    "declaration, complaint",
+    [("Request hum(std::uint32_t times, Completion done = {});", ""), ("void hum(std::thread by);", "std::thread")],
+)
+def test_a_new_function_comes_by_itself_or_stops_the_build(tmp_path: Path, declaration: str, complaint: str) -> None:
+    headers = tmp_path / "quorate"
+    subprocess.run(["cp", "-r", ROOT / "include/quorate", headers], check=True)
+    group = (headers / "group.h").read_text()
+    (headers / "group.h").write_text(group.replace("    void pull_events();", f"void pull_events(); {declaration}"))
+    command = [sys.executable, "-B", "-m", "generate", str(headers), str(tmp_path)]
+    ran = subprocess.run(command, cwd=ROOT / "python", capture_output=True, text=True)
+    if complaint:
+        assert ran.returncode == 1 and complaint in ran.stderr and "table.py" in ran.stderr
+    else:
+        assert "def hum(self, times: int, done: " in (tmp_path / "__init__.pyi").read_text()
+
+
+def test_each_function_has_a_docstring() -> None:
+    things = {name: getattr(quorate, name) for name in quorate.__all__}
+    for name, owner in list(things.items()):
+        if inspect.isclass(owner):
+            things |= {f"{name}.{each}": getattr(owner, each) for each in vars(owner) if not each.startswith("_")}
+    silent = [name for name, each in things.items() if inspect.isroutine(each) and not each.__doc__]
+    assert not silent, f"these need a /// in their header: {' '.join(silent)}"
+    assert "no other member can believe that it leads" in str(quorate.Group.am_leader.__doc__)
+
+
+def test_defaults_are_those_of_cpp() -> None:
+    of_cpp = sys.modules["quorate._native"].defaults()
+    assert len(of_cpp) > 70
+    for value in of_cpp:
+        for field in dataclasses.fields(value):
+            ours, theirs = getattr(type(value)(), field.name), getattr(value, field.name)
+            assert type(ours) is type(theirs) or ours == theirs == 0, (value, field.name)
+            assert repr(ours) == repr(theirs) or ours == theirs, (value, field.name)

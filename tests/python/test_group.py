@@ -1,0 +1,254 @@
+"""Coordinator and Group: what a component does with them, and what it is told when it does something wrong."""
+
+import asyncio
+import dataclasses
+import json
+import math
+import pickle
+import time
+import urllib.request
+import weakref
+from pathlib import Path
+from typing import Any
+
+import pytest
+from members import PATIENCE, Plant, free_beacon, until
+
+import quorate
+
+
+def test_three_members_vote(plant: Plant) -> None:
+    groups = plant.found(3)
+    results: list[quorate.VoteResult] = []
+
+    def take_part(group: quorate.Group) -> None:
+        group.on_vote_request(lambda asked: group.send_vote(asked.poll, asked.topic == b"open breaker 7"))
+        group.on_vote_result(results.append)
+
+    for group in groups:
+        take_part(group)
+    opened = groups[0].wait(groups[0].request_vote("open breaker 7", kind="consensus", timeout=PATIENCE))
+    plant.until(lambda: len(results) == 3)
+    assert {(each.poll, each.outcome, each.yes_votes, each.yes()) for each in results} == {
+        (opened.poll, quorate.Outcome.yes, 3, True)
+    }
+
+
+def test_any_bytes_and_any_text_arrive_as_bytes(plant: Plant) -> None:
+    anna, bert = plant.found(2)
+    heard: list[quorate.Message] = []
+    bert.on_message(heard.append)
+    given: list[Any] = ["grün", b"\xff\x00", bytearray(b"array"), memoryview(b"a view")[::2], b""]
+    for data in given:
+        anna.send_ordered(data)
+    plant.until(lambda: len(heard) == len(given))
+    assert [each.data for each in heard] == ["grün".encode(), b"\xff\x00", b"array", b"ave", b""]
+    assert {each.from_ for each in heard} == {anna.id()}
+
+
+def test_a_question_is_answered(plant: Plant) -> None:
+    anna, bert = plant.found(2)
+    bert.on_question(lambda asked: bert.answer(asked.question, asked.data.upper()))
+    outcomes: list[quorate.RequestDone] = []
+    request = anna.ask(bert.id(), "volts?", PATIENCE, outcomes.append)
+    (done,) = plant.until(lambda: outcomes)
+    assert (done.request, done.ok(), done.data) == (request, True, b"VOLTS?")
+    assert anna.wait(request) == done  # though it was dispatched
+
+
+def test_each_group_is_made_once() -> None:
+    with quorate.Coordinator(beacon=free_beacon()) as me:
+        assert me.get_group("feeder", "A") is None
+        feeder = me.join_group("feeder", "A", size=3)
+        assert feeder is me.join_group("feeder", "A", quorate.GroupSpec(size=3)) is me.get_group("feeder", "A")
+        assert feeder.spec() == quorate.GroupSpec(size=3)
+        with pytest.raises(quorate.Error, match="another spec"):
+            me.join_group("feeder", "A", size=5)
+
+
+def test_errors_at_once_are_raised_and_later_ones_are_told(plant: Plant) -> None:
+    alone = plant.join("anna", 3, message_bytes=100)
+    with pytest.raises(quorate.Error) as raised:
+        alone.send(bytes(101))
+    assert raised.value.code == "too_large" and raised.value.message in str(raised.value)
+    assert pickle.loads(pickle.dumps(raised.value)).code is quorate.ErrorCode.too_large
+
+    outcomes: list[quorate.RequestDone] = []
+    alone.send_to_leader("anybody?", outcomes.append)
+    (done,) = plant.until(lambda: outcomes)
+    assert done.error is not None and not done.ok()
+    with pytest.raises(quorate.Error, match=done.error.code):
+        alone.wait(alone.send_to_leader("anybody?"))
+
+
+def test_a_wait_that_is_over_leaves_the_outcome_for_later(plant: Plant) -> None:
+    anna, bert = plant.found(2)
+    request = anna.ask(bert.id(), "volts?", PATIENCE)
+    with pytest.raises(quorate.Error, match="unknown_outcome"):
+        anna.wait(request, 0.03)
+    bert.on_question(lambda asked: bert.answer(asked.question, "230"))
+    until(lambda: plant.coordinators[1].dispatch(0.01))
+    assert anna.wait(request).data == b"230"
+
+
+@pytest.mark.parametrize(
+    "call, error, sentence",
+    [
+        ("group.send(7)", TypeError, "data must be str or bytes, not int"),
+        ("group.send_vote(None, 'no')", TypeError, "yes must be True or False"),
+        ("group.send_vote(group.id(), True)", TypeError, "poll must be PollId, not MemberId"),
+        ("group.send_vote('7', True)", ValueError, "32 hexadecimal digits"),
+        ("group.request_vote('x', kind='all')", ValueError, "must be one of majority, consensus"),
+        ("group.request_vote('x', timeout=math.nan)", ValueError, "VoteOptions.timeout"),
+        ("group.request_vote('x', timeout=math.inf)", quorate.Error, "bad_argument"),
+        ("group.request_vote('x', time=1)", TypeError, "'time'"),
+        ("group.set_priority(256)", ValueError, "from 0 to 255"),
+        ("group.on_message(7)", TypeError, "must be a function or None"),
+        ("me.join_group('a', 'b', size=-1)", ValueError, "GroupSpec.size must be from 0"),
+        ("me.join_group('a', 'b', seeds='tcp://127.0.0.1:1')", TypeError, "seeds must be a list"),
+        ("me.leave_group(me)", TypeError, "group must be Group"),
+        ("me.leave_group(other)", quorate.Error, "different Coordinators"),
+        ("quorate.Group()", TypeError, "the library makes"),
+        ("pickle.dumps(group)", TypeError, "can't be copied"),
+        ("quorate.find_problem(7)", TypeError, "fit no form"),
+        ("group.metrics().loop_lateness.in_range(20)", IndexError, "out of range"),
+    ],
+)
+def test_a_mistake_is_named(plant: Plant, call: str, error: type[Exception], sentence: str) -> None:
+    group, other = plant.join("anna", 3), plant.join("bert", 3)
+    names = {"group": group, "other": other, "me": plant.coordinators[0], "math": math, "pickle": pickle}
+    with pytest.raises(error, match=sentence):
+        eval(call, {"quorate": quorate, **names})
+
+
+def test_a_handlers_exception_reaches_dispatch_and_the_other_events_wait(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    heard: list[bytes] = []
+
+    def hear(message: quorate.Message) -> None:
+        heard.append(message.data)
+        if message.data == b"1":
+            raise LookupError("of the handler")
+
+    anna.on_message(hear)
+    anna.send_ordered("1")
+    anna.wait(anna.send_ordered("2"))
+    with pytest.raises(LookupError, match="of the handler") as raised:
+        plant.coordinators[0].dispatch()
+    assert heard == [b"1"] and raised.traceback[-1].name == "hear"
+    plant.until(lambda: heard == [b"1", b"2"])
+
+
+def test_a_coroutine_as_a_handler_is_refused_aloud(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+
+    async def hear(message: quorate.Message) -> None:
+        pass
+
+    anna.on_message(hear)
+    anna.send("1")
+    with pytest.raises(TypeError, match="async for"):
+        plant.until(lambda: False)
+
+
+def test_a_handler_may_close_its_coordinator(plant: Plant) -> None:
+    anna, bert = plant.found(2)
+    heard: list[bytes] = []
+
+    def hear(message: quorate.Message) -> None:
+        heard.append(message.data)
+        assert plant.coordinators[0].dispatch(PATIENCE) == 0
+        plant.coordinators[0].close()
+
+    left: list[quorate.MemberLeft] = []
+    bert.on_member_left(left.append)
+    anna.on_message(hear)
+    handler = weakref.ref(hear)
+    del hear
+    anna.send_ordered("1")
+    anna.wait(anna.send_ordered("2"))
+    plant.coordinators[0].dispatch()
+    assert heard == [b"1"] and handler() is None
+    assert not anna.am_leader() and not anna.has_quorum()
+    with pytest.raises(quorate.Error, match="left: the Coordinator is closed"):
+        anna.send("3")
+    until(lambda: left or not bert.has_quorum(), plant.coordinators[1])
+
+
+def test_waiting_in_dispatch_is_a_sign_of_life(plant: Plant) -> None:
+    (anna,) = plant.found(1, component_timeout=1.0)
+    lost: list[bool] = []
+    anna.on_lease(lambda lease: lost.append(not lease.held))
+    until(lambda: not anna.am_leader())  # nobody dispatches
+    plant.until(lambda: any(lost) and not lost[-1])
+    while plant.coordinators[0].dispatch(2.0):
+        pass
+    assert anna.am_leader()
+
+
+def test_status_and_metrics_are_plain_values(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    anna.wait(anna.set_property("rack", b"\xff".decode(errors="surrogateescape")))
+    status = anna.status()
+    assert status.lease and status.lease_until > time.monotonic() - PATIENCE
+    shown = json.loads(json.dumps(dataclasses.asdict(status)))
+    assert (shown["state"], shown["leader"]) == ("leader", anna.id().hex())
+    assert shown["members"][0]["properties"] == [{"name": "rack", "value": "\udcff"}]
+    assert quorate.MemberId.from_hex(anna.id().hex()) == anna.id() and quorate.MemberId.from_hex("7") is None
+    assert anna.elections()[0].trigger == "founding"
+
+    metrics = plant.until(lambda: (now := anna.metrics()).commit_latency.count() > 0 and now or None)
+    assert sum(metrics.commit_latency) == metrics.commit_latency.count()
+    assert dataclasses.asdict(metrics)["commit_latency"] == metrics.commit_latency
+    assert 'quorate_members{group="feeder.A"' in quorate.prometheus_text("feeder.A", metrics)
+    with quorate.MetricsServer.start("127.0.0.1:0", [anna]) as server:
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        assert b"quorate_members" in direct.open(server.url()).read()
+    with quorate.Inspector.open(endpoint=status.endpoint, timeout=PATIENCE) as inspector:
+        assert inspector.status().status.id == anna.id()
+
+
+def test_log_lines_come_in_dispatch(plant: Plant) -> None:
+    lines: list[quorate.LogLine] = []
+    plant.join("anna", 1, log=quorate.LogOptions(quorate.parse_log_levels("info"), lines.append))
+    plant.until(lambda: [each for each in lines if each.module == "raft"])
+    assert {(each.group, each.name) for each in lines} == {("feeder.A", "anna")}
+
+
+def test_a_durable_member_with_keys_remembers(plant: Plant, tmp_path: Path) -> None:
+    keys = quorate.generate_keys()
+    quorate.save_keys(keys, str(tmp_path / "anna.key"))
+    security = quorate.Security(quorate.load_secret_key(str(tmp_path / "anna.key")), str(tmp_path))
+    assert keys.secret_key not in repr(keys) + repr(security)
+    options = {"durable": True, "data_dir": tmp_path / "data", "security": security}
+    (anna,) = plant.found(1, **options)
+    anna.wait(anna.registry().create("/kept", "7"))
+    plant.coordinators.pop().close()
+    assert quorate.inspect_data(str(tmp_path / "data")).stopped
+    (again,) = plant.found(1, **options)
+    plant.until(lambda: again.registry().find("/kept").data() == b"7")
+
+
+def test_events_come_by_async_for_beside_other_tasks(plant: Plant) -> None:
+    anna, bert = plant.join("anna", 2), plant.join("bert", 2)
+    bert.on_vote_request(lambda asked: bert.send_vote(asked.poll, True))
+
+    async def story() -> list[quorate.Event]:
+        handlers = asyncio.create_task(plant.coordinators[1].dispatch_forever())
+        events = []
+        async for event in anna:
+            events.append(event)
+            match event:
+                case quorate.LeaderElected() if not any(isinstance(each, quorate.VoteRequest) for each in events):
+                    anna.request_vote("open", kind="consensus", timeout=PATIENCE)
+                case quorate.VoteRequest(poll=poll):
+                    anna.send_vote(poll, True)
+                case quorate.VoteResult():
+                    plant.coordinators[0].leave_group(anna)
+        plant.coordinators[1].close()
+        await handlers
+        return events
+
+    events = asyncio.run(asyncio.wait_for(story(), PATIENCE))
+    assert isinstance(events[0], quorate.Started) and events[-1] == quorate.Left()
+    assert [each.outcome for each in events if isinstance(each, quorate.VoteResult)] == ["yes"]

@@ -1,0 +1,183 @@
+"""The registry with its views, presences, locks and recipes; and that these may end in any order."""
+
+import gc
+
+import pytest
+from members import PATIENCE, Plant
+
+import quorate
+
+
+def test_a_change_is_seen_by_another_members_view(plant: Plant) -> None:
+    anna, bert = plant.found(2)
+    seen: list[quorate.Change] = []
+    with bert.registry().watch_tree("/config", seen.append):
+        anna.wait(anna.registry().create("/config/db/host", b"\xff", make_parents=True))
+        plant.until(lambda: seen and "db/host" in seen[-1].joined)
+    node = seen[-1].node
+    assert [(each.name(), each.child("host").data()) for each in node.children()] == [("db", b"\xff")]
+    assert node.below("db/host") and not node.child("db/host") and not node.child("none").children()
+
+    told = len(seen)
+    anna.wait(anna.registry().set("/config", "new"))
+    plant.until(lambda: bert.registry().find("/config").data() == b"new")
+    assert len(seen) == told
+
+
+def test_a_node_stays_what_it_was(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    registry = anna.registry()
+    anna.wait(registry.create("/a", "first", access=[quorate.Access.all("world:anyone")]))
+    node = registry.find("/a")
+    for number in range(100):
+        anna.wait(registry.set("/a", str(number)))
+    with pytest.raises(quorate.Error, match="bad_version"):
+        anna.wait(registry.commit(quorate.Transaction().check("/a", node.version()).remove("/a")))
+    assert [each.name() for each in registry.find("/").children()] == ["a"]
+    plant.coordinators[0].close()
+    assert (node.data(), node.version()) == (b"first", 0)
+
+
+def test_a_presence_ends_with_its_last_reference(plant: Plant) -> None:
+    anna, bert = plant.found(2)
+    quorate.on_registration(lambda server: server.properties.update(rack="7"))
+    try:
+        presence = quorate.register_server(anna.registry(), "/web", "127.0.0.1:80", {"weight": "2"})
+    finally:
+        quorate.on_registration(None)
+    (server,) = plant.until(lambda: bert.registry().find("/web").children())
+    assert quorate.properties_of(server).items() >= {"weight": "2", "rack": "7"}.items()
+    assert plant.until(presence.path) == "/web/127.0.0.1:80"
+    del presence
+    plant.until(lambda: not bert.registry().find("/web").children())
+
+
+def test_a_view_that_nobody_keeps_is_warned_of(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    with pytest.warns(RuntimeWarning, match="keep it in a variable"):
+        anna.registry().watch("/config", print)
+
+
+def test_a_lock_is_held_by_one_at_a_time(plant: Plant) -> None:
+    anna, bert = plant.found(2)
+    second = quorate.Lock(bert.registry(), "/disk", name="bert")
+    tokens: list[int] = []
+    second.on_granted(tokens.append)
+    with quorate.Lock(anna.registry(), "/disk", name="anna") as first:
+        token = first.token()
+        assert first.held()
+        anna.wait(anna.registry().commit(quorate.Transaction().held(first).create("/written")))
+        with pytest.raises(quorate.Error, match="timeout"):
+            quorate.lock_within(plant.coordinators[1], bert.registry(), "/disk", 0.05)
+        second.acquire()
+        plant.until(lambda: [each.name for each in quorate.contenders(anna.registry(), "/disk")] == ["anna", "bert"])
+        assert not second.held()
+    assert plant.until(lambda: tokens)[0] > token and not first.held()
+
+
+def test_a_lock_that_cant_be_had_raises(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    with pytest.raises(quorate.Error, match="bad_argument"), quorate.Lock(anna.registry(), "no path"):
+        pass
+    anna.on_message(lambda message: quorate.Lock(anna.registry(), "/disk").__enter__())
+    anna.send("now")
+    with pytest.raises(quorate.Error, match="a handler can't wait"):
+        plant.until(lambda: False)
+
+
+def test_work_that_is_dropped_goes_to_another(plant: Plant) -> None:
+    anna, bert = plant.found(2)
+    first, second = quorate.Queue(anna.registry(), "/jobs"), quorate.Queue(bert.registry(), "/jobs")
+    anna.wait(first.put("later"))
+    anna.wait(first.put("sooner", 1))
+    seen: list[bytes] = []
+    first.hold(lambda job: seen.append(job.data()))
+    plant.until(lambda: seen)
+    plant.until(lambda: len(bert.registry().find("/jobs").children()) > 0)
+    second.take(seen.append)
+    second.take(seen.append)
+    plant.until(lambda: len(seen) == 3)
+    assert seen[0] == b"sooner" and sorted(seen[1:]) == [b"later", b"sooner"]
+
+
+def test_recipes_of_two_members(plant: Plant) -> None:
+    registries = [each.registry() for each in plant.found(2)]
+    told: list[object] = []
+
+    for registry in registries:
+        quorate.add(registry, "/count", 2, told.append)
+        quorate.update(registry, "/text", lambda now: now + b"x")
+    plant.until(lambda: set(told) == {2, 4} and registries[0].find("/text").data() == b"xx")
+
+    leases: list[quorate.Lease | quorate.Error] = []
+    for name, registry in zip("ab", registries):
+        quorate.Lease.take(registry, "/lease", quorate.LeaseOptions(name, 60), leases.append)
+    plant.until(lambda: len(leases) == 2)
+    assert {each.code if isinstance(each, quorate.Error) else each.held() for each in leases} == {True, "node_exists"}
+
+    barriers = [quorate.Barrier(each, "/shift", 2) for each in registries]
+    for barrier in barriers:
+        barrier.on_all_there(lambda: told.append("there"))
+        barrier.enter()
+    shards = [quorate.Partition(each, "/shards", ["a", "b"]) for each in registries]
+    rings = [quorate.HashRing(each, "/ring", name, weight=2) for name, each in zip("ab", registries)]
+    plant.until(lambda: told.count("there") == 2)
+    plant.until(lambda: sorted(sorted(each.mine()) for each in shards) == [["a"], ["b"]])
+    plant.until(lambda: sorted(each.is_mine("key") for each in rings) == [False, True])
+
+
+def test_an_advert_is_discovered(plant: Plant) -> None:
+    anna, bert = (plant.join(name, 2, kind="membership") for name in ("anna", "bert"))
+    address = quorate.advertise(anna, "kitchen/light")
+    found = quorate.discover(plant.coordinators[1], bert, "kitchen/light", PATIENCE)
+    assert found == quorate.Advert("kitchen/light", address, anna.id())
+    assert quorate.discover_group(bert, "kitchen") == [found]
+    with pytest.raises(quorate.Error, match="node_exists"):
+        quorate.advertise(bert, "kitchen/light", "127.0.0.1:80", fail_if_exists=True)
+
+
+def test_each_may_end_in_its_own_handler(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    registry = anna.registry()
+    told: list[str] = []
+    open: dict[str, quorate.View | quorate.Lock | quorate.Queue | quorate.Barrier | quorate.Partition] = {}
+
+    def end(name: str) -> None:
+        told.append(name)
+        open.pop(name).close()
+        gc.collect()
+
+    open["view"] = registry.watch("/", lambda change: end("view"))
+    open["lock"] = lock = quorate.Lock(registry, "/lock")
+    lock.on_granted(lambda token: end("lock"))
+    lock.acquire()
+    open["queue"] = queue = quorate.Queue(registry, "/jobs")
+    queue.put("work")
+    queue.take(lambda work: end("queue"))
+    open["barrier"] = barrier = quorate.Barrier(registry, "/shift", 1)
+    barrier.on_all_there(lambda: end("barrier"))
+    barrier.enter()
+    open["partition"] = partition = quorate.Partition(registry, "/shards", ["a"])
+    partition.on_changed(lambda mine: end("partition"))
+    plant.until(lambda: len(told) == 5)
+    plant.until(lambda: not quorate.contenders(registry, "/lock"))
+    with pytest.raises(quorate.Error, match="closed"):
+        lock.acquire()
+
+
+def test_all_may_outlive_their_coordinator(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    registry = anna.registry()
+    lock = quorate.lock_within(plant.coordinators[0], registry, "/disk", PATIENCE)
+    queue, presence = quorate.Queue(registry, "/jobs"), registry.announce("/anna")
+    jobs: list[quorate.Queue.Held] = []
+    queue.put("work")
+    queue.hold(jobs.append)
+    server = quorate.MetricsServer.start("127.0.0.1:0", [anna])
+    plant.until(lambda: jobs and presence.exists())
+
+    plant.coordinators[0].close()
+    assert not lock.held() and not presence.exists()
+    for call in (lock.acquire, jobs[0].finish, presence.path, server.url, registry.session, registry.find):
+        with pytest.raises(quorate.Error, match="left"):
+            call("/") if call == registry.find else call()  # type: ignore[operator]

@@ -1,0 +1,131 @@
+"""Threads beside the one that dispatches, and the thread of timed actions."""
+
+import gc
+import sys
+import threading
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from members import CALM, PATIENCE, Plant, until
+
+import quorate
+
+
+@pytest.fixture(autouse=True)
+def threads_change_often() -> Iterator[None]:
+    before = sys.getswitchinterval()
+    sys.setswitchinterval(1e-5)
+    yield
+    sys.setswitchinterval(before)
+
+
+def dispatch_until_closed(me: quorate.Coordinator) -> None:
+    with pytest.raises(quorate.Error, match="left"):
+        while True:
+            me.dispatch(1000)
+
+
+def test_others_run_and_read_while_one_waits(plant: Plant) -> None:
+    anna, bert = plant.found(2)
+    questions: list[quorate.Question] = []
+    bert.on_question(questions.append)
+    with ThreadPoolExecutor() as pool:
+        answer = pool.submit(lambda: anna.wait(anna.ask(bert.id(), "volts?", PATIENCE), PATIENCE))
+        dispatching = pool.submit(dispatch_until_closed, plant.coordinators[1])
+        (asked,) = until(lambda: questions)
+        assert anna.registry().find("/") and bert.registry().find("/") and not answer.done()
+        bert.answer(asked.question, "230")
+        assert answer.result(PATIENCE).data == b"230"
+        plant.coordinators[1].close()
+        dispatching.result(PATIENCE)
+
+
+def test_many_threads_take_turns(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    registry = anna.registry()
+    anna.wait(registry.create("/count", "0"))
+    inside = []
+
+    def hear(message: quorate.Message) -> None:
+        inside.append(message)
+        gc.collect(0)
+        assert inside.pop() is message and not inside
+
+    def count() -> None:
+        for _ in range(25):
+            with quorate.Lock(registry, "/lock"), registry.watch("/count", lambda change: change.node.children()):
+                anna.send("beside it")
+                anna.wait(registry.set("/count", str(int(registry.find("/count").data()) + 1)), PATIENCE)
+
+    anna.on_message(hear)
+    with ThreadPoolExecutor(6) as pool:
+        dispatching = [pool.submit(dispatch_until_closed, plant.coordinators[0]) for _ in range(2)]
+        try:
+            for counting in [pool.submit(count) for _ in range(4)]:
+                counting.result()
+            assert registry.find("/count").data() == b"100"
+        finally:
+            plant.coordinators[0].close()
+        for each in dispatching:
+            each.result()
+
+
+def test_it_may_be_closed_under_threads_that_use_it(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    registry = anna.registry()
+    rounds = threading.Semaphore(0)
+
+    def use() -> None:
+        with pytest.raises(quorate.Error, match="left"):
+            while True:
+                lock = quorate.Lock(registry, "/lock")
+                lock.acquire()
+                anna.wait(anna.send_ordered("x", print), PATIENCE)
+                lock.held(), anna.status(), registry.find("/lock").children()
+                rounds.release()
+
+    anna.on_message(lambda message: None)
+    with ThreadPoolExecutor(4) as pool:
+        using = [pool.submit(use) for _ in range(3)] + [pool.submit(dispatch_until_closed, plant.coordinators[0])]
+        done = all(rounds.acquire(timeout=PATIENCE) for _ in range(100))
+        plant.coordinators[0].close()
+        for each in using:
+            each.result()
+    assert done
+
+
+def test_a_coordinator_that_nobody_refers_to_leaves(plant: Plant) -> None:
+    groups = [plant.join(name, 3) for name in ("anna", "bert")]
+    carl = quorate.Coordinator(beacon=plant.beacon).join_group("feeder", "A", size=3, timing=CALM)
+    gc.collect()
+    plant.until(lambda: carl.size() == 3 and groups[0].size() == 3)
+    left: list[quorate.MemberLeft] = []
+    groups[0].on_member_left(left.append)
+    del carl
+    gc.collect()
+    assert plant.until(lambda: left)[0].reason == "left"
+
+
+def test_an_actuator_acts_without_dispatch(plant: Plant, monkeypatch: pytest.MonkeyPatch) -> None:
+    (anna,) = plant.found(1, clock="monotonic")
+    raised: list[BaseException | None] = []
+    monkeypatch.setattr(sys, "unraisablehook", lambda what: raised.append(what.exc_value))
+    heard: list[quorate.Message] = []
+    results: list[quorate.VoteResult] = []
+
+    def act(due: quorate.ActionDue) -> None:
+        assert threading.current_thread() is not threading.main_thread() and due.lateness() >= 0
+        anna.send(due.topic)
+        anna.registry().find("/")
+
+    anna.set_actuator(act)
+    anna.on_message(heard.append)
+    anna.on_vote_request(lambda asked: anna.send_vote(asked.poll, True))
+    anna.on_vote_result(results.append)
+    while not (results and results.pop().yes()):  # a busy machine may take too long for the vote
+        anna.request_action("close", anna.action_time() + 0.6, timeout=0.5, tolerance=PATIENCE)
+        plant.until(lambda: results)
+    until(lambda: raised)
+    assert "an actuator may only send" in str(raised[0])
+    assert plant.until(lambda: heard)[0].data == b"close"
