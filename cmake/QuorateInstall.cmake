@@ -91,3 +91,12 @@ if(QUORATE_BUILD_EXECUTABLE)
             COMPONENT command)
   endif()
 endif()
+if(TARGET quorate_python)
+  add_dependencies(quorate_to_install quorate_python)
+  # Below /usr/local Debian's Python looks into dist-packages, and others into site-packages.
+  cmake_path(GET Python3_SITEARCH FILENAME packages)
+  set(QUORATE_INSTALL_PYTHONDIR lib/python${Python3_VERSION_MAJOR}.${Python3_VERSION_MINOR}/${packages} CACHE STRING
+      "Where the Python package is installed, below the prefix")
+  quorate_install_python(${QUORATE_INSTALL_PYTHONDIR})
+  quorate_install_python(. COMPONENT wheel EXCLUDE_FROM_ALL)
+endif()

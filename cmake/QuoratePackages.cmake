@@ -3,6 +3,7 @@
 #   libquorate0      libquorate.so.0 and libquorate_observe.so.0
 #   libquorate-dev   the headers, and what CMake and pkg-config read
 #   quorate          the command with its unit file, tab completion and manual pages
+#   python3-quorate  the Python package, if it is built; it has the library inside
 # and where Apache's C library for ZooKeeper is installed, apart from the others, so that nobody else needs that:
 #   libquorate-ensemble0, libquorate-ensemble-dev      libquorate_ensemble.so.0, and what programs are built with
 set(folder ${PROJECT_BINARY_DIR}/packages)
@@ -98,6 +99,18 @@ if(ensemble)
   set(CPACK_DEBIAN_ENSEMBLE_DEVELOPMENT_PACKAGE_DEPENDS
       "${ensemble_package} ${same_version}, libquorate-dev ${same_version}")
 endif()
+set(python)
+if(TARGET quorate_python)
+  set(python quorate_python)
+  quorate_package(python python3-quorate python "groups of real-time components that decide together (Python)"
+                  "This package has the Python module, with the calls of RIAPS's groups and of\nnetworkzero, and a driver for tooz.")
+  quorate_install_python(lib/python3/dist-packages COMPONENT python EXCLUDE_FROM_ALL)
+  math(EXPR next "${Python3_VERSION_MINOR} + 1")
+  set(CPACK_DEBIAN_PYTHON_PACKAGE_DEPENDS "python3 (>= 3.${Python3_VERSION_MINOR}~), python3 (<< 3.${next})")
+  set(CPACK_DEBIAN_PYTHON_PACKAGE_SUGGESTS "python3-tooz, quorate")
+  set(CPACK_DEBIAN_PYTHON_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/packaging/python/postinst
+                                                ${PROJECT_SOURCE_DIR}/packaging/python/prerm)
+endif()
 # The system's list of libraries is renewed by a trigger. Where scripts of these names are
 # asked for, CPack writes none of its own that do it; it warns that these are missing.
 file(WRITE ${folder}/triggers "activate-noawait ldconfig\n")
@@ -109,4 +122,4 @@ include(CPack)
 
 add_custom_target(packages COMMAND ${CMAKE_CPACK_COMMAND} -G DEB WORKING_DIRECTORY ${PROJECT_BINARY_DIR}
                   COMMENT "Packing what was built" VERBATIM)
-add_dependencies(packages ${libraries} ${ensemble} quorate_cli)
+add_dependencies(packages ${libraries} ${ensemble} ${python} quorate_cli)

@@ -13,6 +13,12 @@ if(NOT QUORATE_SANITIZE)
     add_test(NAME install.packages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/packages.sh ${PROJECT_BINARY_DIR})
     set_tests_properties(install.packages PROPERTIES LABELS install.slow TIMEOUT 900 SKIP_RETURN_CODE 77)
   endif()
+  if(TARGET quorate_python)
+    add_test(NAME install.pip
+             COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pip.sh ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
+    # It lets CMake look through the build folder.
+    set_tests_properties(install.pip PROPERTIES LABELS install.slow TIMEOUT 900 RUN_SERIAL ON)
+  endif()
   # Builds the whole library once more.
   set_tests_properties(install.shared_library PROPERTIES LABELS install.slow TIMEOUT 900)
 endif()

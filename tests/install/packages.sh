@@ -34,6 +34,10 @@ fi
 
 "$here/shown_symbols.sh" "$root/usr"
 
+if ls "$room"/packed/python3-quorate_*.deb >/dev/null 2>&1; then
+    PYTHONPATH="$root/usr/lib/python3/dist-packages" /usr/bin/python3 -B "$here/component.py" "$root"
+fi
+
 "$root/usr/bin/quorate" --version
 gzip -dc "$root/usr/share/man/man1/quorate-member.1.gz" | grep -q 'data\\-dir'
 bash -n "$root/usr/share/bash-completion/completions/quorate"
