@@ -1,0 +1,181 @@
+"""How a process takes part in the group: its members, and the thread that dispatches for them.
+
+Each coordinator brings a member while the host has a place for one. A further coordinator shares a link of its process,
+or observes. It brings its member later, when a place is free.
+"""
+
+import logging
+import os
+import threading
+import time
+
+import quorate
+
+from ._host import Place, take_place
+from ._url import Settings
+
+LOG = logging.getLogger("quorate.tooz")
+
+# Between two looks for a free place.
+PERIOD = 0.1
+
+
+class _Member:
+    """A member if it has a place, else an observer."""
+
+    def __init__(self, settings: Settings, name: str, place: Place | None) -> None:
+        self._settings = settings
+        self.place = place
+        self.why_out = ""
+        self.is_out = False
+        self.coordinator = quorate.Coordinator(component=name)
+        try:
+            self.group = self.join()
+        except BaseException:
+            self.close()
+            raise
+        self.group.on_refused(lambda refused: setattr(self, "why_out", refused.reason))
+        self.group.on_disk_changed(lambda disk: setattr(self, "why_out", disk.sentence))
+        self.group.on_left(lambda _: setattr(self, "is_out", True))
+        self.group.on_security_notice(lambda notice: LOG.warning("%s", notice.sentence))
+        self.group.on_split(lambda _: LOG.error("%s has split: more members run than its size", self.group.name()))
+
+    def join(self) -> quorate.Group:
+        self.is_out = False
+        settings = self._settings
+        options = self.place.options if self.place else settings.of_observer()
+        return self.coordinator.join_group(settings.type, settings.instance, settings.spec, options)
+
+    def give_up_place(self) -> None:
+        if self.place:
+            self.place.claims.close()
+        self.place = None
+
+    def close(self) -> None:
+        self.coordinator.close()
+        self.give_up_place()
+
+
+class Link:
+    """One session in the group, for one or more coordinators. Any thread may use it."""
+
+    def __init__(self, settings: Settings, name: str, place: Place | None) -> None:
+        self.settings = settings
+        self.users = 1
+        self.failure = ""  # why it is out for good
+        self.no_quorum_since: float | None = time.monotonic()
+        self.dispatches = 0
+        self._name = name
+        self._own = _Member(settings, name, place)
+        self.group = self._own.group
+        self.registry = self.group.registry()
+        # Members that only hold a seat. An observer can't become a member without losing its locks.
+        self._spares: list[_Member] = []
+        self._was_refused = False
+        self._closing = False
+        self._dispatched = threading.Condition()
+        self._thread = threading.Thread(target=self._run, name="quorate.tooz", daemon=True)
+        self._thread.start()
+
+    def wait_for_dispatch(self, seen: int, timeout: float) -> None:
+        """Returns when `dispatches` is beyond `seen`, after PERIOD at the latest."""
+        with self._dispatched:
+            self._dispatched.wait_for(lambda: self.dispatches != seen, min(timeout, PERIOD))
+
+    def close(self) -> None:
+        self._closing = True
+        self._own.coordinator.close()
+        self._thread.join()
+
+    def _run(self) -> None:
+        look_at = 0.0
+        try:
+            while not self._closing and not self.failure:
+                self._own.coordinator.dispatch(PERIOD)
+                now = time.monotonic()
+                self.no_quorum_since = None if self.group.has_quorum() else self.no_quorum_since or now
+                if self._own.is_out and not self._closing:
+                    self._go_on_as_observer()
+                if now >= look_at and not self._closing:
+                    look_at = now + PERIOD
+                    self._tend_spares()
+                with self._dispatched:
+                    self.dispatches += 1
+                    self._dispatched.notify_all()
+        except Exception as error:
+            self.failure = str(error)
+        finally:
+            self.failure = self.failure or "the process ends"
+            for member in (self._own, *self._spares):
+                member.close()
+
+    def _go_on_as_observer(self) -> None:
+        if not (self._own.place and self._own.why_out.startswith("group_full")):
+            self.failure = self._own.why_out or "the member has left"
+            return
+        LOG.warning("%s is full, so %s observes. Give it role=observer: a group can split if more members start "
+                    "than its size", self.group.name(), self._name)
+        self._was_refused = True
+        self._own.give_up_place()
+        self._own.join()
+
+    def _tend_spares(self) -> None:
+        for spare in list(self._spares):
+            spare.coordinator.dispatch()
+            if spare.is_out:
+                LOG.warning("%s got no place in %s: %s", self._name, self.group.name(), spare.why_out)
+                self._was_refused = True
+                self._spares.remove(spare)
+                spare.close()
+        if len(self._spares) + bool(self._own.place) >= self.users:
+            return
+        # After a refusal, the host's places prove nothing: the members are elsewhere.
+        if self._was_refused and not self._sees_free_place():
+            return
+        try:
+            if place := take_place(self.settings):
+                self._spares.append(_Member(self.settings, self._name, place))
+                self._was_refused = False
+        except (quorate.Error, OSError) as error:
+            # Its locks need not suffer from this. A port may be free a moment after its place.
+            LOG.debug("%s can't be a member of %s now: %s", self._name, self.group.name(), error)
+
+    def _sees_free_place(self) -> bool:
+        members = sum(each.role != quorate.Role.observer for each in self.group.members())
+        return self.group.has_quorum() and members < self.settings.spec.size
+
+
+_links: list[Link] = []
+_mutex = threading.Lock()
+
+
+def _forget_in_child() -> None:
+    global _mutex
+    _mutex = threading.Lock()
+    _links.clear()
+
+
+os.register_at_fork(after_in_child=_forget_in_child)
+
+
+def attach(settings: Settings, name: str) -> Link:
+    """The link for a coordinator that starts. Raises quorate.Error or OSError."""
+    with _mutex:
+        place = take_place(settings)
+        if not place:
+            for link in _links:
+                if link.settings == settings and not link.failure:
+                    link.users += 1
+                    return link
+        _links.append(Link(settings, name, place))
+        return _links[-1]
+
+
+def detach(link: Link) -> None:
+    """A link ends with the last coordinator that uses it."""
+    with _mutex:
+        link.users -= 1
+        if link.users:
+            return
+        _links.remove(link)
+    link.close()

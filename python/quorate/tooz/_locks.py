@@ -1,0 +1,210 @@
+"""tooz's locks, on Quorate's."""
+
+import contextlib
+import math
+import threading
+import time
+import uuid
+from collections.abc import Callable
+
+from tooz import coordination, locking  # type: ignore[import]
+
+import quorate
+
+from ._host import Mark
+from ._session import DISMISSED, Session, to_name
+
+
+class Turn:
+    """One wait for a lock, and the time for which it is held."""
+
+    def __init__(self, session: Session, path: str, shared: bool) -> None:
+        self.session = session
+        self.shared = shared
+        self.path = path
+        self._name = f"{session.name} {uuid.uuid4().hex}"
+        self._granted: tuple[str, int] | None = None  # incarnation and token
+        self._mark: Mark | None = None
+        self._refusal: quorate.Error | None = None
+        self._closed = False
+        self._lock = quorate.Lock(session.registry, path, shared=shared, name=self._name)
+        self._view = session.registry.watch(path, self._obey_dismissal)
+        self._lock.on_granted(self._granted_again)
+        self._lock.on_refused(lambda error: setattr(self, "_refusal", error))
+        session.holdings.add(self)
+
+    def take(self, deadline: float, waits: bool) -> bool:
+        """False: the deadline has passed, or another is first and this one doesn't wait, or it has to queue again."""
+        self._lock.acquire()
+
+        def is_decided() -> bool:
+            if self._refusal:
+                raise self._refusal
+            if self._closed or self._lock.held():
+                return True
+            return not waits and any(not own.has_turn for own in self._in_queue())
+
+        if not self.session.holds_by(deadline, is_decided) or self._closed:
+            return False
+        # The mark comes before the last look at the lock. So whoever gets it in a later incarnation sees the mark.
+        incarnation = self._set_mark()
+        granted = self._now()
+        if granted != (incarnation, granted[1]) or not granted[1] or (self._mark and self._mark.is_contested()):
+            return False
+        self._granted = granted
+        return True
+
+    def is_held(self) -> bool:
+        return not self._closed and not self.session.problem() and self._now() == self._granted
+
+    def is_lost(self) -> bool:
+        """For good. During an election a lock is neither held nor lost."""
+        if self._closed or self.session.problem():
+            return True
+        assert self._granted
+        incarnation, token = self._granted
+        if self.session.group.status().incarnation != incarnation:
+            return not self._mark
+        return all(own.token != token for own in self._in_queue())
+
+    def close(self) -> None:
+        self._closed = True
+        self._view.close()
+        self._lock.close()  # It waits for a handler that runs, so none sets a mark after this.
+        if self._mark:
+            self._mark.close()
+
+    def is_gone(self) -> bool:
+        return not self._in_queue()
+
+    def _now(self) -> tuple[str, int]:
+        token = self._lock.token()
+        return self.session.group.status().incarnation, token
+
+    def _in_queue(self) -> list[quorate.Contender]:
+        return [each for each in quorate.contenders(self.session.registry, self.path) if each.name == self._name]
+
+    def _set_mark(self) -> str:
+        incarnation = self.session.group.status().incarnation
+        if self.session.settings.one_host:
+            former, self._mark = self._mark, Mark(self.session.settings, self.path, incarnation, self.shared)
+            if former:
+                former.close()
+        return incarnation
+
+    def _granted_again(self, token: int) -> None:
+        """Quorate's lock queues again by itself. The turn goes on only if nobody can have had the lock meanwhile."""
+        if not self._granted or self._closed:
+            return
+        incarnation = self.session.group.status().incarnation
+        if incarnation != self._granted[0] and self._mark:
+            self._granted = self._set_mark(), token
+        elif (incarnation, token) != self._granted:
+            self.close()
+
+    def _obey_dismissal(self, change: quorate.Change) -> None:
+        dismissed = DISMISSED + self._name.encode()
+        if any(change.node.child(name).data() == dismissed for name in (*change.joined, *change.changed)):
+            self.close()
+
+
+def take_turn(session: Session, path: str, shared: bool, timeout: float) -> Turn | None:
+    """With a timeout of 0 it waits for the group's answer, but for no holder."""
+    waits = timeout > 0
+    if waits:
+        deadline = time.monotonic() + timeout
+    else:
+        # Long enough for a founding or an election. A group that has been down for longer costs no wait.
+        patience = min(session.settings.timeout, 5 * session.settings.spec.timing.peer_timeout)
+        deadline = (session.link.no_quorum_since or time.monotonic()) + patience
+        try:
+            session.sync(deadline)
+        except (coordination.ToozConnectionError, coordination.OperationTimedOut):
+            session.check()
+            return None
+        if any(not (shared and other.shared) for other in quorate.contenders(session.registry, path)):
+            return None
+    while True:
+        turn = Turn(session, path, shared)
+        taken = False
+        try:
+            taken = turn.take(deadline, waits)
+        finally:
+            if not taken:
+                end_turn(turn)
+        if taken:
+            return turn
+        if not waits or time.monotonic() >= deadline:
+            return None
+        session.pause(deadline)
+
+
+def end_turn(turn: Turn) -> None:
+    session, path = turn.session, turn.path
+    session.give_up(session.deadline(), turn)
+    # Programs lock a name for each thing that they handle. A queue that is in use again refuses this.
+    with contextlib.suppress(quorate.Error):
+        if not session.problem() and not session.registry.find(path).children():
+            session.registry.remove(path)
+
+
+class Lock(locking.Lock):  # type: ignore[misc]
+    """Threads may share it: each acquire() queues by itself. Only a shared lock can be acquired twice."""
+
+    def __init__(self, name: bytes | str, session: Callable[[], Session]) -> None:
+        super().__init__(name)
+        self._session = session
+        self._path = f"/tooz/locks/{to_name(name)}"
+        self._turns: list[tuple[int, Turn]] = []  # each with the thread that acquired it
+        self._mutex = threading.Lock()
+
+    def acquire(self, blocking: bool | float = True, shared: bool = False, timeout: float | None = None) -> bool:
+        """`blocking` may be a timeout in seconds. Without a quorum, the lock is as one that another holds."""
+        if blocking is not True or timeout is None:
+            timeout = math.inf if blocking is True else float(blocking)
+        session = self._session()
+        thread = threading.get_ident()
+        with session.translated():
+            with self._mutex:
+                # Behind a writer that waits for its first turn, a thread would wait for itself.
+                for owner, own in self._turns:
+                    if shared and own.shared and owner == thread and not own.is_lost():
+                        self._turns.append((thread, own))
+                        return True
+            turn = take_turn(session, self._path, shared, timeout)
+        if turn:
+            with self._mutex:
+                self._turns.append((thread, turn))
+        return turn is not None
+
+    def release(self) -> bool:
+        """False: it was not acquired, or was lost or broken meanwhile."""
+        with self._mutex:
+            if not self._turns:
+                return False
+            own = [each for each in self._turns if each[0] == threading.get_ident()]
+            _, turn = entry = own[-1] if own else self._turns[0]
+            self._turns.remove(entry)
+            is_last = all(other is not turn for _, other in self._turns)
+        if turn.session.problem():
+            turn.close()
+            return False
+        with turn.session.translated():
+            was_own = not turn.is_lost()
+            if is_last:
+                end_turn(turn)
+        return was_own
+
+    def is_still_owner(self) -> bool:
+        """Whether it is held for certain, at this moment. It asks nobody."""
+        return any(turn.is_held() for _, turn in list(self._turns))
+
+    def break_(self) -> bool:
+        """Takes the lock from all who hold it. False: nobody did."""
+        session = self._session()
+        deadline = session.deadline()
+        with session.translated():
+            session.sync(deadline)
+            tokens = {each.token for each in quorate.contenders(session.registry, self._path) if each.has_turn}
+            holders = [node for node in session.registry.find(self._path).children() if node.created_at() in tokens]
+            return any([session.dismiss(deadline, f"{self._path}/{node.name()}") for node in holders])

@@ -1,0 +1,104 @@
+"""What a URL quorate://GROUP?OPTIONS says."""
+
+import dataclasses
+import ipaddress
+import math
+import urllib.parse
+from collections.abc import Mapping, Sequence
+
+import quorate
+
+TIMES = ("heartbeat_ms", "election_min_ms", "election_max_ms", "peer_timeout_ms")
+OPTIONS = ("size", "timeout", "role", "listen", "advertise", "seed", "beacon", "beacon_interface", "beacon_hops",
+           "data_dir", "key", "authorized_keys", "token_file", "profile", *TIMES)
+
+
+@dataclasses.dataclass(frozen=True)
+class Settings:
+    """Coordinators of one process may share a member if their settings are equal."""
+
+    type: str
+    instance: str
+    spec: quorate.GroupSpec
+    options: quorate.MemberOptions
+    timeout: float = dataclasses.field(compare=False)
+
+    @property
+    def one_host(self) -> bool:
+        """Whether no other host can reach the group."""
+        host = self.options.listen.removeprefix("tcp://").rpartition(":")[0].strip("[]")
+        try:
+            return ipaddress.ip_address(host).is_loopback
+        except ValueError:
+            return host in ("lo", "localhost")
+
+    def of_observer(self) -> quorate.MemberOptions:
+        """A port and a directory are the member's, so an observer beside it has neither."""
+        if self.options.role == quorate.Role.observer:
+            return self.options
+        listen = self.options.listen.rpartition(":")[0] + ":0"
+        return dataclasses.replace(self.options, role=quorate.Role.observer, listen=listen, advertise="", data_dir="")
+
+
+def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]]) -> Settings:
+    """`given`: the URL's options, and the keywords of get_coordinator(). Raises ValueError or quorate.Error."""
+    # Keywords may be meant for other drivers. A mistyped word in the URL could make a second group.
+    for name in urllib.parse.parse_qs(url.query, keep_blank_values=True):
+        if name not in OPTIONS:
+            raise ValueError(f"the URL has no option {name}, only {', '.join(OPTIONS)}")
+        if name not in given:
+            raise ValueError(f"{name} has no value")
+    if url.path.strip("/") or ":" in url.netloc or not url.netloc:
+        raise ValueError("the URL names a group and no server: quorate://GROUP?size=3&seed=tcp://HOST:PORT")
+
+    def text(name: str, default: object = "") -> str:
+        return str(given[name][-1] if name in given else default)
+
+    def count(name: str) -> int:
+        if not text(name, 1).isdecimal() or len(text(name)) > 9:
+            raise ValueError(f"{name} is a whole number, not {text(name)}")
+        return int(text(name, 1))
+
+    timing = quorate.find_timing(text("profile", "lan"))
+    if timing is None:
+        raise ValueError(f"profile is rt, lan, wan or riaps, not {text('profile')}")
+    timing = dataclasses.replace(timing, **{name[:-3]: count(name) / 1000 for name in TIMES if name in given})
+    if text("role", "member") not in ("member", "observer"):
+        raise ValueError(f"role is member or observer, not {text('role')}")
+    try:
+        timeout = float(text("timeout", 30))
+    except ValueError:
+        timeout = math.nan
+    if not timeout > 0:
+        raise ValueError(f"timeout is a number of seconds above 0, not {text('timeout')}")
+
+    spec = quorate.GroupSpec(size=count("size"), timing=timing, durable="data_dir" in given)
+    if spec.size > spec.max_voters:
+        # Members without a seat could found a second group beside the first, and grant its locks again.
+        spec = dataclasses.replace(spec, refound_after=None)
+    defaults = quorate.MemberOptions()
+    options = quorate.MemberOptions(
+        role=quorate.Role(text("role", "member")),
+        listen=text("listen", defaults.listen),
+        advertise=text("advertise"),
+        seeds=[str(seed) for each in given.get("seed", ())
+               for seed in (each if isinstance(each, (list, tuple)) else str(each).split(","))],
+        beacon="" if text("beacon") == "off" else text("beacon", defaults.beacon),
+        beacon_interface=text("beacon_interface"),
+        beacon_hops=count("beacon_hops"),
+        data_dir=text("data_dir"),
+        security=quorate.Security(
+            secret_key=quorate.load_secret_key(text("key")) if "key" in given else "",
+            authorized_keys=text("authorized_keys"),
+            token=quorate.load_token(text("token_file")) if "token_file" in given else ""),
+        # An observer may hold a lock when all members end. With this, their successors wait until it has run out.
+        keeps_lease=True)
+    type_, dot, instance = url.netloc.partition(".")
+    settings = Settings(*((type_, instance) if dot else ("tooz", type_)), spec, options, timeout)
+    for problem in (quorate.find_problem(spec), quorate.find_problem(options)):
+        if problem:
+            raise problem
+    if spec.size == 1 and options.role == quorate.Role.member and not settings.one_host:
+        raise ValueError("a group that listens beyond the loopback needs a size of 2 or more: "
+                         "with size 1, each host would make a group of its own")
+    return settings

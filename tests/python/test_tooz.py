@@ -1,0 +1,268 @@
+"""The driver for tooz, where tooz's own tests (tooz_suite.py) don't look: processes, deaths, the quorum, the URL."""
+
+import ast
+import contextlib
+import os
+import pathlib
+import signal
+import socket
+import subprocess
+import sys
+from collections.abc import Iterator
+from concurrent import futures
+from typing import Any
+
+import pytest
+
+import quorate
+from members import CALM, PATIENCE, free_beacon, until
+from tooz_suite import CALM_IN_URL
+
+coordination = pytest.importorskip("tooz.coordination")
+
+# It answers each expression on its input with the value.
+PROGRAM = """
+import sys
+from tooz import coordination
+me = coordination.get_coordinator(sys.argv[1], sys.argv[2].encode())
+me.start()
+lock = me.get_lock(b"disk")
+for line in sys.stdin:
+    print(repr(eval(line)), flush=True)
+"""
+
+
+class Process:
+    def __init__(self, url: str, name: str) -> None:
+        self.popen = subprocess.Popen([sys.executable, "-c", PROGRAM, url, name], text=True, bufsize=1,
+                                      stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+    def __call__(self, expression: str) -> Any:
+        assert self.popen.stdin and self.popen.stdout
+        print(expression, file=self.popen.stdin)
+        return ast.literal_eval(self.popen.stdout.readline())
+
+    def kill(self) -> None:
+        with self.popen:
+            self.popen.kill()
+
+
+def stop(coordinator: Any) -> None:
+    if coordinator.is_started:
+        coordinator.stop()
+
+
+class Site:
+    """Starts the coordinators of one group, and ends them."""
+
+    def __init__(self, endings: contextlib.ExitStack) -> None:
+        self.beacon = free_beacon()
+        self.url = f"quorate://site.A?beacon={self.beacon}&{CALM_IN_URL}"
+        self.endings = endings
+
+    def here(self, name: str, **options: object) -> Any:
+        coordinator = coordination.get_coordinator(self.url, name.encode(), **options)
+        coordinator.start()
+        self.endings.callback(stop, coordinator)
+        return coordinator
+
+    def elsewhere(self, name: str) -> Process:
+        process = Process(self.url, name)
+        self.endings.callback(process.kill)
+        return process
+
+
+@pytest.fixture
+def site() -> Iterator[Site]:
+    with contextlib.ExitStack() as endings:
+        yield Site(endings)
+
+
+def test_a_killed_process_gives_up_its_lock_its_lead_and_its_membership(site: Site) -> None:
+    site.url += "&size=3"
+    anna, bert, carl = site.elsewhere("anna"), site.elsewhere("bert"), site.here("carl")
+    anna("me.join_group_create(b'shift', {'gpu': 2})")
+    assert anna("me.watch_elected_as_leader(b'shift', lambda event: event.member_id) or me.run_watchers()") == [b"anna"]
+    assert anna("lock.acquire()")
+    assert carl.get_member_capabilities(b"shift", b"anna").get() == {"gpu": 2}
+    told: list[Any] = []
+    carl.watch_leave_group(b"shift", told.append)
+    carl.watch_elected_as_leader(b"shift", told.append)
+    assert carl.run_watchers() == []
+    assert not bert("lock.acquire(blocking=0.05)")
+
+    anna.kill()
+
+    assert bert(f"lock.acquire(blocking={PATIENCE})")
+    until(lambda: carl.run_watchers() and len(told) == 2)
+    assert {(type(event), event.member_id) for event in told} == {(coordination.MemberLeftGroup, b"anna"),
+                                                                  (coordination.LeaderElected, b"carl")}
+    assert bert("me.get_leader(b'shift').get()") == b"carl"
+    assert not carl.get_lock(b"disk").acquire(blocking=False)
+
+
+def test_without_a_size_a_lock_and_a_lead_outlast_the_process_that_was_the_member(site: Site) -> None:
+    first = site.elsewhere("first")
+    first("me.create_group(b'empty').get()")
+    holder = site.elsewhere("holder")
+    holder("me.join_group_create(b'shift', b'gpu')")
+    assert holder("me.watch_elected_as_leader(b'shift', lambda event: 1) or me.run_watchers()") == [1]
+    assert holder("lock.acquire()")
+    assert not first("lock.acquire(blocking=False)")
+    late = site.here("late")
+    late.watch_elected_as_leader(b"shift", lambda event: 1)
+    assert late.get_members(b"empty").get() == set()
+
+    # The holder sleeps through the founding, so the new registry doesn't know of it.
+    holder.popen.send_signal(signal.SIGSTOP)
+    os.waitpid(holder.popen.pid, os.WUNTRACED)
+    first.kill()
+    assert late.get_lock(b"another").acquire(blocking=PATIENCE)
+    lock = late.get_lock(b"disk")
+    assert not lock.acquire(blocking=False)
+    assert not lock.acquire(blocking=0.2)
+    assert late.run_watchers() == []
+    assert late.get_groups().get() == [b"empty"]
+
+    holder.popen.send_signal(signal.SIGCONT)
+    until(lambda: holder("lock.is_still_owner()") is True)
+    until(lambda: bool(late.get_leader(b"shift").get() == b"holder"))
+    until(lambda: b"shift" in late.get_groups().get())
+    assert late.get_member_capabilities(b"shift", b"holder").get() == b"gpu"
+    assert holder("me.run_watchers()") == []
+    assert holder("lock.release()")
+    assert lock.acquire(blocking=False)
+
+
+def test_the_first_of_three_starts_alone_and_decides_nothing(site: Site) -> None:
+    site.url += "&size=3"
+    alone = site.here("anna", timeout=0.1)
+    with pytest.raises(coordination.ToozConnectionError, match="2 of its 3 members"):
+        alone.create_group(b"shift").get()
+    assert not alone.get_lock(b"disk").acquire(blocking=False)
+    assert not alone.get_lock(b"disk").acquire(blocking=0.1)
+    alone.stop()
+
+    anna = site.here("anna")
+    made = anna.create_group(b"shift")
+    with pytest.raises(coordination.OperationTimedOut):
+        made.get(timeout=0.05)
+    others = site.here("bert"), site.here("carl")
+    made.get()
+    lock = anna.get_lock(b"disk")
+    assert lock.acquire() and lock.is_still_owner()
+
+    for other in others:
+        other.stop()
+    until(lambda: not lock.is_still_owner())
+    lock.release()
+    assert not lock.acquire(blocking=0.1)
+    site.here("dora")
+    assert lock.acquire(blocking=PATIENCE)
+    assert anna.get_groups().get() == [b"shift"]
+
+
+def test_coordinators_that_share_a_member_end_each_by_itself(site: Site) -> None:
+    anna, bert = site.here("anna"), site.here("bert")
+    for each in anna, bert:
+        each.join_group_create("../ü")
+        assert each.get_lock(each._member_id + b"/\xff").acquire()
+    with futures.ThreadPoolExecutor() as pool:
+        waits = pool.submit(anna.get_lock(b"bert/\xff").acquire)
+        anna.stop()
+        assert isinstance(waits.exception(PATIENCE), coordination.ToozConnectionError)
+    assert bert.get_members("../ü".encode()).get() == {b"bert"}
+    assert bert.get_lock(b"anna/\xff").acquire(blocking=False)
+    assert not bert.get_lock(b"bert/\xff").acquire(blocking=False)
+    with pytest.raises(coordination.ToozConnectionError, match="not started"):
+        anna.get_groups()
+
+    assert not bert.requires_beating
+    bert.heart.start()
+    until(lambda: bool(bert.heart.beats))
+
+    lock, counted = bert.get_lock(b"counter"), [0]
+
+    def count(_: int) -> None:
+        with lock:
+            before = counted[0]
+            bert.get_groups().get()
+            counted[0] = before + 1
+
+    with futures.ThreadPoolExecutor(4) as pool:
+        list(pool.map(count, range(40)))
+    assert counted == [40]
+
+
+def test_a_forked_child_holds_nothing_of_its_parent(site: Site) -> None:
+    parent = site.here("anna")
+    lock = parent.get_lock(b"disk")
+    assert lock.acquire()
+    if not (child := os.fork()):
+        try:
+            assert not lock.is_still_owner() and not lock.release()
+            with pytest.raises(coordination.ToozConnectionError, match="fork"):
+                parent.get_groups()
+            parent.stop()
+            parent.start()
+            assert parent.get_lock(b"another").acquire(blocking=PATIENCE) and not lock.acquire(blocking=False)
+            os._exit(0)
+        finally:
+            os._exit(1)
+    assert os.waitpid(child, 0)[1] == 0
+    assert lock.release()
+
+
+def test_a_full_group_is_observed_and_another_size_is_refused(site: Site) -> None:
+    members = [site.endings.enter_context(quorate.Coordinator(beacon=site.beacon)) for _ in range(2)]
+    groups = [each.join_group("site", "A", size=2, timing=CALM) for each in members]
+    until(lambda: all(group.size() == 2 for group in groups), *members)
+
+    anna = site.here("anna", size=2)
+    with anna.get_lock(b"disk"):
+        until(lambda: quorate.contenders(groups[0].registry(), "/tooz/locks/disk"), *members)
+    until(lambda: not groups[0].registry().find("/tooz/locks/disk"), *members)
+    assert [each.role for each in groups[0].members() if each.name == "anna"] == [quorate.Role.observer]
+    with pytest.raises(coordination.ToozConnectionError, match="size"):
+        site.here("bert", size=3).get_lock(b"disk").acquire(blocking=PATIENCE)
+
+
+def test_a_data_directory_keeps_groups_and_nothing_else(site: Site, tmp_path: pathlib.Path) -> None:
+    site.url += f"&data_dir={tmp_path}"
+    before = site.elsewhere("anna")
+    assert before("me.join_group_create(b'shift') or lock.acquire()")
+    before.kill()
+    after = site.here("anna")
+    assert after.get_lock(b"disk").acquire(blocking=PATIENCE)
+    after.join_group(b"shift").get()
+
+
+def test_keys_seeds_and_a_port_that_two_coordinators_name(tmp_path: pathlib.Path, site: Site) -> None:
+    quorate.save_keys(quorate.generate_keys(), str(tmp_path / "key"))
+    quorate.save_token(str(tmp_path / "token"))
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        address = f"tcp://127.0.0.1:{probe.getsockname()[1]}"
+    site.url = (f"quorate://keys{os.getpid()}?beacon=off&listen={address}&seed={address}&{CALM_IN_URL}"
+                f"&key={tmp_path}/key&authorized_keys={tmp_path}&token_file={tmp_path}/token")
+    site.here("anna").create_group(b"shift").get()
+    assert site.elsewhere("bert")("me.get_groups().get()") == [b"shift"]
+
+
+@pytest.mark.parametrize("rest, sentence", [
+    ("a&sise=3", "no option sise"),
+    ("a&size=", "size has no value"),
+    ("a&size=-1", "whole number"),
+    ("a&size=0", "size"),
+    ("a&timeout=soon", "seconds"),
+    ("a&profile=quick", "profile is"),
+    ("a&role=witness", "role is"),
+    ("a&key=/nowhere", "/nowhere"),
+    ("a&listen=tcp://no-such-interface:0", "size of 2 or more"),
+    ("127.0.0.1:1&size=3", "no server"),
+    ("a.b.c&size=3", "letters"),
+])
+def test_start_says_what_is_wrong_with_the_url(rest: str, sentence: str) -> None:
+    url = "quorate://" + rest.replace("&", "?beacon=off&", 1)
+    with pytest.raises(coordination.ToozConnectionError, match=sentence):
+        coordination.get_coordinator(url, b"anna").start()

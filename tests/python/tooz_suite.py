@@ -1,0 +1,39 @@
+"""Runs tooz's own tests of drivers, as its package has them, on quorate://.
+
+Usage: tooz_suite.py one|three [ARGUMENTS OF PYTEST]
+
+one: the URL has no size. three: two members are there, and the tests' coordinators compete for the third place."""
+
+import importlib.util
+import os
+import pathlib
+import sys
+
+from members import free_beacon
+
+SKIPPED = 77
+# members.CALM
+CALM_IN_URL = "election_min_ms=500&election_max_ms=1000&peer_timeout_ms=5000"
+OF_ANY_DRIVER = ["test_coordination.py", "test_partitioner.py"]
+OF_OTHERS = "Zake or IPC or File"
+
+
+def main(size: str, *arguments: str) -> int:
+    if not all(map(importlib.util.find_spec, ["tooz", "pytest", "fixtures", "testtools"])):
+        print("skipped: apt-get install python3-tooz python3-pytest python3-fixtures python3-testtools")
+        return SKIPPED
+    import pytest
+    from tooz import coordination  # type: ignore[import]
+
+    url = f"quorate://suite?beacon={free_beacon()}&{CALM_IN_URL}" + {"one": "", "three": "&size=3"}[size]
+    # These keep the group alive between the tests. A founding for each test would take half a minute in all.
+    for number in range(1 if size == "one" else 2):
+        coordination.get_coordinator(url, b"there-%d" % number).start()
+    os.environ["TOOZ_TEST_URL"] = url
+    folder = pathlib.Path(coordination.__file__).parent / "tests"
+    files = [str(folder / name) for name in OF_ANY_DRIVER]
+    return int(pytest.main(["-p", "no:cacheprovider", "-k", f"not ({OF_OTHERS})", *files, *arguments]))
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:] or ["one"]))
