@@ -1,0 +1,104 @@
+"""What each program has told of itself: its adverts, where it waits for messages, and which news it reads.
+
+These facts travel as letters and not as a member's properties, so their number and length have no bound. A program
+tells each new fact to all, and all its facts with a hello and in answer to one. No fact is taken back: they go with
+their program. Everything here runs under the post's lock.
+"""
+
+import time
+from dataclasses import dataclass, field
+from typing import Any
+
+from ._post import Post
+
+# How long the programs that run already may take to answer a newcomer's beacon; and one that has, to tell its facts.
+_MEETING = 0.5
+_TELLING = 2.0
+
+
+@dataclass
+class Facts:
+    adverts: dict[str, tuple[float, str]] = field(default_factory=dict)  # by name: since when, and the address
+    listens: set[str] = field(default_factory=set)  # places
+    reads: dict[str, set[str]] = field(default_factory=dict)  # by place: beginnings of topics
+
+
+class Directory:
+    def __init__(self, post: Post) -> None:
+        self._post = post
+        self._began = time.monotonic()
+        self.own = Facts()
+        self.programs = {post.me: self.own}
+        # Adverts that outlive their program, by name: until when, and the address. Newcomers are told of them, too.
+        self._bequests: dict[str, tuple[float, str]] = {}
+        post.readers["facts"] = lambda sender, body, *facts: self._learn(sender, facts)
+        post.on_left.append(self.forget)
+
+    def tell(self, *fact: Any) -> None:
+        self._learn(self._post.me, (fact,))
+        for member in self._post.others:
+            self._post.send(member, ["facts", fact])
+        self._post.lock.notify_all()
+
+    def tell_all_to(self, member: str) -> None:
+        facts: list[Any] = [("advert", name, *advert) for name, advert in self.own.adverts.items()]
+        facts += [("listens", place) for place in self.own.listens]
+        facts += [("reads", place, prefix) for place, prefixes in self.own.reads.items() for prefix in prefixes]
+        now = time.monotonic()
+        facts += [("bequest", name, until - now, address) for name, (until, address) in self._bequeathed().items()]
+        self._post.send(member, ["facts", *facts])
+
+    def forget(self, member: str) -> None:
+        if member != self._post.me:
+            self.programs.pop(member, None)
+
+    def settle(self) -> None:
+        """Waits until a program that has just begun knows the others. Later calls return at once."""
+        self._post.wait(lambda: False, self._began + _MEETING - time.monotonic())
+        self._post.wait(lambda: self._post.others <= self.programs.keys(), self._began + _TELLING - time.monotonic())
+
+    def advertise(self, name: str, address: str) -> None:
+        # The newest advert of a name counts, also where this machine's clock is behind.
+        self.tell("advert", name, max([time.time(), *(since + 0.001 for since, _ in self.living(name))]), address)
+
+    def living(self, name: str) -> list[tuple[float, str]]:
+        return [facts.adverts[name] for facts in self.programs.values() if name in facts.adverts]
+
+    def find(self, name: str) -> str | None:
+        advert = max(self.living(name), default=None) or self._bequeathed().get(name)
+        return advert[1] if advert else None
+
+    def find_all(self) -> list[tuple[str, str]]:
+        names = set(self._bequeathed()).union(*(facts.adverts for facts in self.programs.values()))
+        return [(name, address) for name in sorted(names) if (address := self.find(name))]
+
+    def advertiser(self, address: str) -> str | None:
+        """A running program that advertises the address; this one before others."""
+        for member, facts in self.programs.items():
+            if any(address == each for _, each in facts.adverts.values()):
+                return member
+        return None
+
+    def listener(self, place: str) -> str | None:
+        return next((member for member, facts in self.programs.items() if place in facts.listens), None)
+
+    def _bequeathed(self) -> dict[str, tuple[float, str]]:
+        now = time.monotonic()
+        if any(until <= now for until, _ in self._bequests.values()):
+            self._bequests = {name: bequest for name, bequest in self._bequests.items() if bequest[0] > now}
+        return self._bequests
+
+    def _learn(self, member: str, told: tuple[Any, ...]) -> None:
+        facts = self.programs.setdefault(member, Facts())
+        for fact in told:
+            match fact:
+                case ["advert", str(name), float(since), str(address)]:
+                    facts.adverts[name] = (since, address)
+                    self._bequests.pop(name, None)
+                case ["listens", str(place)]:
+                    facts.listens.add(place)
+                case ["reads", str(place), str(prefix)]:
+                    facts.reads.setdefault(place, set()).add(prefix)
+                case ["bequest", str(name), float(seconds), str(address)]:
+                    bequest = (time.monotonic() + seconds, address)
+                    self._bequests[name] = max(bequest, self._bequests.get(name, bequest))

@@ -1,0 +1,92 @@
+"""This machine's addresses, and how its programs reach the others: by the environment, or else the local network."""
+
+import array
+import fcntl
+import functools
+import os
+import socket
+import struct
+from pathlib import Path
+
+import quorate
+
+from . import core
+
+_BROADCAST = "255.255.255.255:17670"
+_LOOPBACK_BROADCAST = "127.255.255.255:17670"
+_SIOCGIFCONF = 0x8912
+
+
+def _interfaces() -> dict[str, str]:
+    """Each IPv4 address of this machine, with the name of its interface."""
+    ifreq = struct.calcsize("16sLLHBBB0L")
+    table = array.array("B", bytes(1024 * ifreq))
+    with socket.socket(type=socket.SOCK_DGRAM) as probe:
+        ifconf = fcntl.ioctl(probe, _SIOCGIFCONF, struct.pack("iP", len(table), table.buffer_info()[0]))
+    rows = (struct.unpack_from("16s4x4s", table, at) for at in range(0, struct.unpack("iP", ifconf)[0], ifreq))
+    return {socket.inet_ntoa(host): os.fsdecode(label).rstrip("\0").partition(":")[0] for label, host in rows}
+
+
+@functools.cache
+def _machine() -> str:
+    """The same in all processes that share a loopback interface."""
+    try:
+        return Path("/proc/sys/kernel/random/boot_id").read_text().strip() + os.readlink("/proc/self/ns/net")
+    except OSError:
+        return socket.gethostname()
+
+
+def place_of(address: str) -> str:
+    """What IP:PORT is called in the group. Each machine has a 127.0.0.1 of its own."""
+    if address.startswith("0.0.0.0:"):
+        address = address.replace("0.0.0.0", "127.0.0.1")
+    return f"{address}@{_machine()}" if address.startswith("127.") else address
+
+
+def places_served_at(address: str) -> list[str]:
+    """The places that a socket would have, if it were bound to IP:PORT."""
+    host, _, port = address.partition(":")
+    if host == "0.0.0.0":
+        return [place_of(f"{each}:{port}") for each in _interfaces()]
+    if not host.startswith("127.") and host not in _interfaces():
+        raise core.InvalidAddressError(address, None, "only an address of this machine can be served here")
+    return [place_of(address)]
+
+
+def _interface_of(host: str) -> str:
+    """Of the host in a listening address. For a wildcard: the one by which this machine leaves its network."""
+    interfaces = _interfaces()
+    if host in interfaces.values():
+        return host
+    if host == "[::1]":
+        return "lo"
+    host = core.address("1" if host == "0.0.0.0" or ":" in host else f"{host}:1").partition(":")[0]
+    return interfaces.get(host, "lo")
+
+
+def options() -> quorate.CoordinatorOptions:
+    """Raises quorate.Error if a key or the token can't be read."""
+
+    def setting(name: str) -> str:
+        return os.environ.get(f"QUORATE_{name}", "")
+
+    beacon, interface, listen = setting("BEACON"), setting("BEACON_INTERFACE"), setting("LISTEN")
+    # Whoever keeps one of the two on the loopback means both.
+    listen = listen or ("tcp://127.0.0.1:0" if beacon.startswith("127.") or interface == "lo" else "tcp://0.0.0.0:0")
+    if beacon in ("", _BROADCAST):
+        # Without a default route, a broadcast leaves only by an interface that is named.
+        interface = interface or _interface_of(listen.removeprefix("tcp://").rpartition(":")[0])
+        beacon = _LOOPBACK_BROADCAST if interface == "lo" else _BROADCAST
+    return quorate.CoordinatorOptions(
+        listen=listen,
+        seeds=setting("SEEDS").replace(",", " ").split(),
+        beacon="" if beacon == "off" else beacon,
+        beacon_interface=interface,
+        security=quorate.Security(
+            secret_key=setting("KEY") and quorate.load_secret_key(setting("KEY")),
+            authorized_keys=setting("AUTHORIZED_KEYS"),
+            token=setting("TOKEN_FILE") and quorate.load_token(setting("TOKEN_FILE")),
+        ),
+        link_bytes=1 << 30,
+        mailbox_events=1_000_000,
+    )

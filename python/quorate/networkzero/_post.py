@@ -1,0 +1,173 @@
+"""Letters between the programs: a member of the group `networkzero.1`, and the thread that dispatches it.
+
+A letter is a line of JSON, [kind, argument, ...], and a body of any length. It travels in pieces, as messages to one
+member, so letters arrive in order. A `hello` tells the receiver that earlier letters may be lost, in both directions.
+
+One lock guards the post and all that stands on it. Readers of letters run under it, and never wait.
+"""
+
+import json
+import logging
+import struct
+import threading
+import time
+from collections import deque
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+import quorate
+
+from . import _network
+from .core import NetworkZeroError
+
+T = TypeVar("T")
+
+# For a classroom: tens of programs, on a wireless network that drops out for seconds.
+_TIMING = quorate.Timing(heartbeat=0.1, election_min=0.5, election_max=1.0, peer_timeout=10.0)
+_PIECE = 512 << 10
+_PIECE_HEAD = struct.Struct("!QQ")  # where in its letter the piece begins; the letter's length
+_TICK = 0.5
+
+_log = logging.getLogger("quorate.networkzero")
+
+
+class Post:
+    def __init__(self) -> None:
+        self.lock = threading.Condition()
+        # By kind. Each is called with the sender, the body and the arguments.
+        self.readers: dict[str, Callable[..., None]] = {}
+        # Called with a member that is new, or with which letters may have been lost; and with one that is gone.
+        self.on_met: list[Callable[[str], None]] = []
+        self.on_left: list[Callable[[str], None]] = []
+        self._outbox: deque[tuple[str, bytes, bool]] = deque()
+        self._arriving: dict[str, bytearray] = {}
+        self._unsure: set[str] = set()  # members that are due another hello; only the dispatching thread touches it
+        self._failure = ""
+        try:
+            options = _network.options()
+            self._coordinator = quorate.Coordinator(options)
+            self._group = self._coordinator.join_group("networkzero", "1", kind="membership", timing=_TIMING)
+        except quorate.Error as error:
+            raise NetworkZeroError(f"{error.message} (see the environment variables QUORATE_...)") from None
+        self.beacon = options.beacon
+        self.me: str = self._group.id()
+        self.others: set[str] = set()
+
+    def start(self) -> None:
+        """Call it when the readers are set."""
+        self._group.on_member_joined(lambda event: self._locked(self._met, event.id))
+        self._group.on_member_left(lambda event: self._locked(self._left, event.id))
+        self._group.on_message_to_member(lambda event: self._locked(self._arrived, event))
+        self._group.on_messages_lost(lambda event: self._unsure.add(event.from_))
+        self._group.on_events_lost(lambda event: self._locked(self._look_anew, event))
+        self._group.on_refused(lambda event: self._locked(self._fail, event.reason))
+        self._group.on_security_notice(lambda event: _log.warning("%s", event.sentence))
+        threading.Thread(target=self._run, name="quorate.networkzero", daemon=True).start()
+
+    def close(self) -> None:
+        with self.lock:
+            self._failure = "this program is ending"
+        self._coordinator.close()
+
+    def send(self, to: str, head: list[Any], body: bytes = b"", may_be_lost: bool = False) -> None:
+        """Under the lock. Never waits."""
+        letter = json.dumps(head).encode() + b"\n" + body
+        self._outbox.extend(
+            (to, _PIECE_HEAD.pack(at, len(letter)) + letter[at : at + _PIECE], may_be_lost)
+            for at in range(0, len(letter), _PIECE)
+        )
+        self._empty_outbox()
+
+    def has_room(self) -> bool:
+        return not self._outbox
+
+    def wait(self, find: Callable[[], T | None], seconds: float) -> T | None:
+        """Under the lock. Waits until `find` returns something true, and returns that; None when the time is over."""
+        deadline = time.monotonic() + seconds
+        while not (found := find()):
+            if self._failure:
+                raise NetworkZeroError(self._failure)
+            left = deadline - time.monotonic()
+            if not left > 0:
+                return None
+            self.lock.wait(min(left, threading.TIMEOUT_MAX))
+        return found
+
+    def _empty_outbox(self) -> None:
+        while self._outbox and not self._failure:
+            to, piece, may_be_lost = next_out = self._outbox.popleft()
+            try:
+                self._group.send_to_member(to, piece, done=None if may_be_lost else self._doubt_if_failed(to))
+            except quorate.Error as error:
+                if error.code != "would_block":
+                    return self._fail(error.message)
+                return self._outbox.appendleft(next_out)  # until the next dispatch() has made room
+
+    def _doubt_if_failed(self, to: str) -> Callable[[quorate.RequestDone], None]:
+        return lambda done: self._unsure.add(to) if done.error else None
+
+    def _locked(self, handler: Callable[[T], None], argument: T) -> None:
+        with self.lock:
+            handler(argument)
+
+    def _run(self) -> None:
+        next_tick, problem = time.monotonic() + _TICK, ""
+        try:
+            while not self._failure:
+                self._coordinator.dispatch(_TICK)
+                with self.lock:
+                    # By the clock, or a hello that fails on a full link would be repeated without a pause.
+                    if time.monotonic() >= next_tick:
+                        next_tick = time.monotonic() + _TICK
+                        while self._unsure:
+                            if (member := self._unsure.pop()) in self.others:
+                                self._met(member)
+                        if (now := self._group.status().beacon_problem) and now != problem:
+                            _log.warning("%s", problem := now)
+                    self._empty_outbox()
+                    self.lock.notify_all()
+        except Exception as error:
+            with self.lock:
+                if not self._failure:
+                    self._fail(f"the group's thread has ended: {error!r}")
+
+    def _fail(self, why: str) -> None:
+        self._failure = why
+        self.lock.notify_all()
+
+    def _met(self, member: str) -> None:
+        if member != self.me:
+            self.others.add(member)
+            for tell in self.on_met:
+                tell(member)
+
+    def _left(self, member: str) -> None:
+        self.others.discard(member)
+        self._arriving.pop(member, None)
+        for tell in self.on_left:
+            tell(member)
+
+    def _look_anew(self, lost: quorate.EventsLost) -> None:
+        present = {member.id for member in self._group.members()}
+        for member in self.others - present:
+            self._left(member)
+        for member in present:
+            self._met(member)
+
+    def _arrived(self, message: quorate.MessageToMember) -> None:
+        try:
+            at, length = _PIECE_HEAD.unpack_from(message.data)
+            letter = self._arriving.pop(message.from_, bytearray())
+            if at == 0:
+                letter.clear()
+            if at != len(letter):
+                return  # an earlier piece was lost
+            letter += memoryview(message.data)[_PIECE_HEAD.size :]
+            if len(letter) < length:
+                self._arriving[message.from_] = letter
+                return
+            head, _, body = bytes(letter).partition(b"\n")
+            kind, *arguments = json.loads(head)
+            self.readers[kind](message.from_, body, *arguments)
+        except (struct.error, ValueError, TypeError, LookupError, OverflowError, RecursionError) as error:
+            _log.debug("member %s has sent what is no letter: %r", message.from_, error)

@@ -1,0 +1,328 @@
+"""This process as one of networkzero's programs: the addresses that it serves, its messages and news, and its end.
+
+The first call that needs it makes it, and a forked child makes its own. Its methods run under the post's lock.
+"""
+
+import atexit
+import contextlib
+import itertools
+import math
+import os
+import socket
+import sys
+import threading
+import time
+import weakref
+from collections import deque
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Literal
+
+from ._directory import Directory
+from ._network import place_of, places_served_at
+from ._post import Post
+from .core import NetworkZeroError, SocketAlreadyExistsError, SocketInterruptedError, SocketTimedOutError
+
+_KEPT_NEWS = 100_000  # for each subscription; the oldest go first
+_FIRST_NEWS = 0.5  # for readers that start together with their publisher
+_SHORTEST_ADVERT = 2.0  # for programs that start together with one that advertises and ends
+_LONGEST_END = 30.0
+
+
+@dataclass
+class _Served:
+    """An address of this program. Only its thread serves it."""
+
+    thread: threading.Thread
+    places: list[str]
+    messages: deque[tuple[str, int, bytes]] = field(default_factory=deque)  # sender, number, body
+    owed: tuple[str, int] | None = None  # who waits for a reply
+    has_published: bool = False
+
+
+@dataclass
+class _Sent:
+    """A letter that waits for its reply."""
+
+    to: str
+    # returned: it was never taken, so the next listener may have it. lost: nobody knows.
+    outcome: Literal["replied", "returned", "lost"] | None = None
+    reply: bytes = b""
+
+
+@dataclass(order=True)
+class _News:
+    number: int  # in the order of arrival
+    topic: str
+    data: bytes
+    read: bool = False
+
+
+class _Reader:
+    """One thread's subscriptions, by place and prefix. News that fits several is in each, and is read once."""
+
+    def __init__(self) -> None:
+        self.queues: dict[tuple[str, str], deque[_News]] = {}
+
+
+class Program:
+    def __init__(self) -> None:
+        self.post = post = Post()
+        self.directory = Directory(post)
+        self.discovered: set[str] = set()  # addresses that discover() has returned
+        self.claims: list[socket.socket] = []
+        self._ttls: dict[str, float] = {}
+        self._advertised_at = -math.inf
+        self._served: dict[str, _Served] = {}  # by address
+        self._inboxes: dict[str, _Served] = {}  # by place
+        self._followed: set[str] = set()  # see _stand_in()
+        self._sent: dict[int, _Sent] = {}
+        self._numbers = itertools.count()
+        self._written_to: set[str] = set()
+        self._of_thread = threading.local()
+        self._readers: weakref.WeakSet[_Reader] = weakref.WeakSet()
+        self._ended = False
+        post.readers |= {
+            "hello": self._on_hello,
+            "message": self._on_message,
+            "reply": self._on_reply,
+            "news": self._on_news,
+            "follows": lambda sender, body, address: self._followed.add(address),
+            "ping": lambda sender, body, number: post.send(sender, ["reply", number]),
+            "bye": self._on_bye,
+        }
+        post.on_met.append(self._greet)
+        post.on_left.append(self._give_up_on)
+        post.start()
+
+    def advertise(self, name: str, address: str, ttl: float) -> None:
+        self._ttls[name] = ttl
+        self._advertised_at = time.monotonic()
+        self.directory.advertise(name, address)
+
+    # ---- messages ----
+
+    def ask(self, address: str, message: bytes, seconds: float) -> bytes:
+        place, began = place_of(address), time.monotonic()
+        if address in self._followed and not self.directory.listener(place):
+            return b"null"
+        while to := self.post.wait(lambda: self.directory.listener(place), began + seconds - time.monotonic()):
+            number = next(self._numbers)
+            sent = self._sent[number] = _Sent(to)
+            try:
+                self.post.send(to, ["message", place, number], message)
+                self.post.wait(lambda: sent.outcome, began + seconds - time.monotonic())
+            finally:
+                del self._sent[number]
+            if sent.outcome == "replied":
+                return sent.reply
+            if sent.outcome == "lost":
+                why = f"the program at {address} has ended or was cut off; it may have got the message"
+                raise SocketTimedOutError(time.monotonic() - began, why)
+            if sent.outcome is None:
+                break
+        raise SocketTimedOutError(seconds)
+
+    def take(self, address: str, seconds: float) -> bytes | None:
+        if address not in self._served:
+            self._stand_in(address)
+        served = self._serve(address)
+        for place in served.places:
+            if place not in self._inboxes:
+                self._inboxes[place] = served
+                self.directory.tell("listens", place)
+        if served.owed and seconds == math.inf:
+            raise NetworkZeroError(f"a message at {address} waits for its reply: call send_reply_to() first")
+        if not self.post.wait(lambda: served.messages and not served.owed and not self._ended, seconds):
+            return None
+        sender, number, body = served.messages.popleft()
+        served.owed = (sender, number)
+        return body
+
+    def reply(self, address: str, body: bytes) -> None:
+        served = self._serve(address)
+        if not served.owed:
+            raise NetworkZeroError(f"no message at {address} waits for a reply: call wait_for_message_from() first")
+        (sender, number), served.owed = served.owed, None
+        self._written_to.add(sender)
+        self.post.send(sender, ["reply", number], body)
+
+    def _serve(self, address: str) -> _Served:
+        if address not in self._served:
+            places = places_served_at(address)
+            # No port is bound, so a name in the kernel keeps others of this machine off. It goes with the process.
+            with contextlib.ExitStack() as undo:
+                claims = [undo.enter_context(socket.socket(socket.AF_UNIX)) for _ in places]
+                for claim, place in zip(claims, places):
+                    try:
+                        claim.bind(f"\0networkzero {self.post.beacon} {place.partition('@')[0]}")
+                    except OSError as error:
+                        raise SocketAlreadyExistsError(f"{address} can't be served: {error.strerror}") from None
+                undo.pop_all()
+            self.claims += claims
+            self._served[address] = _Served(threading.current_thread(), places)
+        served = self._served[address]
+        if served.thread is not threading.current_thread():
+            raise SocketAlreadyExistsError(f"{address} is served by the thread {served.thread.name}")
+        return served
+
+    def _stand_in(self, address: str) -> None:
+        """The nodes of networkzero's cluster example wait for messages "from" their master's address.
+
+        They mean those to the address that they have advertised themselves. The master never listens, and is told so:
+        when it sends to all of the cluster, it must not wait for its own reply.
+        """
+        master = self.directory.advertiser(address) if address in self.discovered else None
+        idle = [own for _, own in self.directory.own.adverts.values() if own not in self._served]
+        if master and master != self.post.me and idle:
+            self._served[address] = self._serve(idle[0])
+            self.post.send(master, ["follows", address])
+
+    def _on_message(self, sender: str, body: bytes, place: str, number: int) -> None:
+        self._inboxes[place].messages.append((sender, number, body))
+
+    def _on_reply(self, sender: str, body: bytes, number: int) -> None:
+        if (sent := self._sent.get(number)) and sent.to == sender:
+            sent.outcome, sent.reply = "replied", body
+
+    def _greet(self, member: str) -> None:
+        self._give_up_on(member)
+        self.post.send(member, ["hello"])
+        self.directory.tell_all_to(member)
+
+    def _on_hello(self, sender: str, body: bytes) -> None:
+        # A first hello comes before its sender's facts, so nothing can wait for a reply from there yet.
+        self._give_up_on(sender)
+        if not self._ended:
+            self.directory.tell_all_to(sender)
+
+    def _give_up_on(self, member: str) -> None:
+        for sent in self._sent.values():
+            if sent.to == member and not sent.outcome:
+                sent.outcome = "lost"
+
+    # ---- news ----
+
+    def publish(self, address: str, topic: str, data: bytes) -> None:
+        served = self._serve(address)
+        if not served.has_published:
+            self.post.wait(lambda: False, _FIRST_NEWS)
+            self.directory.settle()
+            served.has_published = True
+        self.post.wait(self.post.has_room, math.inf)
+        for member, facts in self.directory.programs.items():
+            for place in served.places:
+                if topic.startswith(tuple(facts.reads.get(place, ()))):
+                    self._written_to.add(member)
+                    self.post.send(member, ["news", place, topic], data, may_be_lost=True)
+
+    def read(self, addresses: list[str], prefixes: list[str], seconds: float) -> tuple[str, bytes] | None:
+        if not hasattr(self._of_thread, "reader"):
+            self._of_thread.reader = _Reader()
+            self._readers.add(self._of_thread.reader)
+        subscribed: dict[tuple[str, str], deque[_News]] = self._of_thread.reader.queues
+        wanted = list(itertools.product(map(place_of, addresses), prefixes))
+        for subscription in wanted:
+            if subscription not in subscribed:
+                subscribed[subscription] = deque(maxlen=_KEPT_NEWS)
+                self.directory.tell("reads", *subscription)
+        queues = [subscribed[subscription] for subscription in wanted]
+
+        def oldest() -> _News | None:
+            for queue in queues:
+                while queue and queue[0].read:
+                    queue.popleft()
+            return min((queue[0] for queue in queues if queue), default=None)
+
+        if not (news := self.post.wait(oldest, seconds)):
+            return None
+        news.read = True
+        return news.topic, news.data
+
+    def _on_news(self, sender: str, body: bytes, place: str, topic: object) -> None:
+        for reader in self._readers:
+            news = _News(next(self._numbers), str(topic), body)
+            for (source, prefix), queue in reader.queues.items():
+                if source == place and news.topic.startswith(prefix):
+                    queue.append(news)
+
+    # ---- the end ----
+
+    def end(self) -> None:
+        """Takes the lock. Returns when the others have all that this program has sent, or at Ctrl-C."""
+        with contextlib.suppress(KeyboardInterrupt, NetworkZeroError), self.post.lock:
+            if self._ended:
+                return
+            # The adverts of a program that serves would lead nowhere. One that only advertises speaks for others.
+            if self._ttls and not self._served:
+                self.post.wait(lambda: False, self._advertised_at + _SHORTEST_ADVERT - time.monotonic())
+                for name, (_, address) in self.directory.own.adverts.items():
+                    self.directory.tell("bequest", name, self._ttls[name], address)
+                self._written_to |= self.post.others
+            self._ended = True
+            pings = []
+            for member in self.post.others:
+                owed = [served.owed for served in self._served.values() if served.owed]
+                self.post.send(member, ["bye", *(number for sender, number in owed if sender == member)])
+                if member in self._written_to:
+                    number = next(self._numbers)
+                    pings.append(self._sent.setdefault(number, _Sent(member)))
+                    self.post.send(member, ["ping", number])
+            self.post.wait(lambda: all(ping.outcome for ping in pings), _LONGEST_END)
+        self.post.close()
+
+    def _on_bye(self, sender: str, body: bytes, *taken: int) -> None:
+        self.directory.forget(sender)
+        for number, sent in self._sent.items():
+            if sent.to == sender and not sent.outcome:
+                sent.outcome = "lost" if number in taken else "returned"
+
+
+_program: Program | None = None
+_making = threading.Lock()
+
+
+@contextlib.contextmanager
+def program() -> Iterator[Program]:
+    """This process's program, locked. Ctrl-C becomes networkzero's error."""
+    global _program
+    began = time.monotonic()
+    try:
+        with _making:
+            if not _program:
+                _program = Program()
+                if "multiprocessing" in sys.modules and sys.modules["multiprocessing"].parent_process():
+                    threading.Thread(target=_end_last, name="quorate.networkzero.end", daemon=False).start()
+        with _program.post.lock:
+            yield _program
+    except KeyboardInterrupt:
+        raise SocketInterruptedError(time.monotonic() - began) from None
+
+
+@atexit.register
+def _end() -> None:
+    if _program:
+        _program.end()
+
+
+def _end_last() -> None:
+    """A child of multiprocessing skips atexit, but it waits for its threads."""
+    me = threading.current_thread()
+    threading.main_thread().join()
+    while busy := [each for each in threading.enumerate() if each.is_alive() and not each.daemon and each is not me]:
+        busy[0].join()
+    _end()
+
+
+def _begin_anew() -> None:
+    global _program, _making
+    for claim in _program.claims if _program else ():
+        claim.close()
+    _program, _making = None, threading.Lock()
+
+
+os.register_at_fork(after_in_child=_begin_anew)
+
+
+def seconds_in(wait: float | None) -> float:
+    return math.inf if wait is None else float(wait)

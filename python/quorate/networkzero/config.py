@@ -1,0 +1,8 @@
+"""The defaults of the calls, under networkzero's names."""
+
+import math
+
+FOREVER = math.inf
+EVERYTHING = ""
+ADVERT_TTL_S = 20
+DYNAMIC_PORTS = range(49152, 65536)

@@ -1,0 +1,331 @@
+"""quorate.networkzero, by small programs. Each is a process, as the module has one member for a whole process."""
+
+import os
+import select
+import shutil
+import signal
+import subprocess
+import sys
+import textwrap
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from members import PATIENCE, free_beacon, until
+
+import quorate
+import quorate.networkzero as nw0
+
+PRELUDE = """
+import os, signal, sys, threading, time
+import quorate.networkzero as nw0
+
+def until(condition):
+    while not condition():
+        time.sleep(0.005)
+
+def raises(error, call, *arguments):
+    try:
+        call(*arguments)
+    except error as raised:
+        return raised
+    raise AssertionError(f"no {error}")
+"""
+ECHO = """
+here = nw0.advertise("echo")
+while True:
+    nw0.send_reply_to(here, nw0.wait_for_message_from(here))
+"""
+
+
+class Program:
+    def __init__(self, text: str, environment: dict[str, str], host: str) -> None:
+        command = ["ip", "netns", "exec", host] if host else []
+        command += [sys.executable, "-u", "-c", PRELUDE + textwrap.dedent(text)]
+        self.process = subprocess.Popen(
+            command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, start_new_session=True
+        )
+
+    def line(self) -> str:
+        assert self.process.stdout and select.select([self.process.stdout], [], [], PATIENCE)[0], "it says nothing"
+        return self.process.stdout.readline().decode().strip()
+
+    def go_on(self) -> None:
+        """Ends its input()."""
+        assert self.process.stdin
+        self.process.stdin.write(b"\n")
+
+    def ends_well(self) -> None:
+        assert self.process.wait(PATIENCE) == 0
+
+
+class Room:
+    """Programs that share a beacon on the loopback. On a host of their own they have the default."""
+
+    def __init__(self) -> None:
+        self.beacon = free_beacon()
+        self.programs: list[Program] = []
+
+    def start(self, text: str, host: str = "", **settings: str) -> Program:
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("QUORATE_")}
+        environment |= {} if host else {"QUORATE_BEACON": self.beacon}
+        self.programs.append(Program(text, environment | settings, host))
+        return self.programs[-1]
+
+    def run(self, text: str, host: str = "", **settings: str) -> None:
+        self.start(text, host, **settings).ends_well()
+
+
+@pytest.fixture
+def room() -> Iterator[Room]:
+    yield (made := Room())
+    for program in made.programs:
+        if program.process.poll() is None:
+            os.killpg(program.process.pid, signal.SIGKILL)
+        program.process.communicate()
+
+
+@pytest.fixture
+def hosts() -> Iterator[list[str]]:
+    """Two machines on a cable, without a default route; and one that has only its loopback."""
+    left, right, _ = names = [f"nw0-{os.getpid()}-{number}" for number in range(3)]
+    if not shutil.which("ip") or subprocess.run(["ip", "netns", "add", left], capture_output=True).returncode:
+        pytest.skip("network namespaces take root")
+    steps = [f"netns add {name}" for name in names[1:]] + [f"-n {name} link set lo up" for name in names]
+    steps += [f"-n {left} link add cable type veth peer name cable netns {right}"]
+    for number, name in enumerate((left, right), 1):
+        steps += [f"-n {name} address add 10.9.0.{number}/24 dev cable", f"-n {name} link set cable up"]
+    try:
+        for step in steps:
+            subprocess.run(["ip", *step.split()], check=True)
+        # The kernel takes up to a second to see the carrier.
+        until(lambda: all(b"state UP" in subprocess.check_output(["ip", "-n", name, "link"]) for name in names[:2]))
+        yield names
+    finally:
+        for name in names:
+            subprocess.run(["ip", "netns", "delete", name])
+
+
+def test_addresses_are_completed() -> None:
+    assert nw0.address("localhost:80") == nw0.address(" 127.*:80") == "127.0.0.1:80"
+    assert nw0.address(8080) == nw0.address(":8080") == nw0.address().split(":")[0] + ":8080"
+    ports = {int(nw0.address("127.0.0.1").removeprefix("127.0.0.1:")) for _ in range(1000)}
+    assert len(ports) == 1000 and min(ports) >= 49152
+    for unusable in ("no such", "70000", "127.0.0.1:http", "254.*"):
+        with pytest.raises(nw0.core.AddressError):
+            nw0.address(unusable)
+
+
+def test_conversions() -> None:
+    assert nw0.action_and_params("say 'good day' twice") == ("say", ["good day", "twice"])
+    assert nw0.bytes_to_string(b"\xff\x00a") == "/wBh" and nw0.string_to_bytes("/wBh") == b"\xff\x00a"
+
+
+def test_adverts_know_none_of_the_bounds_of_properties(room: Room) -> None:
+    names = "[f'{number:03}/' + 'ü\\n' * 1000 for number in range(200)]"
+    early = room.start("print(nw0.advertise('early')); until(lambda: len(nw0.discover_all()) == 201); print('all')")
+    early.line()
+    room.start(f"nw0.discover('early'); [nw0.advertise(name) for name in {names}]; input()")
+    assert early.line() == "all"
+    late = room.start(f"print(all(nw0.discover(name) for name in {names}))")
+    assert late.line() == "True"
+
+
+def test_adverts_are_listed_replaced_and_go_with_a_killed_program(room: Room) -> None:
+    other = room.start("nw0.advertise('pen/red', '127.0.0.1:1'); nw0.advertise('pen:blue', '127.0.0.1:2'); input()")
+    looks = room.start("""
+        assert nw0.discover("pen:blue") == "127.0.0.1:2" and nw0.discover("ink", 0) is None
+        assert nw0.discover_group("pen") == [("pen/red", "127.0.0.1:1")]
+        assert nw0.discover_group("pen", ":") == [["pen:blue", "127.0.0.1:2"]]
+        assert nw0.discover_group("pen", exclude="pen/red") == nw0.discover_group("pen", exclude=["pen/red"]) == []
+        assert nw0.advertise("pen/red", fail_if_exists=True) is None
+        assert nw0.advertise("pen/red", "127.0.0.1:3") == nw0.discover("pen/red") == "127.0.0.1:3"
+        print("seen")
+        until(lambda: set(nw0.discover_all()) == {("pen/red", "127.0.0.1:3")})
+        print("gone")
+    """)
+    assert looks.line() == "seen"
+    other.process.kill()
+    assert looks.line() == "gone"
+
+
+def test_the_adverts_of_a_program_that_only_advertises_outlive_it(room: Room) -> None:
+    room.start(ECHO)
+    serves = room.start("nw0.wait_for_message_from(nw0.advertise('served'), 0); nw0.discover('echo')")
+    room.run("nw0.discover('echo'); nw0.advertise('brief', ttl_s=0.5); nw0.advertise('lasting', ttl_s=600)")
+    serves.ends_well()
+    room.run("until(lambda: list(dict(nw0.discover_all())) == ['echo', 'lasting'])")
+
+
+def test_threads_get_their_own_replies_of_any_length(room: Room) -> None:
+    room.start(ECHO)
+    room.run("""
+        from concurrent.futures import ThreadPoolExecutor
+        def talk(number):
+            return all(nw0.send_message_to(nw0.discover("echo"), (number, n)) == [number, n] for n in range(50))
+        assert all(ThreadPoolExecutor(8).map(talk, range(8)))
+        assert nw0.send_message_to(nw0.discover("echo")) is None
+        long = "0123456789a" * 300_000
+        assert nw0.send_message_to(nw0.discover("echo"), long) == long
+    """)
+
+
+def test_a_sender_waits_for_its_receiver_at_an_address_that_nobody_advertises(room: Room) -> None:
+    sender = room.start("""
+        assert raises(nw0.SocketTimedOutError, nw0.send_message_to, "localhost:7", "too early", 0.05).n_seconds == 0.05
+        print("waits")
+        for turn in ("first", "second"):
+            assert nw0.send_message_to("localhost:7", turn) == turn * 500_000
+    """)
+    assert sender.line() == "waits"
+    # The first one ends with a long reply on its way, and never takes the message that follows.
+    for here in ("127.0.0.1:7", "0.0.0.0:7"):
+        room.run(f"nw0.send_reply_to({here!r}, nw0.wait_for_message_from({here!r}) * 500_000)")
+    sender.ends_well()
+
+
+def test_a_sender_learns_that_its_receiver_is_lost_with_the_message(room: Room) -> None:
+    room.start("nw0.wait_for_message_from('127.0.0.1:7'); os.kill(os.getpid(), signal.SIGKILL)")
+    room.start("nw0.wait_for_message_from('127.0.0.1:8')")
+    room.run("for port in (7, 8): raises(nw0.SocketTimedOutError, nw0.send_message_to, f'127.0.0.1:{port}', 'once')")
+
+
+def test_mistakes_are_errors(room: Room) -> None:
+    first = room.start("nw0.wait_for_message_from('127.0.0.1:7', 0); print('serves'); input()")
+    assert first.line() == "serves"
+    room.run("""
+        raises(nw0.SocketAlreadyExistsError, nw0.wait_for_message_from, "127.0.0.1:7")
+        raises(nw0.InvalidAddressError, nw0.wait_for_message_from, "203.0.113.1:7")
+        raises(nw0.InvalidAddressError, nw0.send_message_to, ["127.0.0.1:7", "127.0.0.1:8"])
+        raises(nw0.InvalidAddressError, nw0.send_message_to, nw0.discover("nothing", 0))
+        raises(TypeError, nw0.send_message_to, "127.0.0.1:7", b"bytes")
+        here = nw0.address("127.0.0.1")
+        raises(nw0.NetworkZeroError, nw0.send_reply_to, here)
+        def other():
+            raises(nw0.SocketAlreadyExistsError, nw0.wait_for_message_from, here)
+            nw0.send_message_to(here, "from a thread")
+        threading.Thread(target=other).start()
+        assert nw0.wait_for_message_from(here) == "from a thread"
+        raises(nw0.NetworkZeroError, nw0.wait_for_message_from, here)
+        nw0.send_reply_to(here)
+    """)
+    room.run("assert '/no/key' in str(raises(nw0.NetworkZeroError, nw0.discover, 'a'))", QUORATE_KEY="/no/key")
+
+
+def test_news_comes_by_source_and_topic_also_from_a_publisher_that_ends_at_once(room: Room) -> None:
+    reader = room.start("""
+        east, west = sources = ["127.0.0.1:1", "127.0.0.1:2"]
+        assert nw0.wait_for_news_from(sources, ["wind", "rain"], 0) == (None, None)
+        nw0.advertise("reader")
+        assert nw0.wait_for_news_from(west, "rain", is_raw=True) == ("rain", b"\\xff")
+        for number in range(6000):
+            assert nw0.wait_for_news_from(sources, "wind") == ("wind/speed", [number])
+        assert nw0.wait_for_news_from(sources, ["wind", "rain"]) == ("rain", None)
+        assert nw0.wait_for_news_from(sources, "", 0) == (None, None)
+        print("read")
+    """)
+    room.run("""
+        nw0.discover("reader")
+        nw0.send_news_to("127.0.0.1:1", "sun")
+        nw0.send_news_to("127.0.0.1:1", "rain")
+        nw0.send_news_to("127.0.0.1:2", "rain", b"\\xff")
+        for number in range(6000):
+            nw0.send_news_to(f"127.0.0.1:{1 + number % 2}", "wind/speed", (number,))
+    """)
+    assert reader.line() == "read"
+
+
+def test_nodes_may_wait_at_the_address_of_their_master(room: Room) -> None:
+    node = "nw0.advertise('crew/%s'); print(nw0.wait_for_message_from(nw0.discover('crew/boss'), autoreply=True))"
+    nodes = {name: room.start(node % name) for name in ("x", "y")}
+    master = room.start("""
+        nw0.advertise("crew/boss")
+        for name in ("x", "y", "boss"):
+            print(nw0.send_message_to(nw0.discover("crew/" + name), "for " + name))
+    """)
+    assert [master.line() for _ in range(3)] == ["None"] * 3
+    assert [each.line() for each in nodes.values()] == ["for x", "for y"]
+
+
+def test_a_forked_child_is_a_program_of_its_own(room: Room) -> None:
+    room.run("""
+        import multiprocessing
+        here = nw0.advertise("child")
+        nw0.wait_for_message_from(nw0.address(), 0)
+        def serve():
+            nw0.send_reply_to(here, nw0.wait_for_message_from(here) * 3_000_000)
+        child = multiprocessing.get_context("fork").Process(target=serve)
+        child.start()
+        assert nw0.send_message_to(here, "long") == "long" * 3_000_000
+        child.join()
+        assert child.exitcode == 0
+        if os.fork() == 0:
+            sys.exit(nw0.discover("child") != here)
+        assert os.wait()[1] == 0
+    """)
+
+
+def test_ctrl_c_ends_each_wait(room: Room) -> None:
+    room.run("""
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        def interrupted(call, *arguments):
+            def press():
+                def waits(frame):
+                    return frame and (frame.f_code is call.__code__ or waits(frame.f_back))
+                main = threading.main_thread().ident
+                until(lambda: (top := sys._current_frames()[main]).f_code.co_name == "wait" and waits(top))
+                signal.pthread_kill(main, signal.SIGINT)
+            threading.Thread(target=press).start()
+            return call(*arguments)
+        nw0.wait_for_message_from("127.0.0.1:1", 0)
+        raises(nw0.SocketInterruptedError, interrupted, nw0.discover, "nothing")
+        raises(nw0.SocketInterruptedError, interrupted, nw0.wait_for_message_from, "127.0.0.1:1")
+        raises(nw0.SocketInterruptedError, interrupted, nw0.send_message_to, "127.0.0.1:2")
+        assert interrupted(nw0.wait_for_news_from, "127.0.0.1:2") == (None, None)
+        raises(nw0.SocketInterruptedError, lambda: [interrupted(nw0.wait_for_news_from, 2) for _ in range(9)])
+    """)
+
+
+def test_a_member_that_sends_no_letters_does_no_harm(room: Room) -> None:
+    room.start(ECHO)
+    client = room.start("""
+        print(nw0.send_message_to(nw0.discover("echo"), "before"))
+        input()
+        print(nw0.send_message_to(nw0.discover("echo"), "after"))
+    """)
+    assert client.line() == "before"
+    timing = quorate.Timing(heartbeat=0.1, election_min=0.5, election_max=1.0, peer_timeout=10.0)
+    with quorate.Coordinator(beacon=room.beacon) as stranger:
+        group = stranger.join_group("networkzero", "1", kind="membership", timing=timing)
+        until(lambda: group.size() == 3, stranger)
+        for member in group.members():
+            for text in (b"", b"hello", bytes(16), bytes(16) + b"7", bytes(16) + b'["news"]', bytes(16) + b"[[]]"):
+                group.wait(group.send_to_member(member.id, text))
+    client.go_on()
+    assert client.line() == "after"
+
+
+def test_keys_keep_others_out(room: Room, tmp_path: Path) -> None:
+    quorate.save_keys(quorate.generate_keys(), str(tmp_path / "class.key"))
+    keys = {"QUORATE_KEY": str(tmp_path / "class.key"), "QUORATE_AUTHORIZED_KEYS": str(tmp_path)}
+    room.start(ECHO, "", **keys)
+    room.run("assert nw0.send_message_to(nw0.discover('echo'), 1) == 1", "", **keys)
+    room.run("assert nw0.discover_all(0) == []")
+
+
+def test_by_default_programs_meet_across_their_network_or_without_one(room: Room, hosts: list[str]) -> None:
+    left, right, alone = hosts
+    private = "nw0.wait_for_message_from('127.0.0.1:7', 0)"
+    for host in (left, alone):
+        room.start(private + ECHO, host)
+    asks = """
+        assert nw0.discover("echo").startswith("%s:") and nw0.send_message_to(nw0.discover("echo"), 1) == 1
+    """
+    across = room.start(asks % "10.9.0.1", right)
+    room.run(asks % "127.0.0.1", alone)
+    across.ends_well()
+    # Each machine has its own 127.0.0.1.
+    own = room.start("nw0.discover('echo'); print(nw0.send_message_to('127.0.0.1:7', 'near'))", right)
+    room.start("print(nw0.wait_for_message_from('127.0.0.1:7', autoreply=True))", right)
+    room.run("assert nw0.discover_all(0) == []", right, QUORATE_LISTEN="tcp://127.0.0.1:0")
+    assert own.line() == "None"
