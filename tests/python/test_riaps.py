@@ -160,6 +160,10 @@ def test_without_a_leader_requests_say_so(plant: Plant) -> None:
         group.send(bytes(2 << 20))
     with pytest.raises(BuildError, match="Feeder.a b"):
         alone.joinGroup("Feeder", "a b")
+    riaps.stop(alone)
+    assert not group.hasLeader()
+    with pytest.raises(PortError, match="Feeder.A was left"):
+        group.send(b"x")
 
 
 def test_messages_reach_the_group_the_leader_and_the_sender(plant: Plant, caplog: pytest.LogCaptureFixture) -> None:
@@ -405,6 +409,19 @@ class Display(Component):
     display.process.terminate()
     assert display.status() == 0 and display.says("the end")
     assert wrong.status() == 64 and wrong.says("only timer, pub and sub")
+
+
+@pytest.mark.parametrize("words, problem", [
+    ("plant.riaps Meters --timer clok=5", "no timer clok"),
+    ("plant.riaps Meters --size Feedr=5", "no group Feedr"),
+    ("Meter.py lable=1", "unexpected keyword argument 'lable'"),
+])
+def test_a_mistyped_name_is_refused(plant: Plant, tmp_path: Path, words: str, problem: str) -> None:
+    (tmp_path / "plant.riaps").write_text(MODEL)
+    (tmp_path / "Meter.py").write_text("from quorate.riaps import Component\nclass Meter(Component): pass")
+    file, *rest = words.split()
+    program = plant.actor(tmp_path / file, *rest)
+    assert program.status() == 64 and program.says(problem)
 
 
 def test_the_program_of_the_manual_runs_both_ways(plant: Plant, tmp_path: Path) -> None:

@@ -6,9 +6,11 @@
 
 import argparse
 import importlib
+import inspect
 import signal
 import sys
 import types
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -73,11 +75,15 @@ def _plan(asked: argparse.Namespace) -> tuple[list[Instance], dict[str, Any]]:
             raise riaps.BuildError("name one actor of the model")
         model = Model(asked.file.read_text(errors="replace"))
         instances = model.instances(actors[0], given)
-        settings = {**_settings(asked, model.groups), "app": model.app, "actor": actors[0]}
+        settings = {**_settings(asked, dict(model.groups)), "app": model.app, "actor": actors[0]}
+        for type_ in settings["groups"].keys() - model.groups:
+            raise riaps.BuildError(f"--size: the model has no group {type_}")
     for name, _, period in (word.partition("=") for word in asked.timer):
-        for instance in instances:
-            if asked.file.suffix == ".py" or name in instance.timers:
-                instance.timers[name] = _number("--timer", period or "0") / 1000 or None
+        owners = [instance for instance in instances if asked.file.suffix == ".py" or name in instance.timers]
+        if not owners:
+            raise riaps.BuildError(f"--timer: the actor has no timer {name}")
+        for instance in owners:
+            instance.timers[name] = _number("--timer", period or "0") / 1000 or None
     return instances, settings
 
 
@@ -90,14 +96,18 @@ def _stand_in_for_riaps() -> None:
         vars(run)[name] = sys.modules[f"riaps.run.{name}"] = riaps
 
 
-def _class_of(directory: Path, name: str) -> type[riaps.Component]:
+def _make(directory: Path, name: str, arguments: dict[str, object]) -> riaps.Component:
     file = directory / f"{name}.py"
     if not file.is_file():
         raise riaps.BuildError(f"there is no file {file}")
     found = getattr(importlib.import_module(name), name, None)
     if not (isinstance(found, type) and issubclass(found, riaps.Component)):
         raise riaps.BuildError(f"{file} has no class {name} that derives from Component")
-    return found
+    try:
+        inspect.signature(found.__init__).bind(None, **arguments)
+    except TypeError as error:
+        raise riaps.BuildError(f"{name}: {error}; parameters are given as NAME=VALUE") from None
+    return found(**arguments)
 
 
 def _end(status: int, problem: Exception) -> int:
@@ -121,13 +131,11 @@ def main() -> int:
     try:
         for instance in instances:
             riaps.configure(name=instance.name, **settings)
-            components.append(_class_of(asked.file.parent, instance.type)(**instance.arguments))
+            components.append(_make(asked.file.parent, instance.type, instance.arguments))
         for instance, component in zip(instances, components):
             riaps.start(component, timers=instance.timers, publishes=instance.publishes, subscribes=instance.subscribes)
     except riaps.BuildError as problem:
         return _end(USAGE, problem)
-    except KeyboardInterrupt:
-        return 0
     try:
         riaps.wait(*components)
     except riaps.BuildError as problem:
@@ -136,4 +144,5 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    with suppress(KeyboardInterrupt):  # while components start or stop; the program's end stops the rest
+        sys.exit(main())

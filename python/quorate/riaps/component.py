@@ -106,6 +106,8 @@ class _Life:
         if self.active:
             self.loop.call(self.component.handleDeactivate)
         self.loop.call(self.component.__destroy__)
+        for group in self.groups.values():
+            group._retire()  # the coordinator's end leaves them all at once
         _running.discard(self.loop)
 
 

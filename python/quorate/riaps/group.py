@@ -37,6 +37,7 @@ class Group(Inbox):
         self.core = core
         self.coordinated = core.spec().kind == "coordinated"
         self.identity: bytes | None = None  # who sent the last message to the leader
+        self._name = core.name()
         self._component = component
         self._loop = loop
         self._vote_timeout = vote_timeout
@@ -46,7 +47,7 @@ class Group(Inbox):
 
     def getGroupName(self) -> str:
         """TYPE.INSTANCE."""
-        return self.core.name()
+        return self._name
 
     def getGroupId(self) -> bytes:
         """This member's id."""
@@ -107,7 +108,7 @@ class Group(Inbox):
             # The group must have decided a heartbeat before the moment.
             room = when - time.time() - self.core.spec().timing.heartbeat
             if room < 0.001:
-                self._loop.logger.warning("%s: no vote: the action's moment is too near, or past", self.core.name())
+                self._loop.logger.warning("%s: no vote: the action's moment is too near, or past", self._name)
                 return None
             options = quorate.ActionOptions(kind=quorate.Voting(kind), timeout=min(room, self._seconds(timeout)))
             return self.core.request_action(checked(action), when, options)
@@ -130,13 +131,13 @@ class Group(Inbox):
         return timeout / 1000 if timeout else self._vote_timeout
 
     def _check_joined(self) -> None:
-        if self._last_id or self._loop.ended:
-            raise PortError(f"{self.core.name()} was left", PortError.ETERM)
+        if self._last_id:
+            raise PortError(f"{self._name} was left", PortError.ETERM)
 
     def _is_led(self) -> bool:
         self._check_joined()
         if not self.coordinated:
-            raise PortError(f"{self.core.name()} is a group without a leader", PortError.EPROTO)
+            raise PortError(f"{self._name} is a group without a leader", PortError.EPROTO)
         return self.hasLeader()
 
     def _send(self, request: Callable[..., int], *arguments: object) -> bool:
@@ -155,12 +156,15 @@ class Group(Inbox):
             try:
                 return None if number is None else str(self.core.wait(number).poll)
             except quorate.Error as error:
-                self._loop.logger.warning("%s: no vote: %s", self.core.name(), error.message)
+                self._loop.logger.warning("%s: no vote: %s", self._name, error.message)
                 return None
+
+    def _retire(self) -> None:
+        self._last_id = self.getGroupId()
 
     def _leave(self) -> None:
         if not self._last_id:
-            self._last_id = self.getGroupId()
+            self._retire()
             self._loop.leave(self.core)
 
     def _handle(self, event: quorate.Event) -> None:

@@ -95,7 +95,8 @@ class Loop:
         self._stopping = True
         self.wake()
         if self.thread.is_alive() and threading.current_thread() is not self.thread:
-            self.thread.join()
+            with endings:  # not join(): once Ctrl-C has interrupted that, it takes the thread for ended
+                endings.wait_for(lambda: self.ended)
 
     def close(self) -> None:
         with self.lock:
