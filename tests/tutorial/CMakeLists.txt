@@ -8,3 +8,9 @@ target_compile_definitions(tutorial PRIVATE TUTORIAL_PAGE="${PROJECT_SOURCE_DIR}
                                             STAND_INS="${CMAKE_CURRENT_SOURCE_DIR}/stand_ins"
                                             BUILD_FOLDER="${PROJECT_BINARY_DIR}")
 add_dependencies(tutorial quorate_cli)
+set(python "")
+if(TARGET quorate_python)
+  set(python ${Python3_EXECUTABLE})
+  add_dependencies(tutorial quorate_python)
+endif()
+target_compile_definitions(tutorial PRIVATE PYTHON="${python}")

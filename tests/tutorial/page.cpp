@@ -5,15 +5,14 @@
 
 namespace quorate::tutorial {
 
-std::vector<Block> blocks_of(const std::string& page, int step) {
+std::vector<Block> blocks_of(const std::string& page, const std::string& heading) {
     std::ifstream file(page);
     std::vector<Block> blocks;
-    const std::string heading = "## " + std::to_string(step) + ". ";
     bool in_step = false;
     bool in_block = false;
     for (std::string line; std::getline(file, line);) {
         const bool fence = line.starts_with("```");
-        if (!in_block && line.starts_with("## ")) in_step = line.starts_with(heading);
+        if (!in_block && line.starts_with("##")) in_step = line.starts_with(heading);
         if (!in_step) continue;
         if (in_block && !fence) blocks.back().lines.push_back(line);
         if (!fence) continue;

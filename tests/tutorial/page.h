@@ -20,7 +20,7 @@ struct Block {
     }
 };
 
-/// The blocks below the heading `## STEP. …`, in their order.
-std::vector<Block> blocks_of(const std::string& page, int step);
+/// The blocks from the heading that begins so until the next one, in their order.
+std::vector<Block> blocks_of(const std::string& page, const std::string& heading);
 
 }  // namespace quorate::tutorial

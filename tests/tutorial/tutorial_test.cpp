@@ -47,11 +47,11 @@ protected:
     /// Does what the page says in that step; of those before it only what this one needs.
     void follow(int step) {
         for (int before = 1; before < step; ++before) {
-            for (const Block& block : blocks_of(TUTORIAL_PAGE, before)) {
+            for (const Block& block : blocks_in(before)) {
                 if (block.is_file() || block.runs_to_its_end()) take(block);
             }
         }
-        const std::vector<Block> blocks = blocks_of(TUTORIAL_PAGE, step);
+        const std::vector<Block> blocks = blocks_in(step);
         EXPECT_TRUE(std::any_of(blocks.begin(), blocks.end(),
                                 [](const Block& block) { return block.language == "text"; }))
             << "the page shows nothing in step " << step;
@@ -59,6 +59,14 @@ protected:
             take(block);
             if (HasFatalFailure()) return;
         }
+    }
+    /// The same as a reader who has chosen Python. `python3` is the one that the package was
+    /// built for.
+    void follow_in_python(int step) {
+        if (std::string_view(PYTHON).empty()) GTEST_SKIP() << "the Python package isn't built";
+        in_python_ = true;
+        run("mkdir bin; ln -s '" PYTHON "' bin/python3");
+        follow(step);
     }
     /// Both hosts let in nobody but whom they asked themselves, as those of careful people do.
     bool close_firewalls() {
@@ -73,11 +81,18 @@ protected:
     std::unique_ptr<Network> network_;
 
 private:
+    std::vector<Block> blocks_in(int step) const {
+        if (in_python_ && step == 1) return blocks_of(TUTORIAL_PAGE, "### The same in Python");
+        return blocks_of(TUTORIAL_PAGE, "## " + std::to_string(step) + ". ");
+    }
+
     void take(const Block& block) {
         if (block.is_file()) return save(block);
         if (block.language == "text") return expect_shown(block);
         std::string commands;
         for (const std::string& line : block.lines) commands += below_home(line) + "\n";
+        static const std::regex relay("\\./relay ");
+        if (in_python_) commands = std::regex_replace(commands, relay, "python3 relay.py ");
         if (!block.runs_to_its_end()) return start(block.words.at(0), commands);
         run(commands);
         if (!block.words.empty()) run(commands, 1);
@@ -98,7 +113,8 @@ private:
 
     Process::Program shell(const std::string& commands, std::size_t host) const {
         const std::string set_up =
-            "set -e; cd " + home_.string() + "; export ROOT=$PWD PATH=" STAND_INS ":" +
+            "set -e; cd " + home_.string() +
+            "; export ROOT=$PWD PYTHONPATH=" BUILD_FOLDER "/python PATH=$PWD/bin:" STAND_INS ":" +
             std::filesystem::path(QUORATE_EXECUTABLE).parent_path().string() +
             ":$PATH PKG_CONFIG_PATH=$(dirname \"$(find . -name quorate.pc)\")\n";
         blackbox::Arguments arguments;
@@ -169,12 +185,17 @@ private:
         return match[1].str();
     }
 
+    bool in_python_ = false;
     std::filesystem::path home_;
     std::map<std::string, std::unique_ptr<Process>> terminals_;
 };
 
 TEST_F(Tutorial, makes_a_first_group_in_one_program) {
     follow(1);
+}
+
+TEST_F(Tutorial, makes_a_first_group_in_python) {
+    follow_in_python(1);
 }
 
 class TutorialOnTwoHosts : public Tutorial {
@@ -192,6 +213,14 @@ TEST_F(TutorialOnTwoHosts, brings_them_together) {
 
 TEST_F(TutorialOnTwoHosts, gives_them_keys) {
     follow(3);
+}
+
+TEST_F(TutorialOnTwoHosts, brings_them_together_in_python) {
+    follow_in_python(2);
+}
+
+TEST_F(TutorialOnTwoHosts, gives_them_keys_in_python) {
+    follow_in_python(3);
 }
 
 TEST_F(TutorialOnTwoHosts, makes_services_of_them) {
