@@ -11,6 +11,7 @@ void measure_ordered_commit(const Profile& profile, const Report& report);
 void measure_ordered_throughput(const Profile& profile, const Report& report);
 void measure_ordered_durable(const Profile& profile, const Report& report);
 void measure_with_keys(const Profile& profile, const Report& report);
+void measure_python(const Profile& profile, const Report& report);
 void measure_poll_round(const Profile& profile, const Report& report);
 void measure_failover_kill(const Profile& profile, const Report& report);
 void measure_failover_hang(const Profile& profile, const Report& report);

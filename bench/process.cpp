@@ -62,6 +62,16 @@ std::string program_beside(const std::string& name) {
     return path.string();
 }
 
+Process start_python(const std::string& options, std::vector<std::string> arguments) {
+    const auto build = std::filesystem::read_symlink("/proc/self/exe").parent_path().parent_path();
+    // -P: a folder `quorate` in the working directory is not the package.
+    const std::string command =
+        R"(export PYTHONPATH="${PYTHONPATH:+$PYTHONPATH:}$0"; exec python3 -P )" + options +
+        R"( "$@")";
+    arguments.insert(arguments.begin(), {"-c", command, (build / "python").string()});
+    return Process(arguments, "/bin/sh");
+}
+
 Process::Process(const std::vector<std::string>& arguments, const std::string& program) {
     std::signal(SIGPIPE, SIG_IGN);
     const Pipe down = open_pipe();

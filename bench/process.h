@@ -57,4 +57,8 @@ private:
     std::deque<std::string> lines_;
 };
 
+/// The python3 on the PATH, which also finds the package of this executable's build tree. `options`
+/// are words for a shell.
+Process start_python(const std::string& options, std::vector<std::string> arguments = {});
+
 }  // namespace quorate::bench

@@ -87,18 +87,26 @@ private:
     int socket_;
 };
 
+std::int64_t running_ns(const std::filesystem::path& thread) {
+    std::ifstream file(thread / "schedstat");
+    std::int64_t running = 0;
+    if (!(file >> running)) throw Failed("the kernel does not tell about processor time");
+    return running;
+}
+
 }  // namespace
 
 std::int64_t processor_ns(pid_t pid) {
     std::int64_t sum = 0;
     const std::string tasks = "/proc/" + std::to_string(pid) + "/task";
     for (const auto& task : std::filesystem::directory_iterator(tasks)) {
-        std::ifstream file(task.path() / "schedstat");
-        std::int64_t running = 0;
-        if (!(file >> running)) throw Failed("the kernel does not tell about processor time");
-        sum += running;
+        sum += running_ns(task.path());
     }
     return sum;
+}
+
+std::int64_t main_thread_ns(pid_t pid) {
+    return running_ns("/proc/" + std::to_string(pid));
 }
 
 double resident_kib(pid_t pid) {

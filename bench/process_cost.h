@@ -12,6 +12,8 @@ namespace quorate::bench {
 
 /// Processor time of all its threads until now.
 std::int64_t processor_ns(pid_t pid);
+/// The same of its first thread alone.
+std::int64_t main_thread_ns(pid_t pid);
 /// Resident memory, pages shared with other processes included.
 double resident_kib(pid_t pid);
 /// TCP segments with data that were sent to any of these ports, over connections that are open now.

@@ -36,6 +36,8 @@ const Measurement all_measurements[] = {
      "the same in a durable group, with 1, 64 and 1000 outstanding: on disk before they are done",
      measure_ordered_durable},
     {"with-keys", "messages of members that have keys, beside those in clear", measure_with_keys},
+    {"python", "components in Python beside those in C++: messages, commits, events, an idle loop",
+     measure_python},
     {"poll-round", "from a vote's request to its result at all of 5 members", measure_poll_round},
     {"action-lateness", "how late 3 members act at an agreed moment, 1000 times",
      measure_action_lateness},

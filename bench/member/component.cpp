@@ -211,6 +211,19 @@ void Component::echo(std::uint64_t count, std::size_t bytes) {
     WorkerLines::say("samples " + samples.text());
 }
 
+void Component::events(std::uint64_t count, std::size_t bytes) {
+    // await() takes each outcome, and leaves the messages waiting.
+    for (std::uint64_t i = 0; i < count; ++i) {
+        const auto sent =
+            group_.await(group_.send_to_member(group_.id(), make_message(Mark::echo, bytes)));
+        if (!sent) throw Failed("a request was refused: " + sent.error().message);
+    }
+    echoes_ = 0;
+    const std::int64_t begin = monotonic_ns();
+    dispatch_until([&] { return echoes_ == count; });
+    WorkerLines::say("samples " + std::to_string(monotonic_ns() - begin));
+}
+
 void Component::broadcast(std::uint64_t count, std::size_t bytes) {
     progress_.clear();
     for (const MemberInfo& member : group_.members()) progress_[member.id] = 0;

@@ -30,6 +30,7 @@ public:
     // ---- commands: see member_worker.h ----
     void tell_status() const;
     void echo(std::uint64_t count, std::size_t bytes);
+    void events(std::uint64_t count, std::size_t bytes);
     void broadcast(std::uint64_t count, std::size_t bytes);
     void ordered(std::uint64_t outstanding, Duration duration, std::size_t bytes);
     void stream(std::uint64_t outstanding, std::size_t bytes, Duration between,

@@ -38,6 +38,8 @@ std::string_view to_string(MemberMode mode) {
             return "durable";
         case MemberMode::with_keys:
             return "keys";
+        case MemberMode::python:
+            return "python";
     }
     return "usual";
 }
@@ -67,10 +69,7 @@ Ensemble::Ensemble(std::size_t size, const Timing& timing, MemberMode mode)
 }
 
 Process Ensemble::start(std::size_t index) const {
-    std::vector<std::string> arguments = {"bench",
-                                          "--worker",
-                                          "member",
-                                          name_,
+    std::vector<std::string> arguments = {name_,
                                           std::to_string(index),
                                           in_us(timing_.heartbeat),
                                           in_us(timing_.election_min),
@@ -78,6 +77,8 @@ Process Ensemble::start(std::size_t index) const {
                                           in_us(timing_.peer_timeout),
                                           std::string(to_string(mode_))};
     for (const Port port : ports_) arguments.push_back(std::to_string(port));
+    if (mode_ == MemberMode::python) return start_python("-m quorate._bench", arguments);
+    arguments.insert(arguments.begin(), {"bench", "--worker", "member"});
     return Process(arguments);
 }
 

@@ -22,6 +22,7 @@ enum class MemberMode : std::uint8_t {
     clocks_apart,  ///< as on machines whose clocks are hours apart; actions go by the group's own
     durable,       ///< with a data directory each, in /var/tmp: /tmp is memory on many machines
     with_keys,     ///< with a key each, beside each other in that folder; all are let in
+    python,        ///< python/quorate/_bench.py, which knows a few of the commands
 };
 std::string_view to_string(MemberMode mode);
 /// Where the members of that group have their directories or keys.

@@ -23,6 +23,8 @@ void carry_out(const Words& command, Component& component, WorkerLines& lines) {
         component.tell_status();
     } else if (word == "echo") {
         component.echo(number(1), number(2));
+    } else if (word == "events") {
+        component.events(number(1), number(2));
     } else if (word == "broadcast") {
         component.broadcast(number(1), number(2));
     } else if (word == "ordered") {

@@ -5,6 +5,7 @@
 //
 //   status                          status STATE LEADER VOTERS ALIVE LEASE COMMIT_INDEX
 //   echo COUNT BYTES                samples NS…      to the leader and back, one by one
+//   events COUNT BYTES              samples NS       to dispatch so many messages that wait
 //   broadcast COUNT BYTES           elapsed NS       until all have all
 //   ordered OUTSTANDING MS BYTES    ordered COUNT ELAPSED_NS NS…, or, if leadership was lost,
 //   ordered

@@ -1,0 +1,29 @@
+"""quorate bench python: it finds its component, and says so where it can't. The figures' values aren't judged."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+
+def bench(path: Path) -> "subprocess.CompletedProcess[str]":
+    command = [os.environ["QUORATE"], "bench", "python", "--profile", "wan", "--json"]
+    return subprocess.run(command, env=os.environ | {"PATH": str(path)}, capture_output=True, text=True)
+
+
+def test_measures_each_beside_cpp() -> None:
+    done = bench(Path(sys.executable).parent)
+    assert done.returncode == 0, done.stderr
+    figures = [json.loads(line) for line in done.stdout.splitlines()]
+    names = [figure["name"].removeprefix("python/") for figure in figures]
+    assert names == ["echo", "commit", "events", "idle", "idle/thread"]
+    assert all(figure["p50_us"] > 0 and figure["baseline_p50_us"] > 0 for figure in figures)
+    assert figures[4]["p50_us"] < figures[3]["p50_us"], "a thread is a part of its process"
+
+
+def test_says_what_to_install_without_python(tmp_path: Path) -> None:
+    done = bench(tmp_path)
+    assert (done.returncode, done.stdout) == (70, "")
+    (sentence,) = done.stderr.splitlines()
+    assert "install the package python3-quorate" in sentence
