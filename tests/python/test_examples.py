@@ -105,14 +105,12 @@ def test_vote_follows_the_files_and_outlives_its_leader(members: Members, tmp_pa
 
 def test_vote_decides_together_with_a_member_in_cpp(members: Members, tmp_path: Path) -> None:
     anna, _ = voter(members, tmp_path / "anna"), voter(members, tmp_path / "bert")
-    carl = members.in_cpp("--group=consensus.A", "--size=3", "--vote=yes")
+    # Only a leader in Python asks by itself. This one hands leadership on while nothing is typed.
+    carl = members.in_cpp("--group=consensus.A", "--size=3", "--vote=yes", "--component-timeout=100")
     anna.first(r"decision (\d+): yes, 3 yes and 0 no of 3")
 
-    def refused() -> bool:
-        return bool(carl.all(r'.*"event":"vote_result".*"outcome":"(no)".*'))
-
     carl.type("request-vote consensus 20000 set point 0.9")
-    until(refused)
+    carl.first(r'.*"event":"vote_result".*"outcome":"(no)".*')
     anna.first(r"decision (\d+): no, .* of 3")
 
 
