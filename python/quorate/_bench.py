@@ -96,7 +96,8 @@ def main(arguments: list[str]) -> None:
     # Without a buffer, select() knows of every line that wasn't read yet.
     commands = open(sys.stdin.fileno(), "rb", buffering=0, closefd=False)
     with quorate.Coordinator(component=f"bench-{index}", listen=listen, seeds=seeds, beacon="") as coordinator:
-        component = Component(coordinator, coordinator.join_group("bench", instance, size=len(seeds) + 1, timing=timing))
+        group = coordinator.join_group("bench", instance, size=len(seeds) + 1, timing=timing)
+        component = Component(coordinator, group)
         look_again_at = 0
         while True:
             # Looking costs a system call: not each time while messages flow.
