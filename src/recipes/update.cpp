@@ -47,14 +47,16 @@ void add(Registry& registry, const std::string& path, std::int64_t amount,
     const auto sum = std::make_shared<std::optional<std::int64_t>>();
     const auto edit = [sum, amount](const std::string& data) -> std::optional<std::string> {
         *sum = number_in(data);
+        if (*sum && __builtin_add_overflow(**sum, amount, &**sum)) sum->reset();
         if (!*sum) return std::nullopt;
-        **sum += amount;
         return std::to_string(**sum);
     };
     update(registry, path, edit, [sum, path, done](const RequestDone& outcome) {
         if (!done) return;
         if (outcome.error) return done(*outcome.error);
-        if (!*sum) return done(Error{ErrorCode::bad_argument, path + " holds no whole number"});
+        if (!*sum)
+            return done(Error{ErrorCode::bad_argument,
+                              path + " holds no whole number, or the sum takes over 64 bits"});
         done(**sum);
     });
 }

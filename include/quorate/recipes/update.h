@@ -21,7 +21,7 @@ using Edit = std::function<std::optional<std::string>(std::string data)>;
 void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done = {});
 
 /// Adds to a whole number that all share. If the node is missing, the number is 0. `done` is given the sum, or an error:
-/// bad_argument if the node holds something else.
+/// bad_argument if the node holds something else, or the sum doesn't fit.
 void add(Registry& registry, const std::string& path, std::int64_t amount,
          const std::function<void(Result<std::int64_t> sum)>& done = {});
 

@@ -71,6 +71,10 @@ TEST(Update, counts) {
     EXPECT_TRUE(room.await([&] { return refused == ErrorCode::bad_argument; }));
     EXPECT_EQ(registry.find("/text").data(), "seven");
     EXPECT_EQ(registry.find("/text").version(), 0u);
+    refused.reset();
+    add(registry, "/count", INT64_MAX,
+        [&](Result<std::int64_t> sum) { refused = sum.error().code; });
+    EXPECT_TRUE(room.await([&] { return refused == ErrorCode::bad_argument; }));
 }
 
 TEST(Update, counts_each_time_once_while_leaders_change) {
