@@ -152,8 +152,8 @@ class Coordinator(_Closing):
         _native.Coordinator_Coordinator(self, options)
         self._member = options.member()
         self._groups: dict[str, Group] = {}
+        self._pulled: set[str] = set()
         self._longest_sleep = _LONGEST_SLEEP
-        self._some_pull = False
 
     def join_group(
         self,
@@ -187,7 +187,7 @@ class Coordinator(_Closing):
         Returns how many events were handled: 0 after the timeout, after a signal, when events of a pulled group wait,
         and when a handler calls it. A handler's exception is raised here; the other events wait for the next call.
         It is the component's sign of life (component_timeout)."""
-        return _native.dispatch(self, timeout, self._longest_sleep, self._some_pull)
+        return _native.dispatch(self, timeout, self._longest_sleep, bool(self._pulled))
 
     async def dispatch_forever(self) -> None:
         """Runs the handlers in asyncio's loop, until the Coordinator is closed."""
@@ -229,7 +229,7 @@ class Group(_Object):
     def registry(self) -> Registry:
         if self._registry is None:
             made: Registry = _native.Group_registry(self)
-            made._coordinator = self._coordinator
+            made._group = self
             self._registry = self._registry or made
         return self._registry
 
@@ -249,14 +249,14 @@ class Group(_Object):
 
     def pull_events(self) -> None:
         _native.Group_pull_events(self)
-        self._coordinator._some_pull = True
+        self._coordinator._pulled.add(self._name)
 
     def __aiter__(self) -> AsyncIterator[Event]:
         """Pulls this group's events, up to Left, or until the Coordinator is closed."""
         self.pull_events()
-        return self._pulled()
+        return self._events()
 
-    async def _pulled(self) -> AsyncIterator[Event]:
+    async def _events(self) -> AsyncIterator[Event]:
         while not _native.has_ended(self):
             _native.tell_log(self)
             for _ in range(256):  # then other tasks have their turn
@@ -271,7 +271,7 @@ class Group(_Object):
 
 
 class Registry(_Object):
-    _coordinator: Coordinator
+    _group: Group
 
     def find(self, path: str) -> Node:
         """The node as this member knows it; false if there is none. It asks no other member.
@@ -369,7 +369,7 @@ class Lock(_Closing):
 
     def __init__(self, registry: Registry, path: str, options: LockOptions | None = None, **fields: Any) -> None:
         _native.Lock_Lock(self, registry, path, _with(LockOptions, options, fields))
-        self._coordinator, self._path = registry._coordinator, path
+        self._group, self._path = registry._group, path
 
     def on_refused(self, handler: Callable[[Error], object] | None) -> None:
         _native.Lock_on_refused(self, handler)
@@ -383,11 +383,14 @@ class Lock(_Closing):
             self.release()
 
     def _within(self, wait: float) -> Lock:
+        coordinator = self._group._coordinator
+        if self._group._name in coordinator._pulled:
+            raise Error(ErrorCode.bad_argument, "dispatch() tells a pulled group's locks nothing: use on_granted()")
         refusals: list[Error] = []
         _native.Lock_on_refused(self, refusals.append)
         try:
             self.acquire()
-            if not self._coordinator._dispatch_until(lambda: refusals or self.token(), wait):
+            if not coordinator._dispatch_until(lambda: refusals or self.token(), wait):
                 raise Error(ErrorCode.timeout, f"{self._path}: this lock wasn't free in time")
             if refusals:
                 raise refusals[0]
@@ -410,8 +413,8 @@ def lock_within(
 ) -> Lock:
     """Dispatches until the lock is held, but no longer than `wait`. A `with` on the result releases it at its end.
 
-    Errors: timeout, those of Lock.on_refused(), and bad_argument in a handler."""
-    if dispatcher is not registry._coordinator:
+    Errors: timeout, those of Lock.on_refused(), and bad_argument in a handler, or if the group's events are pulled."""
+    if dispatcher is not registry._group._coordinator:
         raise Error(ErrorCode.bad_argument, "the registry is another Coordinator's")
     return Lock(registry, path, options, **fields)._within(wait)
 

@@ -92,7 +92,7 @@ bool Component::enter(Duration patience) {
     const std::thread::id me = std::this_thread::get_id();
     constexpr Duration between_signals = 100ms;
     while (holder_ != me && holder_ != std::thread::id()) {
-        if (patience <= Duration::zero()) return false;
+        if (patience <= Duration::zero() || waits_for_this_thread()) return false;
         patience -= between_signals;
         Waiter waiter;
         waiters_.push_back(&waiter);
@@ -106,6 +106,18 @@ bool Component::enter(Duration patience) {
     holder_ = me;
     ++depth_;
     return true;
+}
+
+bool Component::waits_for_this_thread() const {
+    // No circle is without this thread: each is refused when it would close.
+    return is_in_turn() || std::ranges::any_of(all_components(), [this](const Component* other) {
+               const auto is_holder = [this](const Waiter* each) {
+                   return each->thread == holder_;
+               };
+               return !other->forked_ && other->holder_ != holder_ &&
+                      std::ranges::any_of(other->waiters_, is_holder) &&
+                      other->waits_for_this_thread();
+           });
 }
 
 void Component::leave() {
@@ -166,7 +178,10 @@ Turn::Turn(Need need, std::initializer_list<py::handle> objects) : outer_(innerm
             raise({ErrorCode::bad_argument,
                    "an actuator may only send, and ask its group's queries"});
         }
-        component_->enter();
+        if (!component_->enter()) {
+            raise({ErrorCode::would_block,
+                   "handlers on two threads wait for each other's Coordinator"});
+        }
         if (component_->has_ended()) component_->leave();
         component_->check_open();
     }
@@ -233,9 +248,8 @@ void Handle::close() {
     if (has_ended()) return;
     component_->handles_.erase(number_);
     component_->dropped_.push_back(std::move(object_));
-    if (Component::in_actuator) return;
     const std::shared_ptr<Component> component = component_;
-    component->enter();
+    if (Component::in_actuator || !component->enter()) return;
     std::exchange(component->dropped_, {});  // at once: a view is told no more in this dispatch
     component->leave();
 }

@@ -67,9 +67,11 @@ private:
     struct Waiter;
 
     static std::shared_ptr<Component> make();
-    /// Turns are given in the order of asking. False: it didn't come in time.
+    /// Turns are given in the order of asking. False: it didn't come in time, or never would.
     bool enter(Duration patience = Duration::max());
     void leave();
+    /// Whether whoever has the turn waits for one that this thread has, perhaps through others.
+    bool waits_for_this_thread() const;
     void close(Duration patience = Duration::max());
     void destroy_objects();
     void check_open() const;

@@ -90,7 +90,7 @@ py::object wait(py::handle self, py::handle request, py::handle timeout) {
                              ? object_of<KnownOutcome>(request, "request")
                              : std::make_shared<KnownOutcome>();
     // C++'s await() needs the turn while it sleeps. Other threads get it this often.
-    constexpr Duration longest = std::chrono::milliseconds(10);
+    constexpr Duration longest = std::chrono::milliseconds(2);
     while (true) {
         {
             const Turn turn(Turn::needed, {self});

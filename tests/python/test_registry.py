@@ -83,6 +83,9 @@ def test_a_lock_that_cant_be_had_raises(plant: Plant) -> None:
     anna.send("now")
     with pytest.raises(quorate.Error, match="a handler can't wait"):
         plant.until(lambda: False)
+    anna.pull_events()
+    with pytest.raises(quorate.Error, match="use on_granted"), quorate.Lock(anna.registry(), "/disk"):
+        pass
 
 
 def test_work_that_is_dropped_goes_to_another(plant: Plant) -> None:

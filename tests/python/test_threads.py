@@ -95,6 +95,27 @@ def test_it_may_be_closed_under_threads_that_use_it(plant: Plant) -> None:
     assert done
 
 
+def test_handlers_that_would_wait_for_each_other_are_told(plant: Plant) -> None:
+    anna, bert = plant.found(2)
+    both_inside = threading.Barrier(2, timeout=PATIENCE)
+    found: list[object] = []
+
+    def read(other: quorate.Group) -> None:
+        both_inside.wait()
+        try:
+            found.append(other.registry().find("/").exists())
+        except quorate.Error as error:
+            found.append(error.code)
+
+    anna.on_message(lambda message: read(bert))
+    bert.on_message(lambda message: read(anna))
+    anna.send_ordered("now")
+    with ThreadPoolExecutor() as pool:
+        for each in [pool.submit(until, lambda: len(found) == 2, me) for me in plant.coordinators]:
+            each.result()
+    assert found == ["would_block", True]
+
+
 def test_a_coordinator_that_nobody_refers_to_leaves(plant: Plant) -> None:
     groups = [plant.join(name, 3) for name in ("anna", "bert")]
     carl = quorate.Coordinator(beacon=plant.beacon).join_group("feeder", "A", size=3, timing=CALM)
