@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 import textwrap
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -158,6 +159,17 @@ def test_exit_doesnt_wait_for_a_handler_that_hangs(plant: Plant) -> None:
         """,
     )
     assert child.end() == (0, "", "lost")
+
+
+def test_the_readmes_program_decides(plant: Plant) -> None:
+    program = (Path(__file__).parents[2] / "README.md").read_text().partition("```python")[2].partition("```")[0]
+    command = [sys.executable, "-u", "-c", program.replace("Coordinator()", f"Coordinator(beacon={plant.beacon!r})")]
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as anna, subprocess.Popen(command) as bert:
+        try:
+            assert anna.stdout and b"open breaker 7 yes\n" in anna.stdout
+        finally:
+            anna.kill()
+            bert.kill()
 
 
 def test_members_in_python_and_in_cpp_vote_and_act_together(plant: Plant) -> None:
