@@ -15,10 +15,13 @@ from typing import Any
 import pytest
 
 import quorate
-from members import CALM, PATIENCE, free_beacon, until
-from tooz_suite import CALM_IN_URL
+from members import PATIENCE, free_beacon, until
 
 coordination = pytest.importorskip("tooz.coordination")
+
+# No test needs its leader to stay, and each founding takes an election's time. Nobody is evicted on a busy machine.
+TIMING = quorate.Timing(peer_timeout=5.0)
+TIMING_IN_URL = "peer_timeout_ms=5000"
 
 # It answers each expression on its input with the value.
 PROGRAM = """
@@ -42,6 +45,10 @@ class Process:
         print(expression, file=self.popen.stdin)
         return ast.literal_eval(self.popen.stdout.readline())
 
+    def freeze(self) -> None:
+        self.popen.send_signal(signal.SIGSTOP)
+        os.waitpid(self.popen.pid, os.WUNTRACED)
+
     def kill(self) -> None:
         with self.popen:
             self.popen.kill()
@@ -57,7 +64,7 @@ class Site:
 
     def __init__(self, endings: contextlib.ExitStack) -> None:
         self.beacon = free_beacon()
-        self.url = f"quorate://site.A?beacon={self.beacon}&{CALM_IN_URL}"
+        self.url = f"quorate://site.A?beacon={self.beacon}&{TIMING_IN_URL}"
         self.endings = endings
 
     def here(self, name: str, **options: object) -> Any:
@@ -101,7 +108,8 @@ def test_a_killed_process_gives_up_its_lock_its_lead_and_its_membership(site: Si
     assert not carl.get_lock(b"disk").acquire(blocking=False)
 
 
-def test_without_a_size_a_lock_and_a_lead_outlast_the_process_that_was_the_member(site: Site) -> None:
+def test_without_a_size_a_holder_outlasts_the_member_and_not_its_own_eviction(site: Site) -> None:
+    site.url += "&peer_timeout_ms=2000"
     first = site.elsewhere("first")
     first("me.create_group(b'empty').get()")
     holder = site.elsewhere("holder")
@@ -114,8 +122,7 @@ def test_without_a_size_a_lock_and_a_lead_outlast_the_process_that_was_the_membe
     assert late.get_members(b"empty").get() == set()
 
     # The holder sleeps through the founding, so the new registry doesn't know of it.
-    holder.popen.send_signal(signal.SIGSTOP)
-    os.waitpid(holder.popen.pid, os.WUNTRACED)
+    holder.freeze()
     first.kill()
     assert late.get_lock(b"another").acquire(blocking=PATIENCE)
     lock = late.get_lock(b"disk")
@@ -130,8 +137,14 @@ def test_without_a_size_a_lock_and_a_lead_outlast_the_process_that_was_the_membe
     until(lambda: b"shift" in late.get_groups().get())
     assert late.get_member_capabilities(b"shift", b"holder").get() == b"gpu"
     assert holder("me.run_watchers()") == []
-    assert holder("lock.release()")
-    assert lock.acquire(blocking=False)
+
+    holder.freeze()
+    assert lock.acquire(blocking=PATIENCE) and lock.release()
+    assert late.get_members(b"shift").get() == set()
+    holder.popen.send_signal(signal.SIGCONT)
+    until(lambda: b"holder" in late.get_members(b"shift").get())
+    assert lock.acquire(blocking=PATIENCE) and lock.release()
+    assert holder("lock.is_still_owner(), lock.release()") == (False, False)
 
 
 def test_the_first_of_three_starts_alone_and_decides_nothing(site: Site) -> None:
@@ -150,7 +163,8 @@ def test_the_first_of_three_starts_alone_and_decides_nothing(site: Site) -> None
     others = site.here("bert"), site.here("carl")
     made.get()
     lock = anna.get_lock(b"disk")
-    assert lock.acquire() and lock.is_still_owner()
+    assert lock.acquire()
+    until(lock.is_still_owner)
 
     for other in others:
         other.stop()
@@ -215,7 +229,7 @@ def test_a_forked_child_holds_nothing_of_its_parent(site: Site) -> None:
 
 def test_a_full_group_is_observed_and_another_size_is_refused(site: Site) -> None:
     members = [site.endings.enter_context(quorate.Coordinator(beacon=site.beacon)) for _ in range(2)]
-    groups = [each.join_group("site", "A", size=2, timing=CALM) for each in members]
+    groups = [each.join_group("site", "A", size=2, timing=TIMING) for each in members]
     until(lambda: all(group.size() == 2 for group in groups), *members)
 
     anna = site.here("anna", size=2)
@@ -243,10 +257,10 @@ def test_keys_seeds_and_a_port_that_two_coordinators_name(tmp_path: pathlib.Path
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         address = f"tcp://127.0.0.1:{probe.getsockname()[1]}"
-    site.url = (f"quorate://keys{os.getpid()}?beacon=off&listen={address}&seed={address}&{CALM_IN_URL}"
+    site.url = (f"quorate://keys{os.getpid()}?beacon=off&listen={address}&seed={address}&{TIMING_IN_URL}"
                 f"&key={tmp_path}/key&authorized_keys={tmp_path}&token_file={tmp_path}/token")
     site.here("anna").create_group(b"shift").get()
-    assert site.elsewhere("bert")("me.get_groups().get()") == [b"shift"]
+    assert site.here("bert", role="observer").get_groups().get() == [b"shift"]
 
 
 @pytest.mark.parametrize("rest, sentence", [

@@ -59,6 +59,11 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
             raise coordination.ToozConnectionError(str(error), cause=error) from error
         self._running = Groups(session, self._member_id)
 
+    def stop(self) -> None:
+        """Ends this coordinator's memberships, locks and leads. It doesn't wait for a quorum."""
+        self._joined_groups.clear()  # tooz would leave each by a request, and wait for it
+        super().stop()
+
     def _stop(self) -> None:
         self._session().close()
         self._running = None
@@ -99,7 +104,12 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
 
     def join_group(self, group_id: Id, capabilities: object = b"") -> Result:
         groups, data = self._groups(), utils.dumps(capabilities)
-        return groups.session.submit(lambda deadline: groups.join(deadline, group_id, data))
+
+        def join(deadline: float) -> None:
+            groups.join(deadline, group_id, data)
+            self._joined_groups.add(group_id)
+
+        return groups.session.submit(join)
 
     def update_capabilities(self, group_id: Id, capabilities: object) -> Result:
         groups, data = self._groups(), utils.dumps(capabilities)
@@ -107,7 +117,12 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
 
     def leave_group(self, group_id: Id) -> Result:
         groups = self._groups()
-        return groups.session.submit(lambda deadline: groups.leave(deadline, group_id))
+
+        def leave(deadline: float) -> None:
+            self._joined_groups.discard(group_id)
+            groups.leave(deadline, group_id)
+
+        return groups.session.submit(leave)
 
     def get_members(self, group_id: Id) -> Result:
         groups = self._groups()

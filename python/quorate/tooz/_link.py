@@ -4,6 +4,8 @@ Each coordinator brings a member while the host has a place for one. A further c
 or observes. It brings its member later, when a place is free.
 """
 
+import dataclasses
+import functools
 import logging
 import os
 import threading
@@ -43,8 +45,17 @@ class _Member:
     def join(self) -> quorate.Group:
         self.is_out = False
         settings = self._settings
-        options = self.place.options if self.place else settings.of_observer()
-        return self.coordinator.join_group(settings.type, settings.instance, settings.spec, options)
+        join = functools.partial(self.coordinator.join_group, settings.type, settings.instance, settings.spec)
+        if self.place:
+            return join(self.place.options)
+        if settings.options.role == quorate.Role.observer:
+            try:
+                # A firewall may let in only the port that the URL names.
+                return join(dataclasses.replace(settings.options, data_dir=""))
+            except quorate.Error as error:
+                if error.code != quorate.ErrorCode.cannot_bind:
+                    raise
+        return join(settings.of_observer())
 
     def give_up_place(self) -> None:
         if self.place:

@@ -34,25 +34,29 @@ class Turn:
         session.holdings.add(self)
 
     def take(self, deadline: float, waits: bool) -> bool:
-        """False: the deadline has passed, or another is first and this one doesn't wait, or it has to queue again."""
+        """False: the deadline has passed, it is behind another and doesn't wait, or a former holder comes first."""
         self._lock.acquire()
+
+        def is_behind() -> bool:
+            return not waits and any(not own.has_turn for own in self._in_queue())
 
         def is_decided() -> bool:
             if self._refusal:
                 raise self._refusal
-            if self._closed or self._lock.held():
-                return True
-            return not waits and any(not own.has_turn for own in self._in_queue())
+            return self._closed or self._lock.held() or is_behind()
 
-        if not self.session.holds_by(deadline, is_decided) or self._closed:
-            return False
-        # The mark comes before the last look at the lock. So whoever gets it in a later incarnation sees the mark.
-        incarnation = self._set_mark()
-        granted = self._now()
-        if granted != (incarnation, granted[1]) or not granted[1] or (self._mark and self._mark.is_contested()):
-            return False
-        self._granted = granted
-        return True
+        while self.session.holds_by(deadline, is_decided) and not self._closed and not is_behind():
+            # The mark comes before the last look at the lock. So whoever gets it in a later incarnation sees the mark.
+            marked = self._set_mark()
+            incarnation, token = self._now()
+            if token and incarnation == marked:
+                if self._mark and self._mark.is_contested():
+                    return False
+                self._granted = incarnation, token
+                return True
+            if self._mark:
+                self._mark.close()
+        return False
 
     def is_held(self) -> bool:
         return not self._closed and not self.session.problem() and self._now() == self._granted

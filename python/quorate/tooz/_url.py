@@ -33,9 +33,7 @@ class Settings:
             return host in ("lo", "localhost")
 
     def of_observer(self) -> quorate.MemberOptions:
-        """A port and a directory are the member's, so an observer beside it has neither."""
-        if self.options.role == quorate.Role.observer:
-            return self.options
+        """The port and the directory are another coordinator's."""
         listen = self.options.listen.rpartition(":")[0] + ":0"
         return dataclasses.replace(self.options, role=quorate.Role.observer, listen=listen, advertise="", data_dir="")
 
