@@ -185,7 +185,7 @@ def test_coordinators_that_share_a_member_end_each_by_itself(site: Site) -> None
         waits = pool.submit(anna.get_lock(b"bert/\xff").acquire)
         anna.stop()
         assert isinstance(waits.exception(PATIENCE), coordination.ToozConnectionError)
-    assert bert.get_members("../ü".encode()).get() == {b"bert"}
+    assert bert.get_members_with_capabilities("../ü".encode()).get() == {b"bert": None}
     assert bert.get_lock(b"anna/\xff").acquire(blocking=False)
     assert not bert.get_lock(b"bert/\xff").acquire(blocking=False)
     with pytest.raises(coordination.ToozConnectionError, match="not started"):

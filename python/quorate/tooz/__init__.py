@@ -126,11 +126,21 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
 
     def get_members(self, group_id: Id) -> Result:
         groups = self._groups()
-        return groups.session.submit(lambda deadline: groups.members(deadline, group_id))
+        return groups.session.submit(lambda deadline: set(groups.members(deadline, group_id)))
 
     def get_member_capabilities(self, group_id: Id, member_id: Id) -> Result:
         groups = self._groups()
         return groups.session.submit(lambda deadline: utils.loads(groups.member(deadline, group_id, member_id).data()))
+
+    def get_members_with_capabilities(self, group_id: Id) -> Result:
+        """Of newer versions of tooz. They expect None for a member without any."""
+        groups = self._groups()
+
+        def read(deadline: float) -> dict[bytes, object]:
+            found = {id_: utils.loads(data) for id_, data in groups.members(deadline, group_id).items()}
+            return {id_: None if each == b"" else each for id_, each in found.items()}
+
+        return groups.session.submit(read)
 
     def get_member_info(self, group_id: Id, member_id: Id) -> Result:
         groups = self._groups()

@@ -97,8 +97,10 @@ class Groups:
             self.session.dismiss(deadline, _path(group_id, member_id))
         self.delete(deadline, group_id)
 
-    def members(self, deadline: float, group_id: Id) -> set[bytes]:
-        return {to_id(member.name()) for member in self._group(deadline, group_id).children()}
+    def members(self, deadline: float, group_id: Id) -> dict[bytes, bytes]:
+        """Their capabilities by their ids."""
+        children = self._group(deadline, group_id).children()
+        return {to_id(member.name()): member.data().removeprefix(DISMISSED) for member in children}
 
     def member(self, deadline: float, group_id: Id, member_id: Id) -> quorate.Node:
         member = self._group(deadline, group_id).child(to_name(member_id))
