@@ -32,4 +32,7 @@ foreach(file IN LISTS files)
   # What a sanitizer says goes to the real standard error, not to a file that nobody reads after a crash.
   python_test(${name} -m pytest -q -p no:cacheprovider --capture=sys --tb=short ${file})
 endforeach()
-python_test(passes_toozs_own_tests tooz_suite.py)
+set_tests_properties(Python.tooz PROPERTIES SKIP_RETURN_CODE 5)  # pytest's, where tooz isn't installed
+foreach(size IN ITEMS one three)
+  python_test(passes_toozs_own_tests_with_${size} tooz_suite.py ${size})
+endforeach()
