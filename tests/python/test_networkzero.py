@@ -265,6 +265,22 @@ def test_a_forked_child_is_a_program_of_its_own(room: Room) -> None:
     """)
 
 
+def test_daemon_threads_end_without_a_word(room: Room) -> None:
+    room.run("""
+        threading.excepthook = lambda raised: raised.exc_type is SystemExit or os._exit(1)
+        here, replies = nw0.address(), []
+        def serve():
+            while True:
+                nw0.wait_for_message_from(here, autoreply=True)
+        def ask():
+            while True:
+                replies.append(nw0.send_message_to(here))
+        for work in (serve, ask, ask):
+            threading.Thread(target=work, daemon=True).start()
+        until(lambda: replies)
+    """)
+
+
 def test_ctrl_c_ends_each_wait(room: Room) -> None:
     room.run("""
         signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -329,3 +345,42 @@ def test_by_default_programs_meet_across_their_network_or_without_one(room: Room
     room.start("print(nw0.wait_for_message_from('127.0.0.1:7', autoreply=True))", right)
     room.run("assert nw0.discover_all(0) == []", right, QUORATE_LISTEN="tcp://127.0.0.1:0")
     assert own.line() == "None"
+
+
+def test_a_message_and_a_reply_come_once_over_a_network_that_dropped_out(room: Room, hosts: list[str]) -> None:
+    left, right, _ = hosts
+    counts = """
+        here = nw0.advertise("counter")
+        print(nw0.wait_for_message_from(here))
+        input()
+        for count in (1, 2, 3):
+            nw0.send_reply_to(here, count)
+            nw0.wait_for_message_from(here)
+    """
+    asks = """
+        from concurrent.futures import ThreadPoolExecutor
+        there = nw0.discover("counter")
+        first = ThreadPoolExecutor().submit(nw0.send_message_to, there, "its reply is lost")
+        input()
+        second = nw0.send_message_to(there, "it is lost")
+        print(first.result(), second, nw0.send_message_to(there))
+    """
+    counter, asker = room.start(counts, left), room.start(asks, right)
+    assert counter.line() == "its reply is lost"
+
+    def connections(host: str) -> set[bytes]:
+        table = subprocess.check_output(["ss", "-N", host, "-Htn", "state", "established"])
+        return {b" ".join(row.split()[2:]) for row in table.splitlines()}
+
+    def neighbours(change: str) -> None:
+        for host, other in ((left, "10.9.0.2"), (right, "10.9.0.1")):
+            subprocess.run(["ip", "-n", host, "neighbour", *change.split(), "dev", "cable", other], check=True)
+
+    before = {host: connections(host) for host in (left, right)}
+    neighbours("replace lladdr 02:00:00:00:00:00")  # nobody's: packets vanish
+    counter.go_on()
+    asker.go_on()
+    # What waited in a connection is lost with it.
+    until(lambda: all(had - connections(host) for host, had in before.items()))
+    neighbours("delete")
+    assert asker.line() == "1 2 3"

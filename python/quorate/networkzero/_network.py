@@ -12,6 +12,8 @@ import quorate
 
 from . import core
 
+LONGEST_MESSAGE = 1 << 29
+
 _BROADCAST = "255.255.255.255:17670"
 _LOOPBACK_BROADCAST = "127.255.255.255:17670"
 _SIOCGIFCONF = 0x8912
@@ -87,6 +89,6 @@ def options() -> quorate.CoordinatorOptions:
             authorized_keys=setting("AUTHORIZED_KEYS"),
             token=setting("TOKEN_FILE") and quorate.load_token(setting("TOKEN_FILE")),
         ),
-        link_bytes=1 << 30,
+        link_bytes=2 * LONGEST_MESSAGE,
         mailbox_events=1_000_000,
     )

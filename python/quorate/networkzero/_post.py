@@ -27,6 +27,7 @@ _TIMING = quorate.Timing(heartbeat=0.1, election_min=0.5, election_max=1.0, peer
 _PIECE = 512 << 10
 _PIECE_HEAD = struct.Struct("!QQ")  # where in its letter the piece begins; the letter's length
 _TICK = 0.5
+_ENDING = "this program is ending"
 
 _log = logging.getLogger("quorate.networkzero")
 
@@ -66,11 +67,13 @@ class Post:
 
     def close(self) -> None:
         with self.lock:
-            self._failure = "this program is ending"
+            self._failure = _ENDING
         self._coordinator.close()
 
     def send(self, to: str, head: list[Any], body: bytes = b"", may_be_lost: bool = False) -> None:
         """Under the lock. Never waits."""
+        if len(body) > _network.LONGEST_MESSAGE:
+            raise NetworkZeroError(f"a message has at most {_network.LONGEST_MESSAGE} bytes: send it in parts")
         letter = json.dumps(head).encode() + b"\n" + body
         self._outbox.extend(
             (to, _PIECE_HEAD.pack(at, len(letter)) + letter[at : at + _PIECE], may_be_lost)
@@ -85,6 +88,8 @@ class Post:
         """Under the lock. Waits until `find` returns something true, and returns that; None when the time is over."""
         deadline = time.monotonic() + seconds
         while not (found := find()):
+            if self._failure == _ENDING and threading.current_thread().daemon:
+                raise SystemExit  # ends the thread without a word
             if self._failure:
                 raise NetworkZeroError(self._failure)
             left = deadline - time.monotonic()
@@ -128,11 +133,10 @@ class Post:
                     self.lock.notify_all()
         except Exception as error:
             with self.lock:
-                if not self._failure:
-                    self._fail(f"the group's thread has ended: {error!r}")
+                self._fail(f"the group's thread has ended: {error!r}")
 
     def _fail(self, why: str) -> None:
-        self._failure = why
+        self._failure = self._failure or why
         self.lock.notify_all()
 
     def _met(self, member: str) -> None:

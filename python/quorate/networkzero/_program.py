@@ -28,6 +28,19 @@ _FIRST_NEWS = 0.5  # for readers that start together with their publisher
 _SHORTEST_ADVERT = 2.0  # for programs that start together with one that advertises and ends
 _LONGEST_END = 30.0
 
+# returned: the message was never taken, so it can be sent anew. lost: it may have been.
+_Outcome = Literal["replied", "returned", "lost"]
+
+
+@dataclass
+class _Got:
+    """A message. It is remembered while its sender may ask what became of it."""
+
+    sender: str
+    number: int
+    body: bytes  # the message while it is queued, the reply once there is one
+    state: Literal["queued", "taken", "replied", "forgotten"] = "queued"
+
 
 @dataclass
 class _Served:
@@ -35,8 +48,8 @@ class _Served:
 
     thread: threading.Thread
     places: list[str]
-    messages: deque[tuple[str, int, bytes]] = field(default_factory=deque)  # sender, number, body
-    owed: tuple[str, int] | None = None  # who waits for a reply
+    messages: deque[_Got] = field(default_factory=deque)
+    owed: _Got | None = None  # it waits for its reply
     has_published: bool = False
 
 
@@ -45,8 +58,7 @@ class _Sent:
     """A letter that waits for its reply."""
 
     to: str
-    # returned: it was never taken, so the next listener may have it. lost: nobody knows.
-    outcome: Literal["replied", "returned", "lost"] | None = None
+    outcome: _Outcome | None = None
     reply: bytes = b""
 
 
@@ -77,6 +89,7 @@ class Program:
         self._inboxes: dict[str, _Served] = {}  # by place
         self._followed: set[str] = set()  # see _stand_in()
         self._sent: dict[int, _Sent] = {}
+        self._got: dict[str, dict[int, _Got]] = {}  # by sender and number
         self._numbers = itertools.count()
         self._written_to: set[str] = set()
         self._of_thread = threading.local()
@@ -85,14 +98,17 @@ class Program:
         post.readers |= {
             "hello": self._on_hello,
             "message": self._on_message,
-            "reply": self._on_reply,
+            "reply": lambda sender, body, number: self._settle(sender, number, "replied", body),
+            "returned": lambda sender, body, number: self._settle(sender, number, "returned"),
+            "lost": lambda sender, body, number: self._settle(sender, number, "lost"),
+            "inquiry": self._on_inquiry,
             "news": self._on_news,
             "follows": lambda sender, body, address: self._followed.add(address),
             "ping": lambda sender, body, number: post.send(sender, ["reply", number]),
             "bye": self._on_bye,
         }
         post.on_met.append(self._greet)
-        post.on_left.append(self._give_up_on)
+        post.on_left.append(self._on_left)
         post.start()
 
     def advertise(self, name: str, address: str, ttl: float) -> None:
@@ -110,7 +126,7 @@ class Program:
             number = next(self._numbers)
             sent = self._sent[number] = _Sent(to)
             try:
-                self.post.send(to, ["message", place, number], message)
+                self.post.send(to, ["message", place, number, *self._awaited_from(to)], message)
                 self.post.wait(lambda: sent.outcome, began + seconds - time.monotonic())
             finally:
                 del self._sent[number]
@@ -135,17 +151,19 @@ class Program:
             raise NetworkZeroError(f"a message at {address} waits for its reply: call send_reply_to() first")
         if not self.post.wait(lambda: served.messages and not served.owed and not self._ended, seconds):
             return None
-        sender, number, body = served.messages.popleft()
-        served.owed = (sender, number)
+        got = served.owed = served.messages.popleft()
+        body, got.body, got.state = got.body, b"", "taken"
         return body
 
     def reply(self, address: str, body: bytes) -> None:
         served = self._serve(address)
-        if not served.owed:
+        if not (got := served.owed):
             raise NetworkZeroError(f"no message at {address} waits for a reply: call wait_for_message_from() first")
-        (sender, number), served.owed = served.owed, None
-        self._written_to.add(sender)
-        self.post.send(sender, ["reply", number], body)
+        self.post.send(got.sender, ["reply", got.number], body)
+        served.owed, got.state, got.body = None, "replied", body
+        self._written_to.add(got.sender)
+        if got.sender not in self.directory.programs:
+            got.state, got.body = "forgotten", b""
 
     def _serve(self, address: str) -> _Served:
         if address not in self._served:
@@ -178,28 +196,48 @@ class Program:
             self._served[address] = self._serve(idle[0])
             self.post.send(master, ["follows", address])
 
-    def _on_message(self, sender: str, body: bytes, place: str, number: int) -> None:
-        self._inboxes[place].messages.append((sender, number, body))
+    def _on_message(self, sender: str, body: bytes, place: str, number: int, *awaited: int) -> None:
+        got = _Got(sender, number, body)
+        self._inboxes[place].messages.append(got)
+        earlier = self._got.get(sender, {})
+        self._got[sender] = {each: earlier[each] for each in awaited if each in earlier} | {number: got}
 
-    def _on_reply(self, sender: str, body: bytes, number: int) -> None:
-        if (sent := self._sent.get(number)) and sent.to == sender:
-            sent.outcome, sent.reply = "replied", body
+    def _awaited_from(self, member: str) -> list[int]:
+        return [number for number, sent in self._sent.items() if sent.to == member and not sent.outcome]
+
+    def _settle(self, member: str, number: int, outcome: _Outcome, reply: bytes = b"") -> None:
+        if (sent := self._sent.get(number)) and sent.to == member and not sent.outcome:
+            sent.outcome, sent.reply = outcome, reply
+
+    # ---- letters that may be lost ----
 
     def _greet(self, member: str) -> None:
-        self._give_up_on(member)
         self.post.send(member, ["hello"])
-        self.directory.tell_all_to(member)
+        self._on_hello(member, b"")
 
     def _on_hello(self, sender: str, body: bytes) -> None:
-        # A first hello comes before its sender's facts, so nothing can wait for a reply from there yet.
-        self._give_up_on(sender)
         if not self._ended:
             self.directory.tell_all_to(sender)
+        for number in self._awaited_from(sender):
+            self.post.send(sender, ["inquiry", number])
 
-    def _give_up_on(self, member: str) -> None:
-        for sent in self._sent.values():
-            if sent.to == member and not sent.outcome:
-                sent.outcome = "lost"
+    def _on_inquiry(self, sender: str, body: bytes, number: int) -> None:
+        # Letters keep their order: a message that hasn't come before its inquiry never comes.
+        got = self._got.get(sender, {}).get(number)
+        if not got:
+            self.post.send(sender, ["returned", number])
+        elif got.state == "replied":
+            self.post.send(sender, ["reply", number], got.body)
+        elif got.state == "forgotten":
+            self.post.send(sender, ["lost", number])
+
+    def _on_left(self, member: str) -> None:
+        for number in self._awaited_from(member):
+            self._settle(member, number, "lost")
+        # The numbers stay: it may come back without having missed this program, and must not send them anew.
+        for got in self._got.get(member, {}).values():
+            if got.state == "replied":
+                got.state, got.body = "forgotten", b""
 
     # ---- news ----
 
@@ -262,8 +300,8 @@ class Program:
             self._ended = True
             pings = []
             for member in self.post.others:
-                owed = [served.owed for served in self._served.values() if served.owed]
-                self.post.send(member, ["bye", *(number for sender, number in owed if sender == member)])
+                taken = [got.number for got in self._got.get(member, {}).values() if got.state != "queued"]
+                self.post.send(member, ["bye", *taken])
                 if member in self._written_to:
                     number = next(self._numbers)
                     pings.append(self._sent.setdefault(number, _Sent(member)))
@@ -273,9 +311,9 @@ class Program:
 
     def _on_bye(self, sender: str, body: bytes, *taken: int) -> None:
         self.directory.forget(sender)
-        for number, sent in self._sent.items():
-            if sent.to == sender and not sent.outcome:
-                sent.outcome = "lost" if number in taken else "returned"
+        self._got.pop(sender, None)
+        for number in self._awaited_from(sender):
+            self._settle(sender, number, "lost" if number in taken else "returned")
 
 
 _program: Program | None = None
