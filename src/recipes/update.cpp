@@ -22,14 +22,16 @@ std::optional<std::int64_t> number_in(std::string_view text) {
 
 void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done) {
     const Node node = registry.find(path);
+    // Before the edit: if that awaits something, the node is void.
+    const bool exists = node.exists();
+    const std::uint32_t version = node.version();
     const std::optional<std::string> data = edit(std::string(node.data()));
     if (!data) {
         if (done) done(RequestDone{});
         return;
     }
     // Only over what was edited: so it counts once, though it may be asked for several times.
-    const auto write = [&registry, path, data = *data, exists = node.exists(),
-                        version = node.version()](Completion then) {
+    const auto write = [&registry, path, data = *data, exists, version](Completion then) {
         return exists ? registry.set(path, data, version, std::move(then))
                       : registry.create(path, data, {.make_parents = true}, std::move(then));
     };
