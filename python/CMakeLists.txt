@@ -27,9 +27,6 @@ file(CONFIGURE OUTPUT ${described}/entry_points.txt CONTENT "[tooz.backends]\nqu
 file(GLOB sources CONFIGURE_DEPENDS native/*.cpp)
 Python3_add_library(quorate_python MODULE WITH_SOABI ${sources} ${generated}/generated.cpp ${modules})
 set_target_properties(quorate_python PROPERTIES OUTPUT_NAME _native LIBRARY_OUTPUT_DIRECTORY ${package})
-if(BUILD_SHARED_LIBS)
-  set_target_properties(quorate_python PROPERTIES INSTALL_RPATH $ORIGIN/../../..)  # from lib/python3.N/site-packages
-endif()
 # It is long, and only passes values on.
 set_source_files_properties(${generated}/generated.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -O1)
 target_include_directories(quorate_python PRIVATE ${PROJECT_SOURCE_DIR})
@@ -41,6 +38,9 @@ target_link_options(quorate_python PRIVATE -Wl,--version-script=${generated}/exp
 # quorate_install_python(DESTINATION OPTION...): as install() takes them.
 function(quorate_install_python destination)
   install(TARGETS quorate_python LIBRARY DESTINATION ${destination}/quorate ${ARGN})
-  install(DIRECTORY ${PROJECT_BINARY_DIR}/python/ DESTINATION ${destination} ${ARGN}
-          PATTERN __pycache__ EXCLUDE PATTERN *.so EXCLUDE)
+  # Not the build folder as a whole: it keeps what the sources once had.
+  set(site ${PROJECT_BINARY_DIR}/python)
+  install(FILES ${site}/quorate/__init__.py ${site}/quorate/__init__.pyi DESTINATION ${destination}/quorate ${ARGN})
+  install(DIRECTORY ${PROJECT_SOURCE_DIR}/python/quorate ${site}/quorate-${PROJECT_VERSION}.dist-info
+          DESTINATION ${destination} ${ARGN} PATTERN __pycache__ EXCLUDE)
 endfunction()

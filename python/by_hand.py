@@ -16,8 +16,10 @@ of options may be given as keywords. Any thread may call anything.
 
 from __future__ import annotations
 
+import inspect
 import math
 import os
+import threading
 import time
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -34,6 +36,8 @@ _IdT = TypeVar("_IdT", bound="Id")
 
 # No sleep lasts longer: so long may it take to notice that another thread has closed the Coordinator.
 _LONGEST_SLEEP = 0.1
+# Where the descriptor can't tell when to look again.
+_SHORT_SLEEP = 0.005
 
 
 def _with(kind: Callable[..., _T], given: _T | None, fields: dict[str, Any]) -> _T:
@@ -132,7 +136,7 @@ class _Object:
 
 class _Closing(_Object):
     def close(self) -> None:
-        """Ends it, as C++'s destructor does. So do the end of a `with`, and that of the last reference to it."""
+        """Ends it, as C++'s destructor does. So do the end of a `with`, and its being collected as garbage."""
         _native.close(self)
 
     def __enter__(self: _ObjectT) -> _ObjectT:
@@ -176,7 +180,9 @@ class Coordinator(_Closing):
         if options.component_timeout:
             # Each time that dispatch() wakes up is a sign of life.
             self._longest_sleep = min(self._longest_sleep, options.component_timeout / 4)
-        return self._groups.setdefault(joined._name, joined)
+        joined = self._groups.setdefault(joined._name, joined)
+        joined._was_told_left = False
+        return joined
 
     def get_group(self, type: str, instance: str) -> Group | None:
         return _native.Coordinator_get_group(self, type, instance) and self._groups.get(f"{type}.{instance}")
@@ -191,10 +197,12 @@ class Coordinator(_Closing):
 
     async def dispatch_forever(self) -> None:
         """Runs the handlers in asyncio's loop, until the Coordinator is closed."""
+        import asyncio
+
         while not _native.has_ended(self):
             await _readable(self.descriptor(), self._longest_sleep)
-            if not _native.has_ended(self):
-                self.dispatch()
+            if not _native.has_ended(self) and not self.dispatch() and self._pulled:
+                await asyncio.sleep(_SHORT_SLEEP)  # the descriptor is readable until those events are pulled
 
     def _dispatch_until(self, condition: Callable[[], object], wait: float) -> bool:
         deadline = time.monotonic() + wait
@@ -203,7 +211,7 @@ class Coordinator(_Closing):
                 raise Error(ErrorCode.bad_argument, "a handler can't wait for this: nothing is dispatched meanwhile")
             left = deadline - time.monotonic()
             # Not for long: another thread may dispatch what this one waits for.
-            _native.dispatch(self, min(left, 0.005), self._longest_sleep, True)
+            _native.dispatch(self, min(left, _SHORT_SLEEP), self._longest_sleep, True)
             if left <= 0:
                 return bool(condition())
         return True
@@ -218,6 +226,7 @@ class Group(_Object):
 
     _coordinator: Coordinator
     _name: str
+    _was_told_left: bool
     _registry: Registry | None = None
 
     def __repr__(self) -> str:
@@ -238,6 +247,8 @@ class Group(_Object):
 
         Raises the request's error; unknown_outcome when `timeout` has passed. It runs no handlers: the other events
         wait for dispatch(). The request's `done` is not called, unless the outcome was dispatched meanwhile."""
+        if getattr(request, "_asked", self) is not self:
+            raise Error(ErrorCode.bad_argument, "this request was made in another group")
         return _native.wait(self, request, timeout)
 
     def set_actuator(self, actuator: Callable[[ActionDue], object] | None) -> None:
@@ -245,6 +256,8 @@ class Group(_Object):
 
         It runs on the group's action thread, as soon as that gets the interpreter's lock. It should act and return, and
         may only send and ask the group's queries. Its exception goes to sys.unraisablehook."""
+        if inspect.iscoroutinefunction(actuator):
+            raise TypeError("nobody awaits an actuator: it can't be a coroutine")
         _native.Group_set_actuator(self, actuator)
 
     def pull_events(self) -> None:
@@ -254,20 +267,29 @@ class Group(_Object):
     def __aiter__(self) -> AsyncIterator[Event]:
         """Pulls this group's events, up to Left, or until the Coordinator is closed."""
         self.pull_events()
-        return self._events()
+        return _Events(self)
 
-    async def _events(self) -> AsyncIterator[Event]:
-        while not _native.has_ended(self):
-            _native.tell_log(self)
-            for _ in range(256):  # then other tasks have their turn
-                event = None if _native.has_ended(self) else self.next_event()
-                if event is None:
-                    break
-                yield event
-                if isinstance(event, Left):
-                    return
-            if not _native.has_ended(self):
-                await _readable(self.descriptor(), _LONGEST_SLEEP)
+
+class _Events(AsyncIterator["Event"]):
+    """No generator: that would end for good when a wait for it is cancelled, as by a timeout."""
+
+    def __init__(self, group: Group) -> None:
+        self._group = group
+        self._in_a_row = 0
+
+    async def __anext__(self) -> Event:
+        group = self._group
+        while not _native.has_ended(group) and not group._was_told_left:
+            if self._in_a_row == 0:
+                _native.tell_log(group)
+            self._in_a_row += 1
+            # After so many, other tasks have their turn.
+            if self._in_a_row < 256 and (event := group.next_event()):
+                group._was_told_left = isinstance(event, Left)
+                return event
+            self._in_a_row = 0
+            await _readable(group.descriptor(), _LONGEST_SLEEP)
+        raise StopAsyncIteration
 
 
 class Registry(_Object):
@@ -287,13 +309,13 @@ class Registry(_Object):
     def watch_tree(self, path: str, changed: Callable[[Change], object]) -> View:
         return _native.Registry_watch_tree(self, path, self._placing(changed))
 
-    def _placing(self, changed: Callable[[Change], object]) -> Callable[[Change], None]:
+    def _placing(self, changed: Callable[[Change], object]) -> Callable[[Change], object]:
         if not callable(changed):
             raise TypeError(f"changed must be a function, not {type(changed).__name__}")
 
-        def tell(change: Change) -> None:
+        def tell(change: Change) -> object:
             change.node._at(self, change.path)
-            changed(change)
+            return changed(change)
 
         return tell
 
@@ -340,6 +362,12 @@ class Node(_Object):
         return self._registry.find(f"{self._path.rstrip('/')}/{path.removesuffix('/')}")
 
 
+class Queue(_Closing):
+    def __init__(self, registry: Registry, path: str) -> None:
+        _native.Queue_Queue(self, registry, path)
+        self._group = registry._group  # of its requests
+
+
 class DurationHistogram(_Object):
     def __iter__(self) -> Iterator[int]:
         """The count of each range."""
@@ -362,40 +390,60 @@ class Lock(_Closing):
     """Components take turns: they queue for a path of their group's registry, and one holds the lock at a time.
 
     acquire() returns at once, and on_granted() tells when it is held. `with lock:` dispatches until it is held, and
-    releases it at the end. A holder that is stopped or cut off loses the lock: ask held() just before you act, or
-    change the registry by a Transaction that is held(lock)."""
+    releases it at the end; threads may share one lock so. A holder that is stopped or cut off loses the lock: ask
+    held() just before you act, or change the registry by a Transaction that is held(lock)."""
 
     _refused: Callable[[Error], object] | None = None
 
     def __init__(self, registry: Registry, path: str, options: LockOptions | None = None, **fields: Any) -> None:
         _native.Lock_Lock(self, registry, path, _with(LockOptions, options, fields))
         self._group, self._path = registry._group, path
+        self._inside: dict[str, int] = {}  # the thread that is in its `with`; setdefault() is atomic
 
     def on_refused(self, handler: Callable[[Error], object] | None) -> None:
         _native.Lock_on_refused(self, handler)
         self._refused = handler
 
     def __enter__(self) -> Lock:
-        return self._within(math.inf)
+        me = threading.get_ident()
+        if self._inside.get("thread") == me:
+            raise Error(ErrorCode.bad_argument, f"{self._path}: this thread is in the lock's `with` already")
+        try:
+            self._group._coordinator._dispatch_until(lambda: self._inside.setdefault("thread", me) == me, math.inf)
+            return self._within(math.inf)
+        except BaseException:
+            if self._inside.get("thread") == me:
+                self._inside.clear()
+            raise
 
     def __exit__(self, *exception: object) -> None:
-        if not _native.has_ended(self):
-            self.release()
+        try:
+            if not _native.has_ended(self):
+                self.release()
+        finally:
+            self._inside.clear()
 
     def _within(self, wait: float) -> Lock:
-        coordinator = self._group._coordinator
-        if self._group._name in coordinator._pulled:
+        coordinator, name = self._group._coordinator, self._group._name
+        if name in coordinator._pulled:
             raise Error(ErrorCode.bad_argument, "dispatch() tells a pulled group's locks nothing: use on_granted()")
         refusals: list[Error] = []
+
+        def is_held() -> bool:
+            if refusals:
+                raise refusals[0]
+            if coordinator.get_group(*name.split(".")) is None:
+                raise Error(ErrorCode.left, f"{self._path}: this member has left {name}")
+            return self.held()
+
         _native.Lock_on_refused(self, refusals.append)
         try:
             self.acquire()
-            if not coordinator._dispatch_until(lambda: refusals or self.token(), wait):
+            if not coordinator._dispatch_until(is_held, wait):
                 raise Error(ErrorCode.timeout, f"{self._path}: this lock wasn't free in time")
-            if refusals:
-                raise refusals[0]
         except BaseException:
-            self.__exit__()
+            if not _native.has_ended(self):
+                self.release()
             raise
         finally:
             if not _native.has_ended(self):
@@ -413,12 +461,29 @@ def lock_within(
 ) -> Lock:
     """Dispatches until the lock is held, but no longer than `wait`. A `with` on the result releases it at its end.
 
-    Errors: timeout, those of Lock.on_refused(), and bad_argument in a handler, or if the group's events are pulled."""
+    Errors: timeout, left, those of Lock.on_refused(); bad_argument in a handler, or if the events are pulled."""
     if dispatcher is not registry._group._coordinator:
         raise Error(ErrorCode.bad_argument, "the registry is another Coordinator's")
     return Lock(registry, path, options, **fields)._within(wait)
 
 
-def _discover_2(coordinator: Coordinator, group: Group, name: str, wait: float) -> Advert | None:
-    coordinator._dispatch_until(lambda: discover(group, name), wait)
-    return discover(group, name)
+@overload
+def discover(group: Group, name: str, /) -> Advert | None:
+    """The advert of that name, if this member knows one."""
+
+
+@overload
+def discover(coordinator: Coordinator, group: Group, /, name: str, wait: float) -> Advert | None:
+    """Dispatches until the advert is there. None: it didn't come in time. Not for handlers."""
+
+
+def discover(*given: Any, **named: Any) -> Advert | None:
+    """discover(group, name): the advert of that name, if this member knows one.
+
+    discover(coordinator, group, name, wait): dispatches until it is there, but no longer than `wait`."""
+
+    def waiting(coordinator: Coordinator, group: Group, name: str, wait: float) -> Advert | None:
+        coordinator._dispatch_until(lambda: discover(group, name), wait)
+        return discover(group, name)
+
+    return waiting(*given, **named) if given and isinstance(given[0], Coordinator) else _native.discover_1(*given)

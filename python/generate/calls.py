@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from . import table
-from .headers import Function, Scope
+from .headers import Function, Scope, Variable
 
 
 @dataclass
@@ -26,6 +26,10 @@ class Call:
     @property
     def is_constructor(self) -> bool:
         return not self.function.returns
+
+    def may_be_none(self, handler: Variable) -> bool:
+        """Whether C++ takes an empty function there: as the default, or to remove the one that was set."""
+        return handler.value is not None or self.function.name.startswith(("on_", "set_"))
 
     @property
     def has_self(self) -> bool:

@@ -103,7 +103,12 @@ class NativeWriter:
         given = [(f"given_{each.name}", each.name, self.types.parse(each.type, scope)) for each in function.parameters]
         if call.has_self and not call.is_constructor:
             given.insert(0, ("self", "self", Type(scope.name, (), scope.name)))
-        values, objects, arguments, handles = [], [], [], []
+        values = [
+            f'refuse_none(given_{each.name}, "{each.name}");'
+            for each in function.parameters
+            if self.types.parse(each.type, scope).name == "std::function" and not call.may_be_none(each)
+        ]
+        objects, arguments, handles = [], [], []
         for source, name, type in given:
             self._is_given(type)
             if type.name == "std::function":
@@ -157,7 +162,7 @@ class NativeWriter:
         if call.function.returns == f"{scope.name}&":
             return [f"{expression};", "return py::reinterpret_borrow<py::object>(self);"]
         if "asking.completion()" in arguments:
-            return [f"return asking.asked({expression});"]
+            return [f"return asking.asked(self, {expression});"]
         return [f"return {_converted(call.function.name, expression)};"]
 
 

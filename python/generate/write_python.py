@@ -17,8 +17,9 @@ _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 
 
 def _in_python(comment: str) -> str:
-    """Without the examples in C++."""
-    text = re.sub(r"(?m)^  .*\n", "", comment).replace("::", ".").replace("await()", "wait()")
+    """Without the examples in C++, and without what holds for its threads alone."""
+    text = re.sub(r"(?m)^  .*\n| ?The component's thread\.", "", comment)
+    text = text.replace("::", ".").replace("await()", "wait()")
     return re.sub(r"\bnull\b", "None", re.sub(r"\n{3,}", "\n\n", text)).strip()
 
 
@@ -114,16 +115,16 @@ class PythonWriter:
         for calls in calls_of(scope).values():
             name = "__init__" if calls[0].is_constructor else python_name(calls[0].function.name)
             if not _find(into, name):
-                into += self._overloads(calls, name, into) if calls[1:] else _parsed(self._function(calls[0], name))
+                into += self._overloads(calls, name) if calls[1:] else _parsed(self._function(calls[0], name))
             docs = dict.fromkeys(_in_python(call.function.doc) for call in calls)
             for each in into:
                 if isinstance(each, ast.FunctionDef) and each.name == name:
                     _document(each, "\n\n".join(docs).strip() or self._of_event(calls[0]), depth)
 
-    def _overloads(self, calls: list[Call], name: str, beside: list[ast.stmt]) -> list[ast.stmt]:
-        """Each form is a private function, which by_hand.py may have. The public one tries them in their order."""
+    def _overloads(self, calls: list[Call], name: str) -> list[ast.stmt]:
+        """Each form is a private function. The public one tries them in their order."""
         forms = {f"_{call.native_name}": call for call in calls}
-        texts = [self._function(call, own) for own, call in forms.items() if not _find(beside, own)]
+        texts = [self._function(call, own) for own, call in forms.items()]
         texts += [f"@overload\n{self._head(call, name)} ..." for call in calls]
         has_self = calls[0].has_self
         tried = f"_first_that_fits(({', '.join('self.' * has_self + own for own in forms)}), given, named)"
@@ -153,6 +154,8 @@ class PythonWriter:
             type = self.types.parse(each.type, call.scope)
             of_bytes = each.name in (*table.BYTES, "text")
             text = f"{python_name(each.name)}: {self.types.annotation(type, given=True, of_bytes=of_bytes)}"
+            if type.name == "std::function" and not call.may_be_none(each):
+                text = text.removesuffix(" | None")
             if each is options:
                 text += " | None = None"
             elif each.value:

@@ -153,6 +153,7 @@ void Component::destroy_objects() {
     std::exchange(dropped_, {});
     without_gil([first = std::exchange(first_, nullptr)]() mutable { first.reset(); });
     log_ = std::make_shared<LogBook>();
+    release_dropped();
 }
 
 void Component::check_open() const {
@@ -191,6 +192,7 @@ Turn::Turn(Need need, std::initializer_list<py::handle> objects) : outer_(innerm
 Turn::~Turn() {
     innermost = outer_;
     if (need_ == needed) component_->leave();
+    release_dropped();
 }
 
 // ---- Handle ----

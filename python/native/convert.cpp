@@ -279,8 +279,12 @@ void read(py::handle from, const Group*& group, const char* what) {
 
 Kept read_function(py::handle from, const char* what) {
     if (from.is_none()) return nullptr;
-    if (PyCallable_Check(from.ptr()) == 0) wrong_type(from, what, "a function or None");
+    if (PyCallable_Check(from.ptr()) == 0) wrong_type(from, what, "a function");
     return keep(from);
+}
+
+void refuse_none(py::handle from, const char* what) {
+    if (from.is_none()) wrong_type(from, what, "a function");
 }
 
 void read(py::handle from, LogSink& sink, const char* what) {
@@ -311,7 +315,7 @@ std::function<void(const ActionDue&)> read_actuator(py::handle from) {
         Component::in_actuator = true;  // this thread does nothing else with Python
         const WithGil locked;
         try {
-            call(function.get(), {to_python(due)});
+            run_handler(function, {to_python(due)});
         } catch (py::error_already_set& raised) {
             raised.discard_as_unraisable("an actuator");
         }
@@ -325,9 +329,10 @@ Completion Asking::completion() const {
     };
 }
 
-py::object Asking::asked(const Request& request) const {
+py::object Asking::asked(py::handle of, const Request& request) const {
     py::object made = to_python(request);
     attach(made, outcome_, true);
+    made.attr("_asked") = py::getattr(of, "_group", of);
     return made;
 }
 

@@ -140,6 +140,8 @@ void read(py::handle from, std::function<void(Registration&)>& add, const char* 
 void read(py::handle from, ErrorCode& value, const char* what);  // generated
 /// Null for None.
 Kept read_function(py::handle from, const char* what);
+/// For a function that C++ calls without looking.
+void refuse_none(py::handle from, const char* what);
 /// It runs on the group's action thread.
 std::function<void(const ActionDue&)> read_actuator(py::handle from);
 
@@ -152,7 +154,8 @@ class Asking {
 public:
     explicit Asking(py::handle done) : done_(read_function(done, "done")) {}
     Completion completion() const;
-    py::object asked(const Request& request) const;
+    /// `of`: a Group, or what has one as `_group`.
+    py::object asked(py::handle of, const Request& request) const;
 
 private:
     Kept done_;

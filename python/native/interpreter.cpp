@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <atomic>
+
 namespace quorate::python {
 
 namespace {
@@ -13,6 +15,25 @@ auto or_sleep_for_ever(Step step) {
         return step();
     } catch (...) {
         while (true) pause();
+    }
+}
+
+void release(PyObject* object) {
+    or_sleep_for_ever([object] { Py_DecRef(object); });
+}
+
+/// A list without a mutex, which fork() could leave locked.
+struct Dropped {
+    PyObject* object;
+    Dropped* before;
+};
+std::atomic<Dropped*> last_dropped{nullptr};
+
+void drop(PyObject* object) {
+    if (Py_IsInitialized() == 0) return;
+    if (PyGILState_Check() != 0) return release(object);
+    auto* const dropped = new Dropped{object, last_dropped.load()};
+    while (!last_dropped.compare_exchange_weak(dropped->before, dropped)) {
     }
 }
 
@@ -44,11 +65,17 @@ void check_signals() {
 }
 
 Kept keep(py::handle object) {
-    return {object.inc_ref().ptr(), [](PyObject* kept) {
-                if (Py_IsInitialized() == 0) return;
-                const WithGil locked;
-                or_sleep_for_ever([kept] { Py_DecRef(kept); });
-            }};
+    return {object.inc_ref().ptr(), drop};
+}
+
+void release_dropped() {
+    if (last_dropped.load(std::memory_order_relaxed) == nullptr) return;
+    const py::error_scope raised;
+    for (Dropped* next = last_dropped.exchange(nullptr); next != nullptr;) {
+        const std::unique_ptr<Dropped> each(next);
+        next = each->before;
+        release(each->object);
+    }
 }
 
 }  // namespace quorate::python

@@ -50,8 +50,11 @@ py::object call(py::handle function, std::initializer_list<py::handle> arguments
 /// Runs the handlers of signals that have come. Throws what they raise: KeyboardInterrupt.
 void check_signals();
 
-/// Any thread may copy and drop it, with the lock or without.
+/// Any thread may copy and drop it, with the lock or without. Dropping it never waits for the lock:
+/// the library may hold a mutex then, for which the holder of the lock waits.
 using Kept = std::shared_ptr<PyObject>;
 Kept keep(py::handle object);
+/// Lets go of what was dropped without the lock.
+void release_dropped();
 
 }  // namespace quorate::python

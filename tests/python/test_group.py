@@ -103,7 +103,10 @@ def test_a_wait_that_is_over_leaves_the_outcome_for_later(plant: Plant) -> None:
         ("group.request_vote('x', timeout=math.inf)", quorate.Error, "bad_argument"),
         ("group.request_vote('x', time=1)", TypeError, "'time'"),
         ("group.set_priority(256)", ValueError, "from 0 to 255"),
-        ("group.on_message(7)", TypeError, "must be a function or None"),
+        ("group.on_message(7)", TypeError, "must be a function"),
+        ("quorate.update(group.registry(), '/a', None)", TypeError, "edit must be a function"),
+        ("group.set_actuator(me.dispatch_forever)", TypeError, "can't be a coroutine"),
+        ("group.wait(other.registry().remove('/a'))", quorate.Error, "another group"),
         ("me.join_group('a', 'b', size=-1)", ValueError, "GroupSpec.size must be from 0"),
         ("me.join_group('a', 'b', seeds='tcp://127.0.0.1:1')", TypeError, "seeds must be a list"),
         ("me.leave_group(me)", TypeError, "group must be Group"),
@@ -142,13 +145,15 @@ def test_a_handlers_exception_reaches_dispatch_and_the_other_events_wait(plant: 
 def test_a_coroutine_as_a_handler_is_refused_aloud(plant: Plant) -> None:
     (anna,) = plant.found(1)
 
-    async def hear(message: quorate.Message) -> None:
+    async def hear(told: object) -> None:
         pass
 
     anna.on_message(hear)
     anna.send("1")
     with pytest.raises(TypeError, match="async for"):
         plant.until(lambda: False)
+    with anna.registry().watch("/", hear), pytest.raises(TypeError, match="async for"):
+        quorate.discover(plant.coordinators[0], anna, "nobody", PATIENCE)
 
 
 def test_a_handler_may_close_its_coordinator(plant: Plant) -> None:
@@ -252,3 +257,27 @@ def test_events_come_by_async_for_beside_other_tasks(plant: Plant) -> None:
     events = asyncio.run(asyncio.wait_for(story(), PATIENCE))
     assert isinstance(events[0], quorate.Started) and events[-1] == quorate.Left()
     assert [each.outcome for each in events if isinstance(each, quorate.VoteResult)] == ["yes"]
+
+
+def test_async_for_outlasts_a_timeout_and_waits_without_spinning(plant: Plant, monkeypatch: pytest.MonkeyPatch) -> None:
+    (anna,) = plant.found(1)
+    me, events = plant.coordinators[0], aiter(anna)
+    dispatches: list[int] = []
+    monkeypatch.setattr(me, "dispatch", lambda: dispatches.append(quorate.Coordinator.dispatch(me)))
+
+    async def story() -> quorate.Event:
+        with pytest.raises(TimeoutError):
+            while True:
+                await asyncio.wait_for(anext(events), 0.05)
+        await asyncio.to_thread(anna.wait, anna.send_ordered("waits to be pulled"))
+        began = time.monotonic()
+        with pytest.raises(TimeoutError):
+            await asyncio.wait_for(me.dispatch_forever(), 0.1)
+        assert len(dispatches) < 2 + 1000 * (time.monotonic() - began)
+        while not isinstance(event := await anext(events), quorate.Message):
+            pass
+        me.leave_group(anna)
+        assert [each async for each in anna][-1] == quorate.Left() and not [each async for each in anna]
+        return event
+
+    assert isinstance(asyncio.run(asyncio.wait_for(story(), PATIENCE)), quorate.Message)

@@ -166,7 +166,11 @@ def test_the_readmes_program_decides(plant: Plant) -> None:
     command = [sys.executable, "-u", "-c", program.replace("Coordinator()", f"Coordinator(beacon={plant.beacon!r})")]
     with subprocess.Popen(command, stdout=subprocess.PIPE) as anna, subprocess.Popen(command) as bert:
         try:
-            assert anna.stdout and b"open breaker 7 yes\n" in anna.stdout
+            assert (output := anna.stdout)
+            os.set_blocking(output.fileno(), False)
+            said = b""
+            while b"open breaker 7 yes\n" not in said:
+                said += plant.until(output.read)
         finally:
             anna.kill()
             bert.kill()

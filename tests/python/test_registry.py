@@ -83,6 +83,11 @@ def test_a_lock_that_cant_be_had_raises(plant: Plant) -> None:
     anna.send("now")
     with pytest.raises(quorate.Error, match="a handler can't wait"):
         plant.until(lambda: False)
+    with quorate.Lock(anna.registry(), "/disk") as lock, pytest.raises(quorate.Error, match="already"), lock:
+        pass
+    plant.coordinators[0].leave_group(anna)
+    with pytest.raises(quorate.Error, match="has left"), lock:
+        pass
     anna.pull_events()
     with pytest.raises(quorate.Error, match="use on_granted"), quorate.Lock(anna.registry(), "/disk"):
         pass
@@ -127,6 +132,21 @@ def test_recipes_of_two_members(plant: Plant) -> None:
     plant.until(lambda: told.count("there") == 2)
     plant.until(lambda: sorted(sorted(each.mine()) for each in shards) == [["a"], ["b"]])
     plant.until(lambda: sorted(each.is_mine("key") for each in rings) == [False, True])
+
+
+def test_an_edit_that_waits_is_tried_again_on_what_came_meanwhile(plant: Plant) -> None:
+    (anna,) = plant.found(1)
+    registry = anna.registry()
+    anna.wait(registry.create("/text", "old"))
+
+    def edit(now: bytes) -> bytes:
+        for number in range(5 if now == b"old" else 0):
+            anna.wait(registry.set("/text", str(number)))
+        return now + b" edited"
+
+    outcomes: list[quorate.RequestDone] = []
+    quorate.update(registry, "/text", edit, outcomes.append)
+    assert plant.until(lambda: outcomes)[0].ok() and registry.find("/text").data() == b"4 edited"
 
 
 def test_an_advert_is_discovered(plant: Plant) -> None:

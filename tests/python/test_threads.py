@@ -41,10 +41,12 @@ def test_others_run_and_read_while_one_waits(plant: Plant) -> None:
         dispatching.result(PATIENCE)
 
 
-def test_many_threads_take_turns(plant: Plant) -> None:
+@pytest.mark.parametrize("share_a_lock", [False, True])
+def test_many_threads_take_turns(plant: Plant, share_a_lock: bool) -> None:
     (anna,) = plant.found(1)
     registry = anna.registry()
     anna.wait(registry.create("/count", "0"))
+    shared = quorate.Lock(registry, "/lock")
     inside = []
 
     def hear(message: quorate.Message) -> None:
@@ -54,7 +56,8 @@ def test_many_threads_take_turns(plant: Plant) -> None:
 
     def count() -> None:
         for _ in range(25):
-            with quorate.Lock(registry, "/lock"), registry.watch("/count", lambda change: change.node.children()):
+            lock = shared if share_a_lock else quorate.Lock(registry, "/lock")
+            with lock, registry.watch("/count", lambda change: change.node.children()):
                 anna.send("beside it")
                 anna.wait(registry.set("/count", str(int(registry.find("/count").data()) + 1)), PATIENCE)
 
@@ -107,13 +110,37 @@ def test_handlers_that_would_wait_for_each_other_are_told(plant: Plant) -> None:
         except quorate.Error as error:
             found.append(error.code)
 
+    def dispatch(me: quorate.Coordinator) -> None:
+        until(lambda: len(found) == 2, me)
+
     anna.on_message(lambda message: read(bert))
     bert.on_message(lambda message: read(anna))
     anna.send_ordered("now")
     with ThreadPoolExecutor() as pool:
-        for each in [pool.submit(until, lambda: len(found) == 2, me) for me in plant.coordinators]:
+        for each in [pool.submit(dispatch, me) for me in plant.coordinators]:
             each.result()
     assert found == ["would_block", True]
+
+
+def test_a_group_with_a_log_is_joined_again_while_another_thread_asks(plant: Plant) -> None:
+    def join() -> quorate.Group:
+        return me.join_group("feeder", "A", size=1, log=quorate.LogOptions(sink=lambda line: None))
+
+    def ask() -> None:
+        with pytest.raises(quorate.Error, match="closed"):
+            while True:
+                feeder.spec()
+
+    left: list[quorate.Left] = []
+    with ThreadPoolExecutor() as pool, quorate.Coordinator(beacon=plant.beacon) as me:
+        feeder = join()
+        feeder.on_left(left.append)
+        asking = pool.submit(ask)
+        for _ in range(10):
+            me.leave_group(feeder)
+            until(lambda: left and left.pop(), me)
+            assert join() is feeder
+    asking.result()
 
 
 def test_a_coordinator_that_nobody_refers_to_leaves(plant: Plant) -> None:
