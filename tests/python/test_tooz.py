@@ -147,6 +147,30 @@ def test_without_a_size_a_holder_outlasts_the_member_and_not_its_own_eviction(si
     assert holder("lock.is_still_owner(), lock.release()") == (False, False)
 
 
+def test_a_founding_gives_no_lock_back_that_another_has_had(site: Site) -> None:
+    site.url += "&peer_timeout_ms=2000"
+    member = site.elsewhere("member")
+    member("me.get_groups().get()")
+    holder = site.elsewhere("holder")
+    assert holder("lock.acquire()")
+    holder.freeze()
+    assert member(f"lock.acquire(blocking={PATIENCE})")
+    member.kill()
+    holder.popen.send_signal(signal.SIGCONT)
+    assert site.here("next").get_lock(b"disk").acquire(blocking=PATIENCE)
+    assert holder("lock.is_still_owner(), lock.release()") == (False, False)
+
+
+def test_a_thread_does_not_own_the_turn_of_another(site: Site) -> None:
+    lock = site.here("anna").get_lock(b"disk")
+    assert lock.acquire() and lock.break_()
+    with futures.ThreadPoolExecutor(1) as other:
+        assert other.submit(lock.acquire).result(PATIENCE)
+        until(lambda: bool(other.submit(lock.is_still_owner).result()))
+        assert not lock.is_still_owner() and not lock.release()
+        assert other.submit(lock.release).result()
+
+
 def test_the_first_of_three_starts_alone_and_decides_nothing(site: Site) -> None:
     site.url += "&size=3"
     alone = site.here("anna", timeout=0.1)

@@ -1,7 +1,7 @@
 """What the processes of one host settle without a group: who is a member, and who has a lock from before a founding.
 
 Both are names of abstract Unix sockets. The kernel gives a name to one socket, and frees it when the process ends. The
-names reach as far as the loopback does: through one network namespace. Nobody can connect to these sockets.
+names reach as far as the loopback does: through one network namespace.
 """
 
 import contextlib
@@ -10,6 +10,7 @@ import errno
 import hashlib
 import os
 import pathlib
+import re
 import socket
 import uuid
 import weakref
@@ -37,7 +38,7 @@ def _name(settings: Settings, *parts: object) -> str:
 
 
 def _claim(name: str) -> socket.socket | None:
-    claim = socket.socket(socket.AF_UNIX)
+    claim = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
     _bound.add(claim)
     try:
         claim.bind("\0" + name)
@@ -92,20 +93,38 @@ class Mark:
     """
 
     def __init__(self, settings: Settings, path: str, incarnation: str, shared: bool) -> None:
-        self._lock = "@" + _name(settings, "lock", path)
+        self._lock = _name(settings, "lock", path) + "/"
         self._incarnation = incarnation
         self._shared = shared
-        kind = "shared" if shared else "alone"
-        self._claim = _claim(f"{self._lock[1:]}/{incarnation}/{kind}/{uuid.uuid4().hex}")
+        self._own = f"{incarnation}/{'shared' if shared else 'alone'}/{uuid.uuid4().hex}"
+        claim = _claim(self._lock + self._own)
+        assert claim
+        self._claim = claim
 
-    def is_contested(self) -> bool:
-        """Whether a holder from another incarnation excludes this one."""
-        for rest in pathlib.Path("/proc/net/unix").read_text("latin-1").split(self._lock + "/")[1:]:
-            incarnation, kind, _ = rest.split("/", 2)
-            if incarnation != self._incarnation and not (self._shared and kind == "shared"):
-                return True
-        return False
+    def prevails(self) -> bool:
+        """Call it with the lock. False: a holder from another incarnation excludes this one.
+
+        A holder from this incarnation has lost the lock, and may sleep until the group is gone that knows it. So its
+        mark gets a datagram. If it has moved to a new mark before that, the second look finds it there.
+        """
+        if not (rivals := self._rivals()):
+            return True
+        for rival in rivals:
+            if rival.startswith(self._incarnation):
+                with contextlib.suppress(ConnectionRefusedError, BlockingIOError):
+                    self._claim.sendto(b"!", f"\0{self._lock}{rival}")
+        return all(rival.startswith(self._incarnation) for rival in self._rivals())
+
+    def is_overtaken(self) -> bool:
+        """Whether another has got the lock since."""
+        try:
+            return bool(self._claim.recv(1, socket.MSG_PEEK))
+        except OSError:
+            return False
 
     def close(self) -> None:
-        if self._claim:
-            self._claim.close()
+        self._claim.close()
+
+    def _rivals(self) -> list[str]:
+        marks = re.findall(rf"@{self._lock}(\S+)", pathlib.Path("/proc/net/unix").read_text("latin-1"))
+        return [mark for mark in marks if mark != self._own and not (self._shared and "/shared/" in mark)]

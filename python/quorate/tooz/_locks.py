@@ -50,7 +50,7 @@ class Turn:
             marked = self._set_mark()
             incarnation, token = self._now()
             if token and incarnation == marked:
-                if self._mark and self._mark.is_contested():
+                if self._mark and not self._mark.prevails():
                     return False
                 self._granted = incarnation, token
                 return True
@@ -68,7 +68,7 @@ class Turn:
         assert self._granted
         incarnation, token = self._granted
         if self.session.group.status().incarnation != incarnation:
-            return not self._mark
+            return not self._mark or self._mark.is_overtaken()
         return all(own.token != token for own in self._in_queue())
 
     def close(self) -> None:
@@ -91,19 +91,20 @@ class Turn:
     def _set_mark(self) -> str:
         incarnation = self.session.group.status().incarnation
         if self.session.settings.one_host:
-            former, self._mark = self._mark, Mark(self.session.settings, self.path, incarnation, self.shared)
-            if former:
-                former.close()
+            self._mark = Mark(self.session.settings, self.path, incarnation, self.shared)
         return incarnation
 
     def _granted_again(self, token: int) -> None:
         """Quorate's lock queues again by itself. The turn goes on only if nobody can have had the lock meanwhile."""
         if not self._granted or self._closed:
             return
-        incarnation = self.session.group.status().incarnation
-        if incarnation != self._granted[0] and self._mark:
-            self._granted = self._set_mark(), token
-        elif (incarnation, token) != self._granted:
+        incarnation: str = self.session.group.status().incarnation
+        if incarnation != self._granted[0] and (former := self._mark):
+            with contextlib.closing(former):
+                incarnation = self._set_mark()
+                if not former.is_overtaken():
+                    self._granted = incarnation, token
+        if (incarnation, token) != self._granted:
             self.close()
 
     def _obey_dismissal(self, change: quorate.Change) -> None:
@@ -184,10 +185,9 @@ class Lock(locking.Lock):  # type: ignore[misc]
     def release(self) -> bool:
         """False: it was not acquired, or was lost or broken meanwhile."""
         with self._mutex:
-            if not self._turns:
+            if not (entry := self._callers_turn()):
                 return False
-            own = [each for each in self._turns if each[0] == threading.get_ident()]
-            _, turn = entry = own[-1] if own else self._turns[0]
+            _, turn = entry
             self._turns.remove(entry)
             is_last = all(other is not turn for _, other in self._turns)
         if turn.session.problem():
@@ -201,7 +201,9 @@ class Lock(locking.Lock):  # type: ignore[misc]
 
     def is_still_owner(self) -> bool:
         """Whether it is held for certain, at this moment. It asks nobody."""
-        return any(turn.is_held() for _, turn in list(self._turns))
+        with self._mutex:
+            entry = self._callers_turn()
+        return entry is not None and entry[1].is_held()
 
     def break_(self) -> bool:
         """Takes the lock from all who hold it. False: nobody did."""
@@ -212,3 +214,8 @@ class Lock(locking.Lock):  # type: ignore[misc]
             tokens = {each.token for each in quorate.contenders(session.registry, self._path) if each.has_turn}
             holders = [node for node in session.registry.find(self._path).children() if node.created_at() in tokens]
             return any([session.dismiss(deadline, f"{self._path}/{node.name()}") for node in holders])
+
+    def _callers_turn(self) -> tuple[int, Turn] | None:
+        """The calling thread's last one. A thread that has none speaks for the oldest."""
+        own = [each for each in self._turns if each[0] == threading.get_ident()]
+        return own[-1] if own else self._turns[0] if self._turns else None

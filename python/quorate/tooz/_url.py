@@ -88,9 +88,7 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
         security=quorate.Security(
             secret_key=quorate.load_secret_key(text("key")) if "key" in given else "",
             authorized_keys=text("authorized_keys"),
-            token=quorate.load_token(text("token_file")) if "token_file" in given else ""),
-        # An observer may hold a lock when all members end. With this, their successors wait until it has run out.
-        keeps_lease=True)
+            token=quorate.load_token(text("token_file")) if "token_file" in given else ""))
     type_, dot, instance = url.netloc.partition(".")
     settings = Settings(*((type_, instance) if dot else ("tooz", type_)), spec, options, timeout)
     for problem in (quorate.find_problem(spec), quorate.find_problem(options)):
