@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import signal
 import subprocess
 import sys
 import threading
@@ -299,6 +300,37 @@ def test_timers_and_the_order_of_a_life(plant: Plant) -> None:
     assert len(threads) == 1 and threading.current_thread() not in threads
     with pytest.raises(BuildError, match="on_clok"):
         riaps.start(plant.make(Ticker), timers={"clok": 1})
+
+
+def test_components_may_stop_each_other(plant: Plant) -> None:
+    both = threading.Barrier(2)
+    returned = []
+
+    class Rival(Component):
+        def on_clock(self) -> None:
+            both.wait(PATIENCE)
+            for each in plant.components:
+                riaps.stop(each)
+            returned.append(self)
+
+    for each in plant.make(Rival), plant.make(Rival):
+        riaps.start(each, timers={"clock": 0.001})
+    until(lambda: len(returned) == 2)
+
+
+def test_in_a_forked_child_the_components_of_its_parent_have_stopped(plant: Plant) -> None:
+    component = plant.make(Component)
+    if not (child := os.fork()):
+        try:
+            signal.alarm(int(PATIENCE))
+            with pytest.raises(BuildError, match="has stopped"):
+                riaps.start(component)
+            riaps.wait(component)
+            os._exit(0)
+        finally:
+            os._exit(1)
+    assert os.waitpid(child, 0)[1] == 0
+    riaps.start(component)
 
 
 def test_a_state_machine_follows_its_ports(plant: Plant) -> None:

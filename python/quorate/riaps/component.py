@@ -267,7 +267,8 @@ def _stop_all() -> None:
 def _become_another_actor() -> None:
     global _actor
     _actor = uuid.uuid4()
-    _running.clear()  # their threads stay with the parent
+    while _running:
+        _running.pop().leave_to_parent()
 
 
 os.register_at_fork(after_in_child=_become_another_actor)

@@ -3,6 +3,7 @@
 import logging
 import os
 import select
+import sys
 import threading
 import time
 from collections import deque
@@ -19,6 +20,10 @@ BATCH = 64
 
 # Notified when a loop has ended.
 endings = threading.Condition()
+
+
+class _Thread(threading.Thread):
+    """That of any component."""
 
 
 class Loop:
@@ -39,8 +44,8 @@ class Loop:
         self._jobs: deque[tuple[Callable[[], None], Future[None]]] = deque()
         self._stopping = False
         self._longest_sleep = options.get("component_timeout", 0) / 4 or 3600.0
-        self._bell = open(os.eventfd(0, os.EFD_CLOEXEC), "r+b", buffering=0)
-        self.thread = threading.Thread(target=self._run, name=logger.name, daemon=True)
+        self._bell = open(os.eventfd(0, os.EFD_CLOEXEC), "r+b", buffering=0)  # type: ignore[attr-defined]
+        self.thread = _Thread(target=self._run, name=logger.name, daemon=True)
 
     def join(self, type_: str, instance: str, spec: quorate.GroupSpec) -> quorate.Group:
         """The caller holds the lock until the group is in `groups`."""
@@ -88,13 +93,13 @@ class Loop:
     def wake(self) -> None:
         with self.lock:
             if not self._bell.closed:
-                os.eventfd_write(self._bell.fileno(), 1)
+                self._bell.write((1).to_bytes(8, sys.byteorder))
 
     def stop(self) -> None:
-        """Waits for the end, unless a handler calls it."""
+        """Waits for the end, unless a handler calls it: two components may stop each other."""
         self._stopping = True
         self.wake()
-        if self.thread.is_alive() and threading.current_thread() is not self.thread:
+        if self.thread.is_alive() and not isinstance(threading.current_thread(), _Thread):
             with endings:  # not join(): once Ctrl-C has interrupted that, it takes the thread for ended
                 endings.wait_for(lambda: self.ended)
 
@@ -110,6 +115,12 @@ class Loop:
             self.ended = True
             endings.notify_all()
 
+    def leave_to_parent(self) -> None:
+        """In a forked child, which lacks the thread, and may have got the lock in its hands."""
+        self.lock = threading.RLock()
+        self._stopping = self.ended = True
+        self._bell.close()
+
     def _run(self) -> None:
         waiting = select.poll()
         waiting.register(self.coordinator.descriptor(), select.POLLIN)
@@ -121,7 +132,7 @@ class Loop:
                 due = [moment for timer in self.timers if not self._stopping and (moment := timer()) is not None]
                 sleep = min([self._longest_sleep, *(moment - time.monotonic() for moment in due)])
                 if any(ready == self._bell.fileno() for ready, _ in waiting.poll(max(0.0, sleep) * 1000)):
-                    os.eventfd_read(self._bell.fileno())
+                    self._bell.read(8)
         finally:
             self.call(self._last)
             self.close()
