@@ -190,6 +190,17 @@ def test_a_sender_learns_that_its_receiver_is_lost_with_the_message(room: Room) 
     room.run("for port in (7, 8): raises(nw0.SocketTimedOutError, nw0.send_message_to, f'127.0.0.1:{port}', 'once')")
 
 
+def test_a_receiver_keeps_nothing_of_senders_that_have_ended(room: Room) -> None:
+    receiver = room.start("""
+        here = nw0.advertise("once")
+        nw0.wait_for_message_from(here, autoreply=True)
+        me = nw0._program._program
+        until(lambda: not (me._written_to or me._got or me.post.others))
+    """)
+    room.run("nw0.send_message_to(nw0.discover('once'))")
+    receiver.ends_well()
+
+
 def test_mistakes_are_errors(room: Room) -> None:
     first = room.start("nw0.wait_for_message_from('127.0.0.1:7', 0); print('serves'); input()")
     assert first.line() == "serves"

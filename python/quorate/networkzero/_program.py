@@ -232,6 +232,7 @@ class Program:
             self.post.send(sender, ["lost", number])
 
     def _on_left(self, member: str) -> None:
+        self._written_to &= self.post.others
         for number in self._awaited_from(member):
             self._settle(member, number, "lost")
         # The numbers stay: it may come back without having missed this program, and must not send them anew.
