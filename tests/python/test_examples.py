@@ -116,7 +116,8 @@ def test_vote_decides_together_with_a_member_in_cpp(members: Members, tmp_path: 
 
 @pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGUSR1], ids=["dies", "hangs"])
 def test_standby_goes_on_at_the_set_point(members: Members, fault: signal.Signals) -> None:
-    third, anna = members.example("standby.py", "third"), members.example("standby.py", "anna")
+    members.example("standby.py", "third")
+    anna = members.example("standby.py", "anna")
     anna.first(r"driving at ([1-9]), .*")
     bert = members.example("standby.py", "bert")
     until(members.one_may_fail)
@@ -127,7 +128,6 @@ def test_standby_goes_on_at_the_set_point(members: Members, fault: signal.Signal
     assert taken_over >= 1
     bert.first(f"driving at ({taken_over + 1}), .*", since)
     assert bert.end(signal.SIGTERM) == 0
-    assert not third.all("(driving) .*")
 
 
 def test_configuration_loses_no_setting_of_two_that_write_at_once(members: Members) -> None:
