@@ -117,6 +117,8 @@ class PythonWriter:
             if not _find(into, name):
                 into += self._overloads(calls, name) if calls[1:] else _parsed(self._function(calls[0], name))
             docs = dict.fromkeys(_in_python(call.function.doc) for call in calls)
+            for options in filter(None, map(self._options_of, calls)):
+                docs[f"Keywords are the fields of {self.types.parse(options.type, scope).name}."] = None
             for each in into:
                 if isinstance(each, ast.FunctionDef) and each.name == name:
                     _document(each, "\n\n".join(docs).strip() or self._of_event(calls[0]), depth)
