@@ -85,6 +85,7 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
         beacon_interface=text("beacon_interface"),
         beacon_hops=count("beacon_hops"),
         data_dir=text("data_dir"),
+        kept_entries=50_000,  # With the default, the log takes over 100 MB in each process. The state is small.
         security=quorate.Security(
             secret_key=quorate.load_secret_key(text("key")) if "key" in given else "",
             authorized_keys=text("authorized_keys"),
