@@ -90,7 +90,9 @@ py::handle Class::get() {
 
 py::handle Class::parts() {
     if (parts_ != nullptr) return parts_;
-    const bool is_enum = py::hasattr(get(), "__members__");
+    // Not by hasattr(): an enum answers that in Python, and a Ctrl-C in there would be swallowed.
+    const bool is_enum =
+        PyType_IsSubtype(reinterpret_cast<PyTypeObject*>(get().ptr()), &PyUnicode_Type) != 0;
     const py::object listed = call(reinterpret_cast<PyObject*>(&PyTuple_Type),
                                    {is_enum ? get() : py::handle(py::getattr(get(), "__slots__"))});
     return parts_ = listed.inc_ref().ptr();

@@ -68,6 +68,17 @@ def test_ctrl_c_ends_each_wait(plant: Plant, waiting: str) -> None:
     assert (status, complaints.splitlines()[-1], reason) == (-signal.SIGINT, "KeyboardInterrupt", "left")
 
 
+def test_ctrl_c_is_not_swallowed_while_a_value_is_converted() -> None:
+    program = """
+        import sys, quorate
+        def interrupt(frame, *_):
+            if frame.f_code.co_filename.endswith("enum.py"): raise KeyboardInterrupt
+        sys.settrace(interrupt)
+        quorate.parse_log_levels("info")
+        """
+    assert subprocess.run([sys.executable, "-c", textwrap.dedent(program)]).returncode == -signal.SIGINT
+
+
 def test_a_signals_handler_may_close_it(plant: Plant) -> None:
     child = Child(
         plant,
