@@ -32,7 +32,7 @@ struct CoordinatorOptions {
     /// Shown to the other members: 1 to 64 printable characters. Empty: host name and process id.
     std::string component = {};
     Role role = MemberOptions{}.role;
-    /// With a port other than 0, only one group can listen there: others need options of their own.
+    /// All groups share the port, and need the same keys for that. With port 0 each picks its own.
     std::string listen = MemberOptions{}.listen;
     std::string advertise = {};
     std::vector<std::string> seeds = {};

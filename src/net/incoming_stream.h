@@ -55,6 +55,8 @@ public:
     zmtp::Opening::State state() const { return state_; }
     int socket() const { return socket_.get(); }
     io::ConnectionId id() const { return id_; }
+    /// For another inbox, which numbers its connections itself.
+    void set_id(io::ConnectionId id) { id_ = id; }
     base::Nanos since() const { return since_; }
 
 private:

@@ -25,7 +25,7 @@ std::optional<SocketAddress> address_of_interface(const HostPort& where) {
     return std::nullopt;
 }
 
-std::optional<SocketAddress> find_own_address(const HostPort& where) {
+std::optional<SocketAddress> address_of_host(const HostPort& where) {
     if (where.host == "*") return numeric_address({"0.0.0.0", where.port});
     if (auto digits = numeric_address(where)) return digits;
     if (if_nametoindex(where.host.c_str()) != 0) return address_of_interface(where);
@@ -47,6 +47,11 @@ Error cannot_bind(const Given& given, int error) {
     return cannot_bind(given, std::strerror(error));
 }
 
+Result<SocketAddress> find_own_address(const HostPort& where, const Given& given) {
+    if (auto address = address_of_host(where)) return *address;
+    return cannot_bind(given, "there is no such host or interface");
+}
+
 Result<Fd> listen_on(const std::string& listen) {
     const auto where = base::parse_endpoint(listen);
     if (!where) {
@@ -56,8 +61,8 @@ Result<Fd> listen_on(const std::string& listen) {
 }
 
 Result<Fd> listen_on(const HostPort& where, const Given& given) {
-    const auto address = find_own_address(where);
-    if (!address) return cannot_bind(given, "there is no such host or interface");
+    const auto address = find_own_address(where, given);
+    if (!address) return address.error();
     Fd socket(::socket(address->family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!socket) return cannot_bind(given, errno);
     const int on = 1;

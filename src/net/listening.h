@@ -18,8 +18,11 @@ struct Given {
 Error cannot_bind(const Given& given, const char* why);
 Error cannot_bind(const Given& given, int error);
 
-/// Listens on tcp://HOST:PORT: digits, a name (which is looked up, and blocks), an interface by its
-/// name, or * for all of IPv4. Errors: as above, and bad_argument.
+/// The host: digits, a name (which is looked up, and blocks), an interface by its name, or * for
+/// all of IPv4. Error: cannot_bind.
+Result<SocketAddress> find_own_address(const HostPort& where, const Given& given);
+
+/// Listens on tcp://HOST:PORT, with such a host. Errors: as above, and bad_argument.
 Result<Fd> listen_on(const std::string& listen);
 Result<Fd> listen_on(const HostPort& where, const Given& given);
 

@@ -9,6 +9,7 @@
 #include "io/monotonic_clock.h"
 #include "net/listening.h"
 #include "net/null_mechanism.h"
+#include "wire/bundle.h"
 
 namespace quorate::net {
 
@@ -50,11 +51,15 @@ void set_options(int socket) {
 
 }  // namespace
 
-Result<> StreamInbox::open(const std::string& listen, std::size_t frame_bytes, const Curve* curve) {
-    auto listener = listen_on(listen);
-    if (!listener) return listener.error();
-    listener_ = std::move(*listener);
-    const auto bound = local_address(listener_.get());
+Result<> StreamInbox::open(const std::string& listen, std::size_t frame_bytes, const Curve* curve,
+                           std::unique_ptr<PortShare> share) {
+    share_ = std::move(share);
+    if (!share_) {
+        auto own = listen_on(listen);
+        if (!own) return own.error();
+        listener_ = std::move(*own);
+    }
+    const auto bound = local_address(listener());
     if (!bound) return cannot_bind({listen}, errno);
     bound_endpoint_ = HostPort{bound->host(), bound->port()}.endpoint();
     curve_ = curve;
@@ -66,7 +71,8 @@ Result<> StreamInbox::open(const std::string& listen, std::size_t frame_bytes, c
 
 void StreamInbox::add_to(std::vector<pollfd>& fds, base::Nanos now) {
     first_place_ = fds.size();
-    fds.push_back({now >= accept_at_ ? listener_.get() : -1, POLLIN, 0});
+    fds.push_back({now >= accept_at_ ? listener() : -1, POLLIN, 0});
+    fds.push_back({share_ ? share_->bell() : -1, POLLIN, 0});
     for (const Connection& each : connections_) {
         fds.push_back({each.waits ? -1 : each.stream.socket(), POLLIN, 0});
     }
@@ -112,7 +118,7 @@ void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
                           std::vector<io::TransportEvent>& out) {
     has_more_ = false;
     if (first_place_ >= polled.size()) return;  // nobody has waited since
-    const auto ready = polled.subspan(first_place_ + 1, connections_.size());
+    const auto ready = polled.subspan(first_place_ + first_connection, connections_.size());
     const std::size_t first = place_of_next();
     IncomingStream::Allowance allowance{max, stream_bytes_per_turn, frame_bytes_, dropped_};
     const bool scarce = holds_too_much();
@@ -143,11 +149,12 @@ void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
         has_more_ |= each.stream.has_more();
     }
     close(over, out);
+    if (polled[first_place_ + bell_place].revents != 0) take_passed(out);
     if (curve_ != nullptr && curve_->ring().generation() != generation_) close_revoked(out);
     const base::Nanos now = io::read_monotonic();
     if (now >= look_at_) hang_up_on_the_silent(now, out);
     share_memory(now);
-    if (polled[first_place_].revents != 0) accept_all(now, out);
+    if (polled[first_place_ + listener_place].revents != 0) accept_all(now, out);
     first_place_ = polled.size();
 }
 
@@ -177,18 +184,61 @@ void StreamInbox::close_revoked(std::vector<io::TransportEvent>& out) {
     close(over, out);
 }
 
-/// False: it is over.
+/// False: it is over, or another group has it now.
 bool StreamInbox::read(Connection& connection, std::span<char> scratch,
                        IncomingStream::Allowance& allowance, std::vector<io::TransportEvent>& out) {
     const std::size_t first = out.size();
     const bool goes_on = connection.stream.read(scratch, allowance, out);
-    if (connection.proof == nullptr || !connection.stream.opened()) {
+    if (!connection.stream.opened()) {
         if (!goes_on) tell_why(connection, out);
         return goes_on;
     }
+    if (pass_on(connection, goes_on, first, out)) return false;
+    return let_in(connection, first, out) && goes_on;
+}
+
+/// Whether another group of this port has the connection now, with its frames from `first` on. One
+/// whose group isn't here stays, and is looked at again: that group may be joined yet.
+bool StreamInbox::pass_on(Connection& connection, bool goes_on, std::size_t first,
+                          std::vector<io::TransportEvent>& out) {
+    if (!share_ || connection.own || first == out.size()) return false;
+    const auto bytes_at = [&](std::size_t i) { return std::get<io::FrameArrived>(out[i]).bytes; };
+    const std::string named = wire::group_of(bytes_at(first).view()).value_or("");
+    const PortShare::Whose whose = share_->whose(named);
+    connection.own = whose == PortShare::Whose::own;
+    if (whose != PortShare::Whose::other) return false;
+    std::vector<Payload> frames;
+    for (std::size_t i = first; i < out.size(); ++i) frames.push_back(bytes_at(i));
+    out.resize(first);
+    share_->pass_on(named,
+                    {std::move(connection.stream), connection.proof, std::move(frames), goes_on});
+    return true;
+}
+
+void StreamInbox::take_passed(std::vector<io::TransportEvent>& out) {
+    std::vector<io::ConnectionId> over;
+    for (PassedConnection& passed : share_->take_passed()) {
+        passed.stream.set_id(++last_id_);
+        Connection& connection = connections_.emplace_back(
+            Connection{.stream = std::move(passed.stream), .proof = passed.proof, .own = true});
+        const std::size_t first = out.size();
+        for (Payload& frame : passed.frames) {
+            out.push_back(io::FrameArrived{std::move(frame), last_id_});
+        }
+        if (!let_in(connection, first, out) || !passed.goes_on) over.push_back(last_id_);
+        held_ += connection.stream.held();
+        has_more_ |= connection.stream.has_more();
+    }
+    close(over, out);
+}
+
+/// Of an open connection's frames, from `first` on. False: they are dropped, and it is over.
+bool StreamInbox::let_in(Connection& connection, std::size_t first,
+                         std::vector<io::TransportEvent>& out) {
+    if (connection.proof == nullptr) return true;
     if (keys_->contains(connection.proof->sender())) {
         prove(connection, first, out);
-        return goes_on;
+        return true;
     }
     // It was let in, and is no more.
     dropped_.unknown_key += out.size() - first;
@@ -309,7 +359,7 @@ void StreamInbox::make_room(std::vector<io::TransportEvent>& out) {
 
 void StreamInbox::accept_all(base::Nanos now, std::vector<io::TransportEvent>& out) {
     for (int count = 0; count < accepted_at_once; ++count) {
-        Fd socket(accept4(listener_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+        Fd socket(accept4(listener(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
         if (!socket) {
             const bool none_left =
                 errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;

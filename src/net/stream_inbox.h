@@ -12,15 +12,17 @@
 
 #include "net/curve_mechanism.h"
 #include "net/incoming_stream.h"
+#include "net/shared_port.h"
 #include "quorate/result.h"
 
 namespace quorate::net {
 
 class StreamInbox {
 public:
-    /// `curve`: null for everything in clear; else it must outlive the inbox. Errors: as
-    /// listen_on().
-    Result<> open(const std::string& listen, std::size_t frame_bytes, const Curve* curve);
+    /// `curve`: null for everything in clear; else it must outlive the inbox. `share`: null
+    /// for a port of its own. Errors: as listen_on().
+    Result<> open(const std::string& listen, std::size_t frame_bytes, const Curve* curve,
+                  std::unique_ptr<PortShare> share = {});
     /// Adds what to wait for.
     void add_to(std::vector<pollfd>& fds, base::Nanos now);
     /// There is more to take without any descriptor becoming readable.
@@ -39,12 +41,20 @@ private:
         const CurveListener* proof = nullptr;  ///< of the stream; null: in clear
         std::optional<DeploymentProof> expected = {};
         bool waits = false;  ///< is not read until there is memory for the rest of its frame
+        bool own = false;    ///< at a shared port: it is known to be this group's
     };
+    /// Of what add_to() adds; behind them come the connections.
+    enum Place : std::size_t { listener_place, bell_place, first_connection };
+    int listener() const { return share_ ? share_->listener() : listener_.get(); }
     std::unique_ptr<zmtp::Mechanism> make_mechanism(const CurveListener*& proof);
     bool read(Connection& connection, std::span<char> scratch, IncomingStream::Allowance& allowance,
               std::vector<io::TransportEvent>& out);
     bool read_little(Connection& connection, IncomingStream::Allowance& allowance,
                      std::vector<io::TransportEvent>& out);
+    bool pass_on(Connection& connection, bool goes_on, std::size_t first,
+                 std::vector<io::TransportEvent>& out);
+    void take_passed(std::vector<io::TransportEvent>& out);
+    bool let_in(Connection& connection, std::size_t first, std::vector<io::TransportEvent>& out);
     void prove(Connection& connection, std::size_t first, std::vector<io::TransportEvent>& out);
     void tell_why(const Connection& connection, std::vector<io::TransportEvent>& out) const;
     std::size_t place_of_next() const;
@@ -57,7 +67,8 @@ private:
     void accept_all(base::Nanos now, std::vector<io::TransportEvent>& out);
     void hang_up_on_the_silent(base::Nanos now, std::vector<io::TransportEvent>& out);
 
-    Fd listener_;
+    Fd listener_;  ///< where there is no share
+    std::unique_ptr<PortShare> share_;
     std::string bound_endpoint_;
     std::size_t frame_bytes_ = 0;
     std::vector<Connection> connections_;
@@ -66,7 +77,7 @@ private:
     const Curve* curve_ = nullptr;
     std::shared_ptr<const AuthorizedKeys> keys_;
     std::uint64_t generation_ = 0;  ///< of the keys
-    std::size_t first_place_ = 0;   ///< in what was polled: the listener's, then the streams'
+    std::size_t first_place_ = 0;   ///< in what was polled
     io::ConnectionId next_ = 0;     ///< the one that comes first; 0: whichever does
     bool has_more_ = false;
     base::Nanos accept_at_ = base::long_ago;

@@ -137,7 +137,11 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
     }
     auto impl = std::make_unique<Impl>(options, std::move(curve), std::move(beacon));
     const Curve* keys = impl->curve_.get();
-    auto bound = impl->inbox_.open(options.listen, options.frame_bytes, keys);
+    auto share = options.ports == nullptr
+                     ? std::unique_ptr<PortShare>()
+                     : options.ports->share(options.listen, options.group, options.security);
+    if (!share) return share.error();
+    auto bound = impl->inbox_.open(options.listen, options.frame_bytes, keys, std::move(*share));
     if (!bound) return bound.error();
     if (keys != nullptr) {
         impl->key_watch_ = std::move(key_watch);

@@ -35,6 +35,8 @@
 
 namespace quorate::net {
 
+class SharedPorts;
+
 struct TcpOptions {
     std::string listen = "tcp://127.0.0.1:0";  ///< port 0 picks one
     std::string advertise = {};                ///< empty: what was bound, see advertised.h
@@ -44,6 +46,8 @@ struct TcpOptions {
     base::Nanos redial_after = std::chrono::seconds(1);  ///< as in LinkLimits
     std::size_t frame_bytes = 64 << 20;  ///< longer frames are neither sent nor taken
     Security security = {};              ///< CURVE on every connection; see docs/security.md
+    SharedPorts* ports = nullptr;  ///< where `group` may share its port with others; null: nowhere
+    std::string group = {};
 };
 
 class TcpTransport final : public io::Transport {

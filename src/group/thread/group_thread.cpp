@@ -32,8 +32,11 @@ Result<> check_real_time(const RealTime& wanted) {
     return wanted.lock_memory ? lock_memory() : Result<>(Done{});
 }
 
-net::TcpOptions network_options(const MemberOptions& member, const Timing& timing) {
+net::TcpOptions network_options(const LoopOptions& loop, net::SharedPorts& ports) {
+    const MemberOptions& member = loop.member;
     net::TcpOptions options;
+    options.ports = &ports;
+    options.group = loop.group;
     options.security = member.security;
     options.listen = member.listen;
     options.advertise = member.advertise;
@@ -42,7 +45,7 @@ net::TcpOptions network_options(const MemberOptions& member, const Timing& timin
     options.link_bytes = member.link_bytes;
     // An answer that takes longer than election_min counts for nothing (rule 1).
     options.redial_after = std::clamp<base::Nanos>(
-        timing.election_min, std::chrono::milliseconds(50), options.redial_after);
+        loop.spec.timing.election_min, std::chrono::milliseconds(50), options.redial_after);
     return options;
 }
 
@@ -69,7 +72,7 @@ public:
         auto key_watch = shared.key_watch.get(options.member.security);
         if (!key_watch) return key_watch.error();
         auto opened =
-            net::TcpTransport::open(network_options(options.member, options.spec.timing),
+            net::TcpTransport::open(network_options(options, shared.ports),
                                     shared.beacons.connect(options), std::move(*key_watch));
         if (!opened) return opened.error();
         transport_ = std::move(*opened);

@@ -25,6 +25,7 @@
 #include "group/thread/published.h"
 #include "net/beacon_station.h"
 #include "net/key_watch.h"
+#include "net/shared_port.h"
 #include "quorate/result.h"
 #include "quorate/security.h"
 
@@ -63,6 +64,7 @@ struct Shared {
     std::unique_ptr<InprocContext> inproc = {};  ///< from the first group on
     SharedKeyWatch key_watch;
     SharedBeacons beacons;
+    net::SharedPorts ports;
 };
 
 class GroupThread {
