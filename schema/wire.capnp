@@ -402,6 +402,7 @@ struct Inspect {
   after @5 :Text;               # … the last that was read, if it goes on
   view @6 :UInt64;              # … goes on in what it read with the same number
   parts @7 :List(Log.RegistryPart);  # change
+  polls @8 :Bool;               # with `status`: its polls instead. An older member tells its status
 
   enum Subject { status @0; elections @1; registry @2; change @3; }
 }
@@ -414,6 +415,7 @@ struct Inspection {
     elections @3 :List(Election);
     registry @4 :RegistryPage;
     change @5 :ChangeDone;
+    polls @6 :List(PollRecord);
   }
 }
 
@@ -475,6 +477,9 @@ struct Status {
   members @12 :List(MemberInfo);
   size @13 :UInt32;
   mayFail @14 :UInt32;          # voters that may die now without the group losing its quorum
+  lastLatenessNs @15 :Int64;    # of the member's worker
+  greatestLatenessNs @16 :Int64;
+  diskFull @17 :Bool;
 
   enum State {
     follower @0; candidate @1; leader @2; learner @3; standby @4; observer @5; witness @6; outside @7;
@@ -491,6 +496,44 @@ struct MemberInfo {
   voter @4 :Bool;
   alive @5 :Bool;
   properties @6 :List(Log.Property);
+  endpoint @7 :Text;
+}
+
+struct PollRecord {
+  poll @0 :Log.Id;
+  number @1 :UInt64;            # the log entry that opened it
+  epoch @2 :UInt64;
+  requester @3 :Log.Id;
+  requesterName @4 :Text;
+  topic @5 :Data;               # its beginning
+  topicBytes @6 :UInt32;
+  kind @7 :Log.Voting;
+  subject @8 :Log.Subject;
+  openedNs @9 :Int64;           # CLOCK_REALTIME
+  tookNs @10 :Int64;
+  closed @11 :Bool;
+  outcome @12 :Log.Outcome;     # if it is closed
+  yesVotes @13 :UInt32;
+  noVotes @14 :UInt32;
+  electorate @15 :UInt32;
+  ballots @16 :List(Ballot);
+  atNs @17 :Int64;              # from here on: of actions
+  clock @18 :Log.ActionClock;
+  toleranceNs @19 :Int64;
+  fate @20 :Fate;
+  woke @21 :Bool;
+  latenessNs @22 :Int64;        # if it woke
+  reason @23 :Text;
+
+  enum Fate { none @0; armed @1; done @2; missed @3; cancelled @4; }
+
+  struct Ballot {
+    voter @0 :Log.Id;
+    voterName @1 :Text;
+    answer @2 :Answer;
+
+    enum Answer { none @0; yes @1; no @2; unsynchronised @3; gone @4; }
+  }
 }
 
 struct Election {

@@ -65,6 +65,7 @@ struct MemberInfo {
     bool voter = false;  ///< holds a seat
     bool alive = true;   ///< heard lately, as far as this member can tell
     std::vector<Property> properties = {};  ///< sorted by name
+    std::string endpoint = {};  ///< where the others reach it; empty if an older member tells it to an Inspector
     bool operator==(const MemberInfo&) const = default;
 };
 
@@ -295,6 +296,7 @@ struct GroupStatus {
     /// With `lease`: it doesn't run out before this time. Each heartbeat moves that on. Handing leadership
     /// on ends it sooner (but see MemberOptions::keeps_lease), and so does a suspension of the machine.
     std::chrono::steady_clock::time_point lease_until = {};
+    bool disk_full = false;  ///< DiskState::full: this member takes no part in decisions
     bool operator==(const GroupStatus&) const = default;
 };
 

@@ -6,6 +6,8 @@
 //   auto answer = (*inspector)->status();
 //   if (answer) std::cout << answer->group << ": " << to_string(answer->status.state) << '\n';
 //
+//   auto found = quorate::Inspector::open({.group = "plant.A"});   // finds a member by itself
+//
 // Links between members are one-way, so the member dials back: it must be able to reach the address
 // in `listen`. A member answers questions in their turn, beside its other work.
 #pragma once
@@ -16,6 +18,7 @@
 
 #include "quorate/elections.h"
 #include "quorate/events.h"
+#include "quorate/polls.h"
 #include "quorate/registry.h"
 #include "quorate/result.h"
 #include "quorate/security.h"
@@ -24,11 +27,20 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 struct InspectorOptions {
-    std::string endpoint;  ///< of the member: tcp://HOST:PORT, where it listens
+    /// Of the member: tcp://HOST:PORT, where it listens. Empty: a member of `group` is looked for.
+    std::string endpoint = {};
     /// Where to hear the answer. Empty: the address of this machine that leads to the member.
     std::string listen = {};
     Duration timeout = std::chrono::seconds(2);  ///< for each answer
     Security security = {};  ///< if members have keys: a key that they let in, their public keys, and the token
+    /// TYPE.INSTANCE. Empty: whichever answers; where groups share the port, that is the oldest one.
+    std::string group = {};
+    /// Without `endpoint`: where members announce themselves, as in MemberOptions. Empty: not by the beacon.
+    std::string beacon = MemberOptions{}.beacon;
+    std::string beacon_interface = {};    ///< as in MemberOptions
+    std::vector<std::string> seeds = {};  ///< without `endpoint`: where members may be
+    /// How long to look for members at most. A calm member announces itself once a second, in a large group every three.
+    Duration search_time = std::chrono::milliseconds(3500);
 };
 
 /// What a member answered.
@@ -42,6 +54,12 @@ struct InspectedElections {
     std::string name;
     MemberId id;
     std::vector<ElectionRecord> elections;  ///< oldest first
+};
+struct InspectedPolls {
+    std::string group;
+    std::string name;
+    MemberId id;
+    std::vector<PollRecord> polls;  ///< oldest first
 };
 
 /// A node of a group's registry (registry.h), as a member knows it.
@@ -68,16 +86,21 @@ struct InspectedRegistry {
 /// One thread at a time.
 class Inspector {
 public:
-    /// Binds; asks nobody yet. Errors: bad_argument, cannot_bind.
+    /// Binds, and asks nobody yet. Without an endpoint it blocks until it has found a member of the group, and
+    /// after no_answer the next question looks for one anew. Errors: bad_argument, cannot_bind, no_answer.
     static Result<std::unique_ptr<Inspector>> open(const InspectorOptions& options);
     ~Inspector();
     Inspector(const Inspector&) = delete;
     Inspector& operator=(const Inspector&) = delete;
 
+    std::string endpoint() const;  ///< of the member that it asks
+
     // Block until the answer comes; at most for the timeout.
     // Error: no_answer, with a sentence that says what is known of the reason.
     Result<InspectedStatus> status();  ///< its Group::status()
     Result<InspectedElections> elections();  ///< its Group::elections()
+    /// The latest votes and timed actions that it knows, open ones too. A member of an older build tells of none.
+    Result<InspectedPolls> polls();
 
     /// The node at `path` and `levels` levels below it, as they were at one moment: each after its parent, and sorted by
     /// name. Empty: there is no such node. Further errors: not_coordinated, no_quorum (the member is in no group yet),

@@ -38,6 +38,7 @@ WAITING = {
     "Inspector::change",
     "Inspector::elections",
     "Inspector::open",
+    "Inspector::polls",
     "Inspector::registry",
     "Inspector::status",
     "MetricsServer::start",

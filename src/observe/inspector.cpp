@@ -65,6 +65,7 @@ public:
         return Done{};
     }
 
+    const std::string& endpoint() const { return options_.endpoint; }
     bool in_child() const { return fork_.in_child(); }
 
     struct Answer {
@@ -91,6 +92,7 @@ private:
 
 void Inspector::Impl::send_question(const wire::Inspect& question) {
     wire::Frame frame;
+    frame.header.group = options_.group;
     frame.header.sender = self_;
     frame.body = question;
     (void)transport_->send(options_.endpoint, wire::encode(frame));
@@ -206,6 +208,10 @@ Inspector::~Inspector() {
     if (impl_->in_child()) io::leave_to_parent(std::move(impl_));
 }
 
+std::string Inspector::endpoint() const {
+    return impl_->endpoint();
+}
+
 namespace {
 /// Whoever answers a question with the answer to another is no member of ours.
 Error wrong_answer() {
@@ -229,6 +235,19 @@ Result<InspectedElections> Inspector::elections() {
     if (elections == nullptr) return wrong_answer();
     return InspectedElections{std::string(answer->from.group), answer->said.name,
                               answer->from.sender, std::move(*elections)};
+}
+
+Result<InspectedPolls> Inspector::polls() {
+    auto answer = impl_->ask({.subject = wire::Inspect::Subject::polls, .reply_to = {}});
+    if (!answer) return answer.error();
+    InspectedPolls told{
+        std::string(answer->from.group), answer->said.name, answer->from.sender, {}};
+    // An older member doesn't know the question.
+    if (std::holds_alternative<GroupStatus>(answer->said.answer)) return told;
+    auto* polls = std::get_if<std::vector<PollRecord>>(&answer->said.answer);
+    if (polls == nullptr) return wrong_answer();
+    told.polls = std::move(*polls);
+    return told;
 }
 
 Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint32_t levels) {

@@ -371,7 +371,9 @@ struct Writer {
     void operator()(const Inspect& m) {
         auto to = body.initInspect();
         to.setNonce(m.nonce);
-        to.setSubject(to_schema<capn::Inspect::Subject>(m.subject));
+        const bool polls = m.subject == Inspect::Subject::polls;
+        to.setPolls(polls);
+        if (!polls) to.setSubject(to_schema<capn::Inspect::Subject>(m.subject));
         to.setReplyTo(as_text(m.reply_to));
         to.setPath(as_text(m.path));
         to.setLevels(m.levels);

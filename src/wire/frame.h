@@ -15,6 +15,7 @@
 #include "consensus/state_machine.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
+#include "quorate/polls.h"
 #include "raft/messages.h"
 #include "registry/changes.h"
 #include "registry/path.h"
@@ -250,7 +251,8 @@ struct Inspect {
         status,
         elections,
         registry,
-        change
+        change,
+        polls  ///< an older member takes it for `status`
     } subject = Subject::status;
     std::uint64_t nonce = 0;  ///< comes back
     std::string reply_to;     ///< an endpoint
@@ -285,7 +287,9 @@ struct RegistryPage {
 struct Inspection {
     std::uint64_t nonce = 0;
     std::string name;  ///< of the member that answers; its id is the header's sender
-    std::variant<GroupStatus, std::vector<ElectionRecord>, RegistryPage, RequestDone> answer;
+    std::variant<GroupStatus, std::vector<ElectionRecord>, RegistryPage, RequestDone,
+                 std::vector<PollRecord>>
+        answer;
 };
 
 using Body = std::variant<Hello, HelloReply, FoundingProposal, FoundingAck, FoundingDone,

@@ -17,6 +17,9 @@ std::string required_name(capnp::Text::Reader source) {
 Inspect FrameReader::inspect(capn::Inspect::Reader source) const {
     Inspect read{enumerator(source.getSubject(), Inspect::Subject::change), source.getNonce(),
                  endpoint(source.getReplyTo())};
+    if (read.subject == Inspect::Subject::status && source.getPolls()) {
+        read.subject = Inspect::Subject::polls;
+    }
     if (read.subject == Inspect::Subject::change) {
         require(consensus::read_parts(source.getParts(), Payload({}, owner_), read.parts),
                 "no parts of a transaction");
@@ -51,6 +54,13 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
         case capn::Inspection::CHANGE:
             read.answer = change_done(source.getChange());
             return read;
+        case capn::Inspection::POLLS: {
+            std::vector<PollRecord> polls;
+            require(source.getPolls().size() <= kept_polls, "too many polls");
+            for (const auto each : source.getPolls()) polls.push_back(poll_record(each));
+            read.answer = std::move(polls);
+            return read;
+        }
     }
     throw Bad{"an unknown kind of answer"};
 }
@@ -69,12 +79,48 @@ GroupStatus FrameReader::status(capn::Status::Reader source) const {
     read.lease = source.getLease();
     read.endpoint = endpoint_or_none(source.getEndpoint());
     read.beacon_problem = sentence(source.getBeaconProblem());
+    read.loop_lateness = {time(source.getLastLatenessNs()), time(source.getGreatestLatenessNs())};
+    read.disk_full = source.getDiskFull();
     require(source.getMembers().size() <= limits_.members, "too many members");
     for (const auto member : source.getMembers()) {
         read.members.push_back({some_id<MemberId>(member.getId()), required_name(member.getName()),
                                 enumerator(member.getRole(), Role::witness), member.getVoter(),
-                                member.getAlive(), properties(member.getProperties())});
+                                member.getAlive(), properties(member.getProperties()),
+                                endpoint_or_none(member.getEndpoint())});
     }
+    return read;
+}
+
+PollRecord FrameReader::poll_record(capn::PollRecord::Reader source) const {
+    PollRecord read;
+    read.poll = some_id<PollId>(source.getPoll());
+    read.number = source.getNumber();
+    read.epoch = sound_epoch(source.getEpoch());
+    read.requester = consensus::read_id<MemberId>(source.getRequester());
+    read.requester_name = name_or_none(source.getRequesterName());
+    require(source.getTopic().size() <= kept_topic_bytes, "too long a topic");
+    read.topic = std::string(consensus::view(source.getTopic()));
+    read.topic_bytes = source.getTopicBytes();
+    read.kind = enumerator(source.getKind(), Voting::consensus);
+    read.subject = enumerator(source.getSubject(), Subject::action);
+    read.opened_ns = time(source.getOpenedNs()).count();
+    read.took = time(source.getTookNs());
+    if (source.getClosed()) read.outcome = enumerator(source.getOutcome(), Outcome::lost);
+    read.yes_votes = source.getYesVotes();
+    read.no_votes = source.getNoVotes();
+    read.electorate = source.getElectorate();
+    require(source.getBallots().size() <= kept_ballots, "too many ballots");
+    for (const auto each : source.getBallots()) {
+        read.ballots.push_back({some_id<MemberId>(each.getVoter()),
+                                name_or_none(each.getVoterName()),
+                                enumerator(each.getAnswer(), PollAnswer::gone)});
+    }
+    read.at = time(source.getAtNs());
+    read.clock = enumerator(source.getClock(), ActionClock::group);
+    read.tolerance = time(source.getToleranceNs());
+    read.fate = enumerator(source.getFate(), ActionFate::cancelled);
+    if (source.getWoke()) read.lateness = Duration{source.getLatenessNs()};
+    read.reason = sentence(source.getReason());
     return read;
 }
 

@@ -15,10 +15,12 @@ using consensus::to_schema;
 using consensus::write_id;
 
 // An upper bound each, the struct's own fields and its list's place included.
-constexpr std::size_t status_words = 24;
-constexpr std::size_t member_words = 6;
+constexpr std::size_t status_words = 28;
+constexpr std::size_t member_words = 7;
 constexpr std::size_t election_words = 20;
 constexpr std::size_t vote_words = 12;
+constexpr std::size_t poll_words = 28;
+constexpr std::size_t ballot_words = 6;
 
 std::size_t words_of(const std::string& text) {
     return text.size() / 8 + 2;
@@ -29,7 +31,8 @@ struct MeasureAnswer {
         std::size_t words =
             status_words + words_of(status.endpoint) + words_of(status.beacon_problem);
         for (const MemberInfo& member : status.members) {
-            words += member_words + words_of(member.name) + consensus::words_of(member.properties);
+            words += member_words + words_of(member.name) + words_of(member.endpoint) +
+                     consensus::words_of(member.properties);
         }
         return words;
     }
@@ -40,6 +43,17 @@ struct MeasureAnswer {
                      words_of(election.previous_leader_name);
             for (const ElectionVote& vote : election.votes) {
                 words += vote_words + words_of(vote.voter_name);
+            }
+        }
+        return words;
+    }
+    std::size_t operator()(const std::vector<PollRecord>& polls) const {
+        std::size_t words = 2;
+        for (const PollRecord& poll : polls) {
+            words += poll_words + words_of(poll.requester_name) + words_of(poll.topic) +
+                     words_of(poll.reason);
+            for (const PollBallot& ballot : poll.ballots) {
+                words += ballot_words + words_of(ballot.voter_name);
             }
         }
         return words;
@@ -61,6 +75,9 @@ void write(capn::Status::Builder to, const GroupStatus& status) {
     to.setLease(status.lease);
     to.setEndpoint(as_text(status.endpoint));
     to.setBeaconProblem(as_text(status.beacon_problem));
+    to.setLastLatenessNs(status.loop_lateness.last.count());
+    to.setGreatestLatenessNs(status.loop_lateness.greatest.count());
+    to.setDiskFull(status.disk_full);
     auto members = to.initMembers(count_of(status.members.size()));
     for (unsigned i = 0; i < status.members.size(); ++i) {
         const MemberInfo& member = status.members[i];
@@ -69,6 +86,7 @@ void write(capn::Status::Builder to, const GroupStatus& status) {
         members[i].setRole(to_schema<log::Role>(member.role));
         members[i].setVoter(member.voter);
         members[i].setAlive(member.alive);
+        members[i].setEndpoint(as_text(member.endpoint));
         if (member.properties.empty()) continue;
         consensus::write_properties(members[i].initProperties(count_of(member.properties.size())),
                                     member.properties);
@@ -102,6 +120,39 @@ void write(capn::Election::Builder to, const ElectionRecord& election) {
     for (unsigned i = 0; i < election.votes.size(); ++i) write(votes[i], election.votes[i]);
 }
 
+void write(capn::PollRecord::Builder to, const PollRecord& poll) {
+    write_id(to.initPoll(), poll.poll);
+    to.setNumber(poll.number);
+    to.setEpoch(poll.epoch);
+    write_id(to.initRequester(), poll.requester);
+    to.setRequesterName(as_text(poll.requester_name));
+    to.setTopic(consensus::as_data(poll.topic));
+    to.setTopicBytes(poll.topic_bytes);
+    to.setKind(to_schema<log::Voting>(poll.kind));
+    to.setSubject(to_schema<log::Subject>(poll.subject));
+    to.setOpenedNs(poll.opened_ns);
+    to.setTookNs(poll.took.count());
+    to.setClosed(poll.outcome.has_value());
+    if (poll.outcome) to.setOutcome(to_schema<log::Outcome>(*poll.outcome));
+    to.setYesVotes(poll.yes_votes);
+    to.setNoVotes(poll.no_votes);
+    to.setElectorate(poll.electorate);
+    auto ballots = to.initBallots(count_of(poll.ballots.size()));
+    for (unsigned i = 0; i < poll.ballots.size(); ++i) {
+        const PollBallot& ballot = poll.ballots[i];
+        write_id(ballots[i].initVoter(), ballot.voter);
+        ballots[i].setVoterName(as_text(ballot.voter_name));
+        ballots[i].setAnswer(to_schema<capn::PollRecord::Ballot::Answer>(ballot.answer));
+    }
+    to.setAtNs(poll.at.count());
+    to.setClock(to_schema<log::ActionClock>(poll.clock));
+    to.setToleranceNs(poll.tolerance.count());
+    to.setFate(to_schema<capn::PollRecord::Fate>(poll.fate));
+    to.setWoke(poll.lateness.has_value());
+    if (poll.lateness) to.setLatenessNs(poll.lateness->count());
+    to.setReason(as_text(poll.reason));
+}
+
 struct AnswerWriter {
     capn::Inspection::Builder to;
 
@@ -109,6 +160,10 @@ struct AnswerWriter {
     void operator()(const std::vector<ElectionRecord>& elections) {
         auto list = to.initElections(count_of(elections.size()));
         for (unsigned i = 0; i < elections.size(); ++i) write(list[i], elections[i]);
+    }
+    void operator()(const std::vector<PollRecord>& polls) {
+        auto list = to.initPolls(count_of(polls.size()));
+        for (unsigned i = 0; i < polls.size(); ++i) write(list[i], polls[i]);
     }
     void operator()(const RegistryPage& page) { write_page(to.initRegistry(), page); }
     void operator()(const RequestDone& done) { write_change(to.initChange(), done); }

@@ -65,6 +65,7 @@ void Inspections::on_turn() {
 void Inspections::take_up(const Waiting& next) {
     const auto& [from, question, bytes] = next;
     switch (question.subject) {
+        case wire::Inspect::Subject::polls:
         case wire::Inspect::Subject::status:
             free_at_ += share * (group_.roster().size() * per_node);
             return answer(from.sender, question.reply_to, question.nonce, status_());

@@ -55,6 +55,7 @@ void StatusBoard::write(GroupStatus& status) const {
         member->voter = raft && raft->configuration().is_voter(record.id);
         member->alive = watch_.is_alive(record.id);
         member->properties = record.properties;
+        member->endpoint = record.endpoint;
         ++member;
     }
 }
