@@ -18,6 +18,16 @@ if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # Several sources as one look like headers of a source to it.
   target_compile_options(quorate_flags INTERFACE -Wno-subobject-linkage)
 endif()
+if(CMAKE_SIZEOF_VOID_P EQUAL 4)
+  # Files of more than 2 GiB, and times after 2038. The public headers have neither off_t nor time_t, so programs needn't
+  # do the same. Inline functions of the standard library have: a project that compiles these sources with its own
+  # chooses its time_t for both.
+  target_compile_definitions(quorate_flags INTERFACE _FILE_OFFSET_BITS=64 $<$<BOOL:${PROJECT_IS_TOP_LEVEL}>:_TIME_BITS=64>)
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "^(arm|aarch64)")
+  # Notes on how g++ 7 and 10 changed the passing of arguments.
+  target_compile_options(quorate_flags INTERFACE -Wno-psabi)
+endif()
 if(QUORATE_SANITIZE)
   target_compile_options(quorate_flags INTERFACE -fsanitize=${QUORATE_SANITIZE}
                                                  -fno-omit-frame-pointer)
