@@ -72,6 +72,13 @@ struct GroupSpec {
   }
 }
 
+struct Timing {
+  heartbeatNs @0 :Int64;
+  electionMinNs @1 :Int64;
+  electionMaxNs @2 :Int64;
+  peerTimeoutNs @3 :Int64;
+}
+
 # What the founders agreed on: the state at index 0.
 struct Founding {
   incarnation :group {
@@ -81,6 +88,7 @@ struct Founding {
   epoch @2 :UInt64;
   spec @3 :GroupSpec;
   roster @4 :List(MemberRecord);
+  retimings @5 :UInt32;     # how often the timing was changed, in former incarnations too; from level 3 on
 }
 
 # One log entry of the kind command.
@@ -104,6 +112,8 @@ struct Command {
     openSession @15 :OpenSession;
     closeSession @16 :CloseSession;
     moveOn @17 :UInt16;       # the leader's: the level by which the group goes from here on
+    retime @18 :Retime;       # from level 3 on
+    finishRetime @19 :UInt64; # the leader's: no lease from before the Retime at this index runs any more
   }
 }
 
@@ -286,6 +296,15 @@ struct FinishResize {
   judged @1 :UInt64;
 }
 
+struct Retime {
+  requester :group {
+    high @0 :UInt64;
+    low @1 :UInt64;
+  }
+  request @2 :UInt64;
+  timing @3 :Timing;
+}
+
 struct CastVote {
   poll :group {
     high @0 :UInt64;
@@ -318,6 +337,17 @@ struct State {
   clients @11 :UInt32;            # how many stand behind this
   registryChangedAt @12 :UInt64;  # number of its last change
   level @13 :UInt16 = 1;          # by which the group goes
+  retiming @14 :Retiming;         # null unless leases of a slower timing may still run
+}
+
+struct Retiming {
+  requester :group {
+    high @0 :UInt64;
+    low @1 :UInt64;
+  }
+  request @2 :UInt64;
+  since @3 :UInt64;               # index
+  formerLeaseNs @4 :Int64;
 }
 
 struct Growing {

@@ -99,6 +99,7 @@ struct Standing {
   onlyJoins @10 :Bool;          # others have its data: it founds no group
   unused @11 :Bool;             # durable: nobody has said anything in its incarnation
   inheritance @12 :LogEnd;      # the sender keeps the registry for the next incarnation
+  retimings @13 :UInt32;        # how often its group had changed the timing when it got the one that the sender goes by
 }
 
 # How far a member's log has come.
@@ -206,6 +207,7 @@ struct VoteReply {
   preVote @3 :Bool;
   refusal @4 :Refusal;
   owedNs @5 :Int64;             # how long leases of others than the candidate may still run
+  promisedForNs @6 :Int64;      # how long its promise lasts at least; 0: the receiver's election_min
 
   enum Refusal {
     none @0;
@@ -273,6 +275,7 @@ struct AppendReply {
   priority @8 :UInt8;
   rawNs @9 :Int64;              # the sender's CLOCK_MONOTONIC_RAW; 0: not told
   declines @10 :Bool;           # the sender doesn't want to lead
+  promisedForNs @11 :Int64;     # as in VoteReply
 }
 
 struct InstallSnapshot {
@@ -480,6 +483,7 @@ struct Status {
   lastLatenessNs @15 :Int64;    # of the member's worker
   greatestLatenessNs @16 :Int64;
   diskFull @17 :Bool;
+  timing @18 :Log.Timing;       # null: not told
 
   enum State {
     follower @0; candidate @1; leader @2; learner @3; standby @4; observer @5; witness @6; outside @7;

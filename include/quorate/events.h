@@ -294,9 +294,12 @@ struct GroupStatus {
     std::uint32_t may_fail = 0;  ///< as in Seats
     std::string beacon_problem;  ///< why the beacon doesn't work; empty while it does, or is off
     /// With `lease`: it doesn't run out before this time. Each heartbeat moves that on. Handing leadership
-    /// on ends it sooner (but see MemberOptions::keeps_lease), and so does a suspension of the machine.
+    /// on ends it sooner (but see MemberOptions::keeps_lease), and so do a suspension of the machine and a
+    /// faster timing (Group::retime()).
     std::chrono::steady_clock::time_point lease_until = {};
     bool disk_full = false;  ///< DiskState::full: this member takes no part in decisions
+    /// By which this member goes now. Nothing: it has not started yet, or is of a version that doesn't tell.
+    std::optional<Timing> timing = {};
     bool operator==(const GroupStatus&) const = default;
 };
 

@@ -255,6 +255,23 @@ public:
     ///   if (auto done = feeder.await(feeder.resize(5)); !done) log(done.error().message);
     Request resize(std::uint32_t size, Completion done = {});
 
+    /// Changes the group's timing while it lives. Each member goes by it from when it applies the
+    /// entry; status() and spec() show it. Done: it is agreed on, and no lease of the former timing
+    /// runs any more. So a shorter election_min is answered after the former one has passed;
+    /// unknown_outcome after 5 s may mean that it still waits: ask again to go on waiting.
+    ///
+    /// A member that starts with another timing takes that of a group that was retimed. But one that
+    /// meets nobody who knows it goes by its own. So keep the longer election_min in the
+    /// configurations of a volatile group: write a slower timing there first, and call retime() at
+    /// once; write a faster one there when retime() is done. A durable group has it on its disks.
+    ///
+    /// Further errors: bad_argument if the times are not in their order, or election_max is above
+    /// GroupSpec::refound_after; refused while the group has members of an older version, or has not
+    /// been complete since they were updated; too_late if another timing was asked for meanwhile.
+    ///
+    ///   if (auto done = feeder.await(feeder.retime(Timing::wan())); !done) log(done.error().message);
+    Request retime(const Timing& timing, Completion done = {});
+
     /// Brings this member up to date. Done: it has applied all that the group had decided when this was
     /// called, up to RequestDone::index. Later queries (members(), status()) show at least that.
     /// Nothing is written to the log: a quorum confirms who leads, once for all requests that wait.
@@ -297,7 +314,7 @@ public:
     MemberId id() const;
     /// TYPE.INSTANCE. Constant.
     const std::string& name() const;
-    /// The spec that this member came with, but with the size that is agreed on now.
+    /// The spec that this member came with, but with the size and the timing that are agreed on now.
     GroupSpec spec() const;
     /// The present time on the clock that MemberOptions::clock selects, since that clock's epoch. The group's own clock is
     /// 0 until a leader is heard, and never goes back within an incarnation, unless a leader had to begin anew

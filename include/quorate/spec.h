@@ -49,6 +49,7 @@ enum class ActionClock : std::uint8_t {
 };
 
 /// A group's timing. Must be ordered heartbeat < election_min < election_max < peer_timeout.
+/// Group::retime() changes it.
 struct Timing {
     Duration heartbeat = std::chrono::milliseconds(50);      ///< between the leader's signs of life
     Duration election_min = std::chrono::milliseconds(150);  ///< shortest silence before an election

@@ -93,6 +93,13 @@ struct Writer {
         finish.setSince(command.since);
         finish.setJudged(command.judged);
     }
+    void operator()(const Retime& command) {
+        auto retime = root.initRetime();
+        write_id(retime.getRequester(), command.requester);
+        retime.setRequest(command.request);
+        write_timing(retime.initTiming(), command.timing);
+    }
+    void operator()(const FinishRetime& command) { root.setFinishRetime(command.since); }
     void operator()(const ChangeRegistry& command) {
         auto change = root.initChangeRegistry();
         write_id(change.getFrom(), command.from);
@@ -264,6 +271,13 @@ const char* read(schema_log::FinishResize::Reader reader, FinishResize& command)
                                                                  : "a growth that nobody asked for";
 }
 
+const char* read(schema_log::Retime::Reader reader, Retime& command) {
+    command.requester = read_id<MemberId>(reader.getRequester());
+    command.request = reader.getRequest();
+    if (!command.requester) return "nobody asks for another timing";
+    return read_timing(reader.getTiming(), command.timing) ? nullptr : "no group has that timing";
+}
+
 const char* read(schema_log::ChangeRegistry::Reader reader, const Payload& bytes,
                  ChangeRegistry& command) {
     command.from = read_id<MemberId>(reader.getFrom());
@@ -337,6 +351,11 @@ const char* read(schema::Reader root, const Payload& bytes, Command& command) {
             return read(root.getResize(), command.emplace<Resize>());
         case schema::FINISH_RESIZE:
             return read(root.getFinishResize(), command.emplace<FinishResize>());
+        case schema::RETIME:
+            return read(root.getRetime(), command.emplace<Retime>());
+        case schema::FINISH_RETIME:
+            command = FinishRetime{root.getFinishRetime()};
+            return nullptr;
         case schema::CHANGE_REGISTRY:
             return read(root.getChangeRegistry(), bytes, command.emplace<ChangeRegistry>());
         case schema::END_LOCKS:

@@ -22,7 +22,9 @@ namespace quorate::consensus {
 /// By which rules a group's log is written and read. A later version of the library adds a level
 /// with whatever members of an older one could not read. A group goes by the newest that all its
 /// members understand: RaiseLevel. docs/protocol.md says what each level brings.
-inline constexpr std::uint16_t newest_level = 2;
+inline constexpr std::uint16_t newest_level = 3;
+/// From which on a group can change its timing.
+inline constexpr std::uint16_t level_of_retiming = 3;
 
 /// What the roster knows of a member.
 struct MemberRecord {
@@ -129,6 +131,19 @@ struct FinishResize {
     std::uint64_t judged = 0;  ///< index
 };
 
+/// Asks for another timing, which holds from this entry on (docs/protocol.md, Retiming).
+struct Retime {
+    MemberId requester;
+    std::uint64_t request = 0;
+    Timing timing;
+};
+/// The leader's: the leases that were given before the timing became faster have run out.
+struct FinishRetime {
+    std::uint64_t since = 0;  ///< index of the Retime
+};
+/// Why a group at `level` can't be asked for that; nothing: it can. Errors: refused.
+std::optional<Error> find_refusal_of_retiming(std::uint16_t level);
+
 inline constexpr std::size_t max_identities = 16;
 /// Changes the registry: all parts, in their order, or none.
 struct ChangeRegistry {
@@ -196,9 +211,10 @@ struct RaiseLevel {
     std::uint16_t level = 0;
 };
 
-using Command = std::variant<Join, Leave, OrderedMessage, OpenPoll, CastVote, ExpirePoll,
-                             CloseAction, CancelAction, Resize, FinishResize, ChangeRegistry,
-                             EndLocks, SetProperties, Expire, OpenClient, CloseClient, RaiseLevel>;
+using Command =
+    std::variant<Join, Leave, OrderedMessage, OpenPoll, CastVote, ExpirePoll, CloseAction,
+                 CancelAction, Resize, FinishResize, ChangeRegistry, EndLocks, SetProperties,
+                 Expire, OpenClient, CloseClient, RaiseLevel, Retime, FinishRetime>;
 
 /// What an application said: it is applied once, however often it comes, and witnesses do without
 /// it. What the group is made of goes to all.

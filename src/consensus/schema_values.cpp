@@ -134,6 +134,19 @@ void write_spec(schema_log::GroupSpec::Builder builder, const GroupSpec& spec) {
     }
 }
 
+bool read_timing(schema_log::Timing::Reader reader, Timing& timing) {
+    timing = {Duration(reader.getHeartbeatNs()), Duration(reader.getElectionMinNs()),
+              Duration(reader.getElectionMaxNs()), Duration(reader.getPeerTimeoutNs())};
+    return !find_problem(GroupSpec{.timing = timing, .refound_after = std::nullopt});
+}
+
+void write_timing(schema_log::Timing::Builder builder, const Timing& timing) {
+    builder.setHeartbeatNs(timing.heartbeat.count());
+    builder.setElectionMinNs(timing.election_min.count());
+    builder.setElectionMaxNs(timing.election_max.count());
+    builder.setPeerTimeoutNs(timing.peer_timeout.count());
+}
+
 bool read_terms(schema_log::ActionTerms::Reader reader, ActionTerms& terms) {
     constexpr base::Nanos longest = std::chrono::hours(1);
     terms.at = base::Nanos(reader.getAtNs());
@@ -172,6 +185,7 @@ void write_stamp(schema_log::Stamp::Builder builder, const Stamp& stamp) {
 bool read_founding(schema_log::Founding::Reader reader, Founding& founding) {
     founding.incarnation = read_id<IncarnationId>(reader.getIncarnation());
     founding.epoch = reader.getEpoch();
+    founding.retimings = reader.getRetimings();
     if (founding.epoch > max_epoch) return false;
     return founding.incarnation && read_spec(reader.getSpec(), founding.spec) &&
            read_roster(reader.getRoster(), founding.roster) && !founding.roster.empty();
@@ -180,6 +194,7 @@ bool read_founding(schema_log::Founding::Reader reader, Founding& founding) {
 void write_founding(schema_log::Founding::Builder builder, const Founding& founding) {
     write_id(builder.getIncarnation(), founding.incarnation);
     builder.setEpoch(founding.epoch);
+    builder.setRetimings(founding.retimings);
     write_spec(builder.initSpec(), founding.spec);
     write_roster(builder.initRoster(static_cast<unsigned>(founding.roster.size())),
                  founding.roster);

@@ -87,6 +87,10 @@ void write_roster(capnp::List<schema_log::MemberRecord>::Builder builder,
 bool read_spec(schema_log::GroupSpec::Reader reader, GroupSpec& spec);
 void write_spec(schema_log::GroupSpec::Builder builder, const GroupSpec& spec);
 
+/// In its order, and within the limits.
+bool read_timing(schema_log::Timing::Reader reader, Timing& timing);
+void write_timing(schema_log::Timing::Builder builder, const Timing& timing);
+
 /// A tolerance above 0, and both at most an hour; a moment that leaves room to count.
 bool read_terms(schema_log::ActionTerms::Reader reader, ActionTerms& terms);
 void write_terms(schema_log::ActionTerms::Builder builder, const ActionTerms& terms);

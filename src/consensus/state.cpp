@@ -10,7 +10,7 @@ namespace quorate::consensus {
 namespace {
 
 constexpr std::uint16_t state_version = 1;
-constexpr std::size_t state_words = 28;
+constexpr std::size_t state_words = 36;
 constexpr std::size_t words_per_poll = 24;
 constexpr std::size_t words_per_ballot = 3;
 constexpr std::size_t words_per_id = 2;
@@ -156,6 +156,20 @@ bool read_growing(schema_log::Growing::Reader reader, const GroupSpec& spec,
     return growing->requester && growing->size > spec.size && growing->size <= GroupSpec::max_size;
 }
 
+void write_retiming(schema_log::Retiming::Builder builder, const Retiming& retiming) {
+    write_id(builder.getRequester(), retiming.requester);
+    builder.setRequest(retiming.request);
+    builder.setSince(retiming.since);
+    builder.setFormerLeaseNs(retiming.former_lease.count());
+}
+
+bool read_retiming(schema_log::Retiming::Reader reader, const GroupSpec& spec, Retiming& retiming) {
+    retiming = {read_id<MemberId>(reader.getRequester()), reader.getRequest(), reader.getSince(),
+                base::Nanos(reader.getFormerLeaseNs())};
+    return retiming.requester && retiming.former_lease > spec.timing.election_min &&
+           retiming.former_lease <= std::chrono::hours(24);
+}
+
 }  // namespace
 
 Payload StateMachine::serialize() const {
@@ -200,6 +214,7 @@ Payload StateMachine::serialize_beginning() const {
     write_founding(state.initFounding(), founding_);
     write_roster(state.initRoster(count_of(roster_.size())), roster_);
     if (growing_) write_growing(state.initGrowing(), *growing_);
+    if (retiming_) write_retiming(state.initRetiming(), *retiming_);
     auto polls = state.initPolls(count_of(polls_.size()));
     unsigned i = 0;
     for (const auto& [id, poll] : polls_) write_poll(polls[i++], poll);
@@ -252,6 +267,10 @@ Result<StateMachine> StateMachine::restore_beginning(std::string_view bytes,
         machine.level_ = state.getLevel();
         if (!read_roster(state.getRoster(), machine.roster_)) return bad;
         if (!read_growing(state.getGrowing(), machine.spec(), machine.growing_)) return bad;
+        if (state.hasRetiming() &&
+            !read_retiming(state.getRetiming(), machine.spec(), machine.retiming_.emplace())) {
+            return bad;
+        }
         const auto polls = state.getPolls();
         const auto results = state.getResults();
         if (polls.size() > max_open_polls || results.size() > max_closed_polls) return bad;

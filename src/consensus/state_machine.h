@@ -36,6 +36,9 @@ struct Founding {
     std::uint64_t epoch = 0;
     GroupSpec spec;
     std::vector<MemberRecord> roster;
+    /// How often the timing was changed, in former incarnations too: of two timings, the one with
+    /// the greater number is the later.
+    std::uint32_t retimings = 0;
 };
 
 using MemberIds = base::RecyclingVector<MemberId>;
@@ -89,6 +92,14 @@ struct Growing {
     std::uint64_t request = 0;
     std::uint64_t since = 0;   ///< index: who has this entry knows the size
     std::uint64_t joined = 0;  ///< index of the last Join since then
+};
+
+/// The timing has become faster, and leases of the former one may still run.
+struct Retiming {
+    MemberId requester;
+    std::uint64_t request = 0;
+    std::uint64_t since = 0;     ///< index of the Retime
+    base::Nanos former_lease{};  ///< the longest election_min by which one may have been given
 };
 
 // ---- effects: what one entry changed ----
@@ -173,6 +184,14 @@ struct ResizeRejected {
     std::uint64_t request = 0;
     Error error;
 };  ///< too many members, another one under way; or it was under way, and is called off
+/// The timing is another one, or leases of the former one have run out.
+struct TimingChanged {};
+/// The answer to a Retime.
+struct Retimed {
+    MemberId requester;
+    std::uint64_t request = 0;
+    std::optional<Error> error = {};
+};
 struct RosterChanged {
     MemberRecord member;
 };  ///< it shows other properties
@@ -214,7 +233,7 @@ using Effect =
     std::variant<RosterJoined, RosterLeft, RosterMoved, Ordered, Repeated, PollOpened, PollRejected,
                  VoteCounted, VoteRejected, PollClosed, ActionAgreed, ActionArmed, ActionOff,
                  CancelRejected, Resized, ResizeRejected, Malformed, RegistryChanged, RosterChanged,
-                 ClientOpened, ClientChanged, ClientEnded>;
+                 ClientOpened, ClientChanged, ClientEnded, TimingChanged, Retimed>;
 using Effects = base::RecyclingVector<Effect>;
 
 class StateMachine {
@@ -256,6 +275,9 @@ public:
     /// How many of the roster count towards the deployment's size (no observers).
     std::uint32_t deployed() const;
     std::uint32_t witnesses() const;
+    const std::optional<Retiming>& retiming() const { return retiming_; }
+    /// How long a lease may last that was given up to here.
+    base::Nanos longest_lease() const;
     /// The named data that the group holds.
     const registry::Registry& registry() const { return registry_; }
     void forget_registry() {
@@ -312,7 +334,7 @@ public:
 
 private:
     // One handler for each kind of command: roster.cpp, state_machine.cpp, polls.cpp, actions.cpp,
-    // size.cpp, registry_changes.cpp.
+    // size.cpp, retiming.cpp, registry_changes.cpp.
     void take(std::uint64_t index, const Join& command, Effects& effects);
     void take(std::uint64_t index, const Leave& command, Effects& effects);
     void take(std::uint64_t index, OrderedMessage& command, Effects& effects);
@@ -323,6 +345,8 @@ private:
     void take(std::uint64_t index, const CancelAction& command, Effects& effects);
     void take(std::uint64_t index, const Resize& command, Effects& effects);
     void take(std::uint64_t index, const FinishResize& command, Effects& effects);
+    void take(std::uint64_t index, const Retime& command, Effects& effects);
+    void take(std::uint64_t index, const FinishRetime& command, Effects& effects);
     void take(std::uint64_t index, const ChangeRegistry& command, Effects& effects);
     void take(std::uint64_t index, const EndLocks& command, Effects& effects);
     void take(std::uint64_t index, const SetProperties& command, Effects& effects);
@@ -357,6 +381,7 @@ private:
     std::vector<MemberRecord> roster_;
     std::uint16_t level_;
     std::optional<Growing> growing_;
+    std::optional<Retiming> retiming_;
     SeenRequests seen_requests_;
     base::RecyclingMap<PollId, Poll> polls_;
     base::RecyclingMap<PollId, Action> actions_;

@@ -146,6 +146,11 @@ struct AskForSize {
     RequestId request = 0;
     std::uint32_t size = 0;
 };
+/// Group::retime(); in the log: consensus::Retime.
+struct AskForTiming {
+    RequestId request = 0;
+    Timing timing;
+};
 /// Group::sync(): done when this member has applied all that is decided by now.
 struct Sync {
     RequestId request = 0;
@@ -162,10 +167,11 @@ struct LeaveGroup {
     bool stays_member = false;  ///< it ends, and comes back: a durable one
 };
 
-using Command = std::variant<SendToGroup, SendOrdered, SendToLeader, SendToMember, StartPoll,
-                             SendVote, TransferLeadership, LeaveGroup, RetryOrdered, RequestAction,
-                             CallOffAction, ActionWoke, AskForSize, Sync, Ask, Answer,
-                             SendTransaction, Publish, Subscribe, SetProperty, Resign, SetPriority>;
+using Command =
+    std::variant<SendToGroup, SendOrdered, SendToLeader, SendToMember, StartPoll, SendVote,
+                 TransferLeadership, LeaveGroup, RetryOrdered, RequestAction, CallOffAction,
+                 ActionWoke, AskForSize, Sync, Ask, Answer, SendTransaction, Publish, Subscribe,
+                 SetProperty, Resign, SetPriority, AskForTiming>;
 
 /// Whether the component gets it whatever else waits: it doesn't count against the bound.
 inline bool must_arrive(const Event& event) {

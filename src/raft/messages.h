@@ -49,6 +49,7 @@ struct ElectionReply {
     /// How long leases of others than the candidate may still run that the voter knows of: by its
     /// own promises, and by what it was told. The candidate counts from the reply's arrival.
     Nanos owed{};
+    Nanos promised_for{};  ///< as in AppendReply
 };
 
 /// How many voters a leader hears, and how many of them may die without costing the group its
@@ -102,6 +103,9 @@ struct AppendReply {
     Nanos sent{};
     std::uint8_t priority = 0;  ///< the sender's wish to lead (section 3.10): the greatest should
     bool declines = false;      ///< … or that it has none (Raft::set_wish())
+    /// How long the promise lasts at least: while a group changes its timing, the sender's
+    /// election_min is not the receiver's. 0: it is.
+    Nanos promised_for{};
 };
 
 /// A chunk of the state for a follower that the log no longer reaches (section 5.3, figure 5.3).

@@ -8,8 +8,15 @@
 
 namespace quorate::raft {
 
+/// One that was made by a slower timing is kept to its end.
 void Raft::promise_to(Moment now, MemberId to) {
-    promise_ = {to, hard_state_.term, now.raw + options_.election_min};
+    promise_ = {to, hard_state_.term, std::max(promise_.until, now.raw + options_.election_min)};
+}
+
+/// How long others may rely on a promise that is made now, even if this member starts again.
+Nanos Raft::promised_for() const {
+    if (persisted_ >= before_retiming_.index) return options_.election_min;
+    return std::min(options_.election_min, before_retiming_.promise);
 }
 
 /// A promise ends with its time, with proof that its holder is dead, or when its holder handed
@@ -27,13 +34,15 @@ bool Raft::hears_another_leader(Moment now, MemberId candidate, Term handed_on) 
 }
 
 /// How long after its sending a request can be answered with effect: the answerer's promise, made
-/// later than the sending, lasts election_min on a clock that may run faster by the stated drift.
-Nanos Raft::age_limit() const {
-    return base::shorter_than(options_.election_min, options_.clock_drift);
+/// later than the sending, lasts `promised_for` on a clock that may run faster by the stated drift.
+/// It counts for no more than this member's own election_min, whatever somebody says.
+Nanos Raft::age_limit(Nanos promised_for) const {
+    const bool shorter = promised_for > Nanos{0} && promised_for < options_.election_min;
+    return base::shorter_than(shorter ? promised_for : options_.election_min, options_.clock_drift);
 }
 
-bool Raft::fresh(Moment now, Nanos sent) const {
-    return sent <= now.elapsed && now.elapsed - sent < age_limit();
+bool Raft::fresh(Moment now, Nanos sent, Nanos promised_for) const {
+    return sent <= now.elapsed && now.elapsed - sent < age_limit(promised_for);
 }
 
 /// An answer to a question asked after the declaration disproves it.
@@ -65,11 +74,18 @@ Nanos Raft::owed(Moment now, MemberId to) const {
     return std::max(former_leases_.until(to) - now.raw, Nanos{0});
 }
 
-/// Another clock has measured it. No promise is longer than election_min, whatever somebody says.
+/// Another clock has measured it. No promise is longer than the longest lease, whatever somebody
+/// says; but this member may have yet to learn of a slower timing (expect_leases_of()).
 void Raft::hear_owed(Moment now, Nanos owed) {
     if (owed <= Nanos{0}) return;
-    const Nanos promised = std::min(owed, options_.election_min);
-    former_leases_.hear(now.raw + base::longer_than(promised, options_.clock_drift));
+    believe_owed({now.raw, owed});
+    const bool ends_later = now.raw + owed > doubted_.heard_at + doubted_.length;
+    if (owed > longest_lease_ && ends_later) doubted_ = {now.raw, owed};
+}
+
+void Raft::believe_owed(const Owed& owed) {
+    const Nanos promised = std::min(owed.length, longest_lease_);
+    former_leases_.hear(owed.heard_at + base::longer_than(promised, options_.clock_drift));
 }
 
 /// A leader's lease begins when no other can run any more.
@@ -83,18 +99,20 @@ Nanos Raft::promised_until() const {
     return std::max(promise_.until, options_.withhold_until);
 }
 
-/// The newest time such that a quorum promised itself for requests of this term sent at or after
-/// it; the lease counts from there (section 6.4.1, made safe by the promises).
+/// The latest time until which a quorum has surely promised itself, in answers to requests of this
+/// term (section 6.4.1, made safe by the promises).
 Nanos Raft::lease_until() const {
     if (role_ != Role::leader || leading_.handed_on || leading_.awaits_former_leases)
         return base::long_ago;
-    const auto promised_sent = [&](MemberId id) {
-        if (id == options_.self) return leading_.own_sent;
-        const auto found = leading_.progress.find(id);
-        return found == leading_.progress.end() ? base::long_ago : found->second.promised_sent;
+    const auto end = [&](Nanos sent, Nanos promised_for) {
+        return sent == base::long_ago ? base::long_ago : sent + age_limit(promised_for);
     };
-    const Nanos since = quorum_value(configuration(), base::long_ago, promised_sent);
-    return since == base::long_ago ? base::long_ago : since + age_limit();
+    return quorum_value(configuration(), base::long_ago, [&](MemberId id) {
+        if (id == options_.self) return end(leading_.own_sent, leading_.own_promised_for);
+        const auto found = leading_.progress.find(id);
+        if (found == leading_.progress.end()) return base::long_ago;
+        return end(found->second.promised_sent, found->second.promised_for);
+    });
 }
 
 }  // namespace quorate::raft

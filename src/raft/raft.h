@@ -20,6 +20,7 @@
 // it stands: docs/protocol.md, Raft.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -206,6 +207,17 @@ public:
     void compact(Index index, State state, std::size_t keep);
     /// No wait any more (a founding acknowledged by all N, rule 5).
     void stop_withholding() { options_.withhold_until = base::long_ago; }
+    /// Makes that wait longer.
+    void withhold(Nanos until) {
+        options_.withhold_until = std::max(options_.withhold_until, until);
+    }
+    /// Replaces these three of the Options. Others may go by other ones meanwhile: an answer counts
+    /// by the shorter election_min of the two members, and no promise that was made ends sooner.
+    /// A longer promise is told only once the log is on disk up to `since`: from there a later
+    /// start knows how long to wait.
+    void retime(Moment now, Nanos heartbeat, Nanos election_min, Nanos election_max, Index since);
+    /// Leases of former leaders may last so long, which is election_min or more.
+    void expect_leases_of(Moment now, Nanos longest);
 
     /// `used`: an earlier output that has been carried out; the room of its lists is used again.
     /// `most_committed`: bytes of entries to be applied that come with it; one entry comes however
@@ -308,11 +320,15 @@ private:
     void promise_to(Moment now, MemberId to);
     bool bound_to_another(Moment now, MemberId candidate, Term handed_on) const;
     bool hears_another_leader(Moment now, MemberId candidate, Term handed_on) const;
-    Nanos age_limit() const;
+    Nanos promised_for() const;
+    Nanos age_limit(Nanos promised_for = {}) const;
+    Nanos between_rounds(Moment now) const;
     Nanos owed(Moment now, MemberId to) const;
     void hear_owed(Moment now, Nanos owed);
     void await_former_leases(Moment now);
-    bool fresh(Moment now, Nanos sent) const;
+    bool fresh(Moment now, Nanos sent, Nanos promised_for = {}) const;
+    struct Owed;
+    void believe_owed(const Owed& owed);
     bool is_dead(MemberId id) const { return dead_.count(id) > 0; }
     void note_life(MemberId id, Nanos sent);
     void note_new_life(Moment now, MemberId id, const Message& message);
@@ -397,6 +413,7 @@ private:
     struct Grant {
         MemberId voter;
         Nanos sent{};
+        Nanos promised_for{};
     };
     /// After the proven death of the leader: when to ask for pre-votes, and until when to insist.
     struct Succession {
@@ -420,6 +437,7 @@ private:
         Nanos heard = base::long_ago;           ///< CLOCK_MONOTONIC
         Nanos heard_promptly = base::long_ago;  ///< … of an answer young enough to count
         Nanos promised_sent = base::long_ago;   ///< Moment::elapsed of the newest promised request
+        Nanos promised_for{};                   ///< as told with the answer to that
         bool promises = false;                  ///< by its last answer
         Nanos probe_sent = base::long_ago;  ///< Moment::elapsed; rejections of older ones are stale
         bool probe_due = false;
@@ -479,6 +497,17 @@ private:
     Nanos lease_kept_until_ = base::long_ago;
     Promise promise_;
     FormerLeases former_leases_;
+    Nanos longest_lease_ = options_.election_min;
+    /// What somebody said is owed for longer than that, and when (Moment::raw).
+    struct Owed {
+        Nanos heard_at = base::long_ago;
+        Nanos length{};
+    } doubted_;
+    /// What promises are told to last while the log is not on disk up to `index`.
+    struct OnDisk {
+        Index index = 0;
+        Nanos promise{};
+    } before_retiming_;
     /// When somebody was proven dead (Moment::elapsed), and in which term of this member's.
     struct Death {
         Nanos since{};
@@ -515,6 +544,7 @@ private:
         Index first_own_index = 0;      ///< the no-op of this term
         Moment since;
         Nanos own_sent = base::long_ago;    ///< Moment::elapsed of the newest own round or Append
+        Nanos own_promised_for{};           ///< with that
         Nanos last_asked = base::long_ago;  ///< Moment::elapsed of the newest request to anybody
         Nanos heartbeat_deadline = base::never;
         Nanos quorum_deadline = base::never;  ///< when to look whether a quorum is still heard

@@ -122,6 +122,7 @@ void Raft::reply_to_leader(Moment now, MemberId from, AppendReply answer) {
     answer.priority = options_.priority;
     answer.declines = declines_;
     answer.promise = !withholding(now);
+    answer.promised_for = promised_for();
     if (answer.promise) {
         promise_to(now, from);
         former_leases_.back(from, hard_state_.term, promise_.until);

@@ -38,7 +38,7 @@ void Raft::tick_leader(Moment now) {
     }
     if (now.monotonic >= leading_.heartbeat_deadline) {
         leading_.round_due = true;
-        leading_.heartbeat_deadline = now.monotonic + options_.heartbeat;
+        leading_.heartbeat_deadline = now.monotonic + between_rounds(now);
         leading_.pace.note_round(now.monotonic);
     }
     if (now.monotonic >= leading_.former_leases_end) await_former_leases(now);
@@ -68,6 +68,7 @@ void Raft::flush_leader(Moment now) {
     if (sent) {
         // What it asks of the others it promises itself.
         leading_.own_sent = now.elapsed;
+        leading_.own_promised_for = promised_for();
         promise_to(now, options_.self);
     }
     step_down_if_removed(now);
@@ -239,8 +240,12 @@ void Raft::on_append_reply(Moment now, MemberId from, const AppendReply& reply) 
     progress.priority = reply.priority;
     progress.declines = reply.declines;
     progress.promises = reply.promise;
-    if (reply.promise && of_this_term) {
-        progress.promised_sent = std::max(progress.promised_sent, reply.sent);
+    if (reply.promise && of_this_term && reply.sent >= progress.promised_sent) {
+        progress.promised_sent = reply.sent;
+        if (std::exchange(progress.promised_for, reply.promised_for) != reply.promised_for) {
+            leading_.heartbeat_deadline =
+                std::min(leading_.heartbeat_deadline, now.monotonic + between_rounds(now));
+        }
     }
     if (reply.accepted) {
         on_accepted(now, progress, reply);
@@ -316,10 +321,10 @@ void Raft::evaluate_commit(Moment now) {
     const Index index = quorum_value(configuration(), commit_index_, [&](MemberId id) {
         if (id == options_.self) return persisted_;
         const auto found = leading_.progress.find(id);
-        if (found == leading_.progress.end() || !fresh(now, found->second.promised_sent)) {
-            return Index{0};
-        }
-        return found->second.match;
+        if (found == leading_.progress.end()) return Index{0};
+        const Progress& progress = found->second;
+        return fresh(now, progress.promised_sent, progress.promised_for) ? progress.match
+                                                                         : Index{0};
     });
     if (index > commit_index_ && log_.term_at(index) == hard_state_.term) {
         advance_commit_as_leader(now, index);

@@ -36,6 +36,7 @@ void Raft::on_election_request(Moment now, MemberId from, const ElectionRequest&
     ElectionReply answer;
     answer.pre_vote = request.pre_vote;
     answer.sent = request.sent;
+    answer.promised_for = promised_for();
     answer.refusal = refusal_before_term(now, from, request);
     if (answer.refusal == VoteRefusal::none) {
         if (!request.pre_vote && request.term > hard_state_.term) {
@@ -79,9 +80,9 @@ void Raft::on_election_reply(Moment now, MemberId from, const ElectionReply& rep
     const auto known = std::find_if(campaign_.grants.begin(), campaign_.grants.end(),
                                     [&](const Grant& grant) { return grant.voter == from; });
     if (known == campaign_.grants.end()) {
-        campaign_.grants.push_back({from, reply.sent});
-    } else {
-        known->sent = std::max(known->sent, reply.sent);
+        campaign_.grants.push_back({from, reply.sent, reply.promised_for});
+    } else if (reply.sent >= known->sent) {
+        *known = {from, reply.sent, reply.promised_for};
     }
     if (!rehearsing) hear_owed(now, reply.owed);
     if (!won(now)) return;
@@ -97,8 +98,9 @@ bool Raft::won(Moment now) const {
     return is_quorum(configuration(), [&](MemberId id) {
         if (id == options_.self) return true;
         return std::any_of(
-            campaign_.grants.begin(), campaign_.grants.end(),
-            [&](const Grant& grant) { return grant.voter == id && fresh(now, grant.sent); });
+            campaign_.grants.begin(), campaign_.grants.end(), [&](const Grant& grant) {
+                return grant.voter == id && fresh(now, grant.sent, grant.promised_for);
+            });
     });
 }
 

@@ -145,6 +145,7 @@ void write(capn::Standing::Builder to, const Standing& standing) {
     to.setQuorum(standing.quorum);
     to.setLease(standing.lease);
     to.setOtherSize(standing.other_size);
+    to.setRetimings(standing.retimings);
     to.setCompany(standing.company);
     to.setOnlyJoins(standing.only_joins);
     if (standing.inheritance) {
@@ -208,6 +209,7 @@ struct RaftWriter {
         to.setGranted(m.granted);
         to.setPreVote(m.pre_vote);
         to.setRefusal(to_schema<capn::VoteReply::Refusal>(m.refusal));
+        to.setPromisedForNs(m.promised_for.count());
         to.setOwedNs(m.owed.count());
         to.setSentNs(m.sent.count());
     }
@@ -241,6 +243,7 @@ struct RaftWriter {
         to.setHintTerm(m.hint_term);
         to.setNeedsSnapshot(m.needs_snapshot);
         to.setPromise(m.promise);
+        to.setPromisedForNs(m.promised_for.count());
         to.setPriority(m.priority);
         to.setDeclines(m.declines);
         to.setRawNs(frame.raw.count());

@@ -69,6 +69,8 @@ struct Standing {
     bool unused = false;
     /// The sender keeps the registry for the next incarnation, as it was there.
     std::optional<LogEnd> inheritance = {};
+    /// consensus::Founding::retimings of the timing that the sender goes by, also outside.
+    std::uint32_t retimings = 0;
 };
 
 /// Another member's endpoint, passed on: one living contact is enough.

@@ -76,6 +76,9 @@ GroupStatus FrameReader::status(capn::Status::Reader source) const {
     read.quorum = source.getQuorum();
     read.size = source.getSize();
     read.may_fail = source.getMayFail();
+    if (source.hasTiming()) {
+        require(consensus::read_timing(source.getTiming(), read.timing.emplace()), "no timing");
+    }
     read.lease = source.getLease();
     read.endpoint = endpoint_or_none(source.getEndpoint());
     read.beacon_problem = sentence(source.getBeaconProblem());

@@ -72,6 +72,7 @@ void write(capn::Status::Builder to, const GroupStatus& status) {
     to.setQuorum(status.quorum);
     to.setSize(status.size);
     to.setMayFail(status.may_fail);
+    if (status.timing) consensus::write_timing(to.initTiming(), *status.timing);
     to.setLease(status.lease);
     to.setEndpoint(as_text(status.endpoint));
     to.setBeaconProblem(as_text(status.beacon_problem));

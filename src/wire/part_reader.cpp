@@ -74,6 +74,7 @@ Standing FrameReader::standing(capn::Standing::Reader source) const {
     read.lease = source.getLease();
     read.company = source.getCompany();
     read.other_size = source.getOtherSize();
+    read.retimings = source.getRetimings();
     read.only_joins = source.getOnlyJoins();
     read.unused = source.getUnused();
     if (source.hasInheritance()) {

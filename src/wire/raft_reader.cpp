@@ -39,6 +39,7 @@ raft::ElectionReply FrameReader::vote_reply(capn::VoteReply::Reader source) cons
     read.granted = source.getGranted();
     read.pre_vote = source.getPreVote();
     read.refusal = enumerator(source.getRefusal(), raft::VoteRefusal::withheld);
+    read.promised_for = time(source.getPromisedForNs());
     read.owed = time(source.getOwedNs());
     read.sent = time(source.getSentNs());
     return read;
@@ -80,6 +81,7 @@ raft::AppendReply FrameReader::append_reply(capn::AppendReply::Reader source) co
     read.hint_term = source.getHintTerm();
     read.needs_snapshot = source.getNeedsSnapshot();
     read.promise = source.getPromise();
+    read.promised_for = time(source.getPromisedForNs());
     read.priority = source.getPriority();
     read.declines = source.getDeclines();
     read.sent = time(source.getSentNs());

@@ -53,6 +53,12 @@ struct Promised {
         require(command.since >= 1 && command.judged >= command.since,
                 "a growth that was asked for");
     }
+    void operator()(const Retime& command) const {
+        require(static_cast<bool>(command.requester), "somebody asks for another timing");
+        require(!find_problem(GroupSpec{.timing = command.timing, .refound_after = std::nullopt}),
+                "a timing that can be");
+    }
+    void operator()(const FinishRetime&) const {}
     void operator()(const ChangeRegistry& command) const {
         require(static_cast<bool>(command.from), "somebody changes the registry");
         require(!command.parts.empty() && command.parts.size() <= registry::max_parts,

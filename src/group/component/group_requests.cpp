@@ -254,6 +254,13 @@ Request Group::resize(std::uint32_t size, Completion done) {
     return impl().issue(io::AskForSize{0, size}, std::move(done));
 }
 
+Request Group::retime(const Timing& timing, Completion done) {
+    GroupSpec wanted = spec();
+    wanted.timing = timing;
+    if (auto problem = find_problem(wanted)) return *problem;
+    return impl().issue(io::AskForTiming{0, timing}, std::move(done));
+}
+
 Request Group::transfer_leadership(MemberId to, Completion done) {
     if (!to) return no_member();
     return impl().issue(io::TransferLeadership{0, to}, std::move(done));
@@ -351,16 +358,20 @@ GroupStatus Group::Impl::status() const {
 
 std::optional<std::string> Group::Impl::find_difference_in(GroupSpec spec) const {
     const std::uint32_t agreed = published_.status()->size;
+    const std::optional<Timing> timing = published_.status()->timing;
     std::lock_guard lock(mutex_);
     if (spec.size == agreed) spec.size = spec_.size;
+    if (spec.timing == timing) spec.timing = spec_.timing;
     return find_difference(spec_, spec);
 }
 
 GroupSpec Group::Impl::spec() const {
     const std::uint32_t agreed = published_.status()->size;
+    const std::optional<Timing> timing = published_.status()->timing;
     std::lock_guard lock(mutex_);
     GroupSpec spec = spec_;
     if (stage_ != Stage::outside && agreed != 0) spec.size = agreed;
+    if (stage_ != Stage::outside && timing) spec.timing = *timing;
     return spec;
 }
 

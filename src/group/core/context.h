@@ -35,7 +35,7 @@ struct Context {
           outbox(mailbox),
           random(options.seed) {}
 
-    LoopOptions options;  ///< spec.size is the one that holds now
+    LoopOptions options;  ///< spec.size and spec.timing are those that hold now
     io::Clock& clock;
     EventOutbox outbox;
     DropCounters drops;
@@ -50,6 +50,15 @@ struct Context {
     bool only_joins = false;                ///< others have its data: it founds no group
     Lateness lateness;                      ///< of the turns, lately and at most
     Nanos stall_ended_at = base::long_ago;  ///< end of this member's own last stall (rule 10)
+
+    /// Kept by Timings (membership/timings.h).
+    struct Retimed {
+        Nanos configured_lease{};   ///< election_min as this member was started with it
+        std::uint32_t count = 0;    ///< consensus::Founding::retimings of timing()
+        bool ever = false;          ///< this member has known a timing that a group changed to
+        Nanos at = base::long_ago;  ///< when timing() changed last
+        Nanos former_lease{};       ///< so long one of another timing may last
+    } retimed{options.spec.timing.election_min};
 
     /// The former one is gone for good: nobody would hear it any more.
     void take_another_id() {
@@ -83,6 +92,7 @@ struct Context {
 
     Nanos now() const { return time.monotonic; }
     const Timing& timing() const { return options.spec.timing; }
+    Nanos longest_lease() const { return std::max(timing().election_min, retimed.former_lease); }
     /// Who has been silent for so long, unless it counts.
     Nanos forgets_after() const { return 10 * timing().peer_timeout; }
 

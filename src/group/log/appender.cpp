@@ -24,6 +24,8 @@ bool may_propose(MemberId sender, const consensus::Command& command) {
         bool operator()(const consensus::CancelAction& c) const { return c.requester == sender; }
         bool operator()(const consensus::Resize& c) const { return c.requester == sender; }
         bool operator()(const consensus::FinishResize&) const { return false; }
+        bool operator()(const consensus::Retime& c) const { return c.requester == sender; }
+        bool operator()(const consensus::FinishRetime&) const { return false; }
         bool operator()(const consensus::ChangeRegistry& c) const { return c.from == sender; }
         bool operator()(const consensus::EndLocks&) const { return false; }
         bool operator()(const consensus::RaiseLevel&) const { return false; }
@@ -64,6 +66,10 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
                 return Error{ErrorCode::refused, "not all members could read that: update them"};
             }
         }
+    }
+    if (std::holds_alternative<consensus::Retime>(command)) {
+        if (auto refusal = consensus::find_refusal_of_retiming(group_.machine->level()))
+            return refusal;
     }
     if (is_too_early(command)) {
         if (early_in_ != group_.term()) early_.clear();

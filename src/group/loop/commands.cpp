@@ -165,6 +165,17 @@ struct GroupLoop::Impl::Commands {
                            deadline);
     }
 
+    void operator()(io::AskForTiming& command) const {
+        // An older leader could not read the request, and would not answer it.
+        const auto refusal = context.joined
+                                 ? consensus::find_refusal_of_retiming(loop.group_.machine->level())
+                                 : std::nullopt;
+        if (refusal) return context.failed(command.request, *refusal);
+        loop.proposer_.ask(command.request,
+                           consensus::Retime{context.self, command.request, command.timing},
+                           deadline);
+    }
+
     void operator()(io::Sync& command) const {
         if (const auto error = loop.proposer_.no_way_to_decide()) {
             return context.failed(command.request, *error);

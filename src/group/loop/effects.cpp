@@ -160,6 +160,16 @@ struct GroupLoop::Impl::Effects {
         loop.proposer_.failed(effect.requester, effect.request, effect.error);
     }
 
+    void operator()(const consensus::TimingChanged&) const {
+        loop.timings_.follow(loop.group_.machine->applied());
+    }
+
+    void operator()(const consensus::Retimed& effect) const {
+        if (effect.error)
+            return loop.proposer_.failed(effect.requester, effect.request, *effect.error);
+        loop.proposer_.settled(effect.requester, effect.request);
+    }
+
     void operator()(const consensus::RegistryChanged& effect) const {
         if (effect.from != context.self) return;
         if (effect.visit == 0) {
@@ -233,6 +243,7 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     machine = restored;
     client_desk_.begin_anew();
     sizes_.restored();
+    timings_.follow(snapshot.index);
     inside_->polls.restored();
     armed_actions_.restored(machine, known_actions);
     own_votes.restored();

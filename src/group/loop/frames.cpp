@@ -177,6 +177,10 @@ void GroupLoop::Impl::hand_out(const wire::Header& from, const wire::Body& body)
 }
 
 void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::HelloReply& reply) {
+    if (reply.standing.retimings > 0 || context_.retimed.ever) {
+        const bool fresh = introductions_.asked_at(reply) != base::long_ago;
+        if (fresh) timings_.consider(from.sender, reply, joining_.is_under_way());
+    }
     const Peer* peer = introductions_.answered(from, reply);
     if (peer == nullptr) return;
     if (is_outdated_copy(from)) {

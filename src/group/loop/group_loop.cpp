@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/drift.h"
 #include "group/loop/loop_impl.h"
 #include "group/membership/inheritance.h"
 
@@ -116,9 +115,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
     read_clock();
     last_turn_ = context_.time;
     next_deadline_ = context_.housekeeping_at = now();
-    // A former life of this process may have promised its backing up to this moment (rule 5).
-    promises_.withhold(context_.time.raw + base::longer_than(context_.timing().election_min,
-                                                             context_.options.member.clock_drift));
+    timings_.started();
     for (const std::string& seed : context_.options.member.seeds) peers_.greet(seed, now(), true);
 }
 
@@ -239,11 +236,18 @@ void GroupLoop::Impl::notice_leader() {
             polls_to_open += std::holds_alternative<consensus::OpenPoll>(command) ? 1 : 0;
         });
         inside_->polls.begin_to_lead(polls_to_open);
+        timings_.begins_to_lead();
     }
     if (const MemberId leader = watch_.tell_leader()) {
         inside_->own_votes.send_all_again();
         inside_->leadership_transfer.follows(leader);
     }
+}
+
+void GroupLoop::Impl::on_other_timing() {
+    messages_.on_other_timing();
+    // Who accepted it has promised by the former one.
+    if (!group_.raft && founding_.is_under_way()) founding_.abandon("its timing is another one");
 }
 
 void GroupLoop::Impl::look_for_group() {
@@ -269,6 +273,7 @@ void GroupLoop::Impl::on_heartbeat() {
         inside_->leadership_transfer.on_heartbeat();
         inside_->own_votes.on_heartbeat();
         inside_->expiry.on_heartbeat();
+        if (const auto finish = timings_.finish()) proposer_.propose(*finish);
         inside_->admission.on_heartbeat();
         if (const auto why = watch_.check_quorum()) {
             group_.inheritance = inherit(context_, group_, peers_);

@@ -65,6 +65,7 @@ void GroupLoop::Impl::come_back(io::LogStore::Stored stored) {
                                  std::move(stored.base), stored.hard_state,
                                  std::move(stored.entries), stored.applied),
           std::move(again.machine));
+    timings_.wait_out_former_life();
     armed_actions_.acted_before(base::long_ago);
     if (stored.rebooted) inside_->replica.machine_started_anew();
     for (const auto& [poll, action] : group_.machine->actions()) miss_for_good(action);
@@ -93,6 +94,7 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
     group_.enter(std::move(raft), std::move(machine));
     group_clock_.enter(group_.incarnation(), context_.time);
     sizes_.entered();
+    timings_.follow(0);
     context_.measurements.on_local_stall();
     observation_.elections().entered(now(), false);
     founding_.reset();
@@ -146,6 +148,7 @@ void GroupLoop::Impl::notice_run(MemberId id, std::uint64_t run) {
 void GroupLoop::Impl::tell_joined() {
     context_.joined = context_.was_joined = true;
     sizes_.joined();
+    if (group_.raft) timings_.wait_out_former_life();
     joining_.stop();
     context_.story("is in, " + std::to_string(group_.roster().size()) + " members");
     context_.outbox.post(Joined{group_.incarnation(), board_.status().members});

@@ -22,6 +22,7 @@
 #include "group/membership/leaderless_group.h"
 #include "group/membership/leaving.h"
 #include "group/membership/properties.h"
+#include "group/membership/timings.h"
 #include "group/messages/messages.h"
 #include "group/messages/news.h"
 #include "group/messages/questions.h"
@@ -53,6 +54,7 @@ private:
     void settle();        ///< after the inputs: what is due, what follows from it, and what to tell
     void on_heartbeat();  ///< every heartbeat: what need not be exact
     void notice_leader();
+    void on_other_timing();
     void look_for_group();
     void look_after_membership();
     Nanos find_next_deadline() const;
@@ -135,6 +137,7 @@ private:
     QuorumWatch watch_;
     Leadership leadership_{context_, group_, mailbox_};
     Sizes sizes_{context_, group_};
+    Timings timings_{context_, group_, promises_, [this] { on_other_timing(); }};
     Founding founding_;
     Joining joining_;
     FrameGate gate_{context_, group_, peers_, joining_, promises_, access_};

@@ -100,7 +100,9 @@ void Detection::lift(MemberId id) {
 
 bool Detection::is_silent(MemberId id, Nanos since) {
     const Nanos patience = context_.timing().peer_timeout;
-    const Nanos sign = std::max({last_sign(id), since, context_.stall_ended_at});
+    // A silence that was short by the former timing is none by a faster one.
+    const Nanos sign =
+        std::max({last_sign(id), since, context_.stall_ended_at, context_.retimed.at});
     if (sign + patience <= context_.now()) return true;
     if (sign + patience / 2 <= context_.now()) suspect(id);
     return false;

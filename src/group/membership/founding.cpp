@@ -173,6 +173,10 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     done.founding.epoch = consensus::epoch_after(own_->highest_epoch, context_.clock.realtime());
     done.founding.spec = context_.options.spec;
     done.founding.roster = std::move(roster);
+    const bool all_count_retimings = std::ranges::all_of(
+        done.founding.roster,
+        [](const MemberRecord& member) { return member.level >= consensus::level_of_retiming; });
+    if (all_count_retimings) done.founding.retimings = context_.retimed.count;
     const std::vector<MemberRecord>& founders = done.founding.roster;
     context_.story("founds " + own_->id.hex().substr(0, 8) + " with " +
                    std::to_string(founders.size()) + " members, epoch " +

@@ -134,7 +134,12 @@ void Joining::note_size(const wire::HelloReply& reply) {
 }
 
 /// The size may have changed since it was noted: the next answer to a Hello tells.
+/// So does the leader's answer, where it decides by a timing from before the one that this member
+/// has heard of.
 bool Joining::waits_after(const std::string& refusal) {
+    const bool of_timing =
+        refusal.find(std::string(other_specification) + "Timing::") != std::string::npos;
+    if (of_timing && context_.retimed.ever) return true;
     if (!context_.options.member.waits_for_place) return false;
     if (!refusal.starts_with(group_full)) {
         return wanted_size_ != 0 && refusal.find(other_specification) != std::string::npos;

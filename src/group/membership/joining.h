@@ -40,8 +40,7 @@ public:
     std::optional<raft::State> finish(const raft::Snapshot& snapshot) override {
         std::optional<consensus::StateMachine> read = parser_.take();
         if (!read || read->founding().incarnation != incarnation_ ||
-            read->applied() > snapshot.index ||
-            !differ_in_size_alone(read->spec(), context_.options.spec)) {
+            read->applied() > snapshot.index || !is_of_our_group(read->founding())) {
             ++context_.drops.garbage;
             return std::nullopt;
         }
@@ -50,6 +49,13 @@ public:
     }
 
 private:
+    /// A state may be from before a change of the timing, or from after it.
+    bool is_of_our_group(const consensus::Founding& founding) const {
+        GroupSpec spec = founding.spec;
+        if (founding.retimings > 0 || context_.retimed.ever) spec.timing = context_.timing();
+        return differ_in_size_alone(spec, context_.options.spec);
+    }
+
     Context& context_;
     const IncarnationId incarnation_;
     consensus::StateParser parser_;

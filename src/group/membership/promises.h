@@ -28,11 +28,15 @@ public:
     }
 
     // ---- the wait after a start ----
-    /// A former life of this process may have promised its backing up to `end`.
-    void withhold(base::Nanos end) { withhold_until_ = end; }
+    /// A former life of this process may have promised its backing up to `end`, or up to
+    /// a later one that was told before.
+    void withhold(base::Nanos end) {
+        if (!founded_by_all_) withhold_until_ = std::max(withhold_until_, end);
+    }
     /// All have accepted a founding: whatever was promised before, nobody leads by it.
     void stop_withholding(const base::Moment& now) {
         withhold_until_ = std::min(withhold_until_, now.raw);
+        founded_by_all_ = true;
     }
     bool withholds(const base::Moment& now) const { return now.raw < withhold_until_; }
     base::Nanos withhold_until() const { return withhold_until_; }
@@ -57,6 +61,7 @@ private:
     IncarnationId to_;
     base::Nanos until_ = base::long_ago;
     base::Nanos withhold_until_ = base::long_ago;
+    bool founded_by_all_ = false;
     IncarnationId accepted_;
     std::uint64_t highest_epoch_ = 0;
 };

@@ -41,6 +41,7 @@ public:
 
     /// Remembers at most `most` senders; waits for `patience` for what is missing.
     MessageOrder(std::size_t most, Nanos patience) : most_(most), patience_(patience) {}
+    void set_patience(Nanos patience) { patience_ = patience; }
 
     Place place(const wire::Header& from, const wire::AppMessages& messages, Nanos now);
     /// The next of what is held of that sender, if it is its turn.
@@ -110,6 +111,7 @@ public:
     /// `soon`: at most a heartbeat. Counts for at most `most` receivers; for who was forgotten it
     /// begins anew, which the receiver notices.
     SentMessages(std::size_t most, Nanos soon) : most_(most), soon_(soon) {}
+    void set_soon(Nanos soon) { soon_ = soon; }
 
     Receiver& to(MemberId id);
     /// A link took so many more.

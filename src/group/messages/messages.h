@@ -54,6 +54,12 @@ public:
     void heard_again(MemberId id, Nanos since);
     /// This member was stopped itself.
     void on_local_stall() { order_.on_local_stall(context_.now()); }
+    /// Goes by context.timing() from now on.
+    void on_other_timing() {
+        const Nanos heartbeat = context_.timing().heartbeat;
+        sent_.set_soon(heartbeat / 2);
+        order_.set_patience(std::max<Nanos>(2 * heartbeat, std::chrono::milliseconds(100)));
+    }
     /// Another process goes by `id` now: messages to it and from it count from 1 again.
     void starts_again(MemberId id);
     /// This member has another id now.

@@ -35,7 +35,7 @@ void SessionLease::publish() {
 }
 
 void SessionLease::answered(const wire::SessionKept& kept) {
-    const Nanos longest = context_.timing().election_min;
+    const Nanos longest = context_.longest_lease();
     if (kept.session != session_ || session_ == 0) return;
     if (kept.asked > context_.time.elapsed || kept.left > longest) return;  // no leader says that
     const Nanos until =
@@ -68,8 +68,9 @@ Nanos SessionLease::next_deadline() const {
 
 // ---- the leader's side ----
 
-Nanos SessionKeeper::a_whole_lease() const {
-    return base::longer_than(context_.timing().election_min, context_.options.member.clock_drift);
+Nanos SessionKeeper::a_whole_lease(Nanos at_least) const {
+    return base::longer_than(std::max(context_.longest_lease(), at_least),
+                             context_.options.member.clock_drift);
 }
 
 void SessionKeeper::asked(MemberId member, const wire::KeepSession& ask, raft::Term applied) {

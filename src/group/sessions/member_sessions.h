@@ -76,7 +76,7 @@ public:
           post_(post),
           own_(own),
           propose_(std::move(propose)),
-          former_end_(context.time.elapsed + a_whole_lease()) {}
+          former_end_(context.time.elapsed + a_whole_lease(context.retimed.configured_lease)) {}
 
     /// Answers if it can confirm the session now; else the member asks again. `applied`: the term
     /// of the last entry that was.
@@ -87,7 +87,7 @@ public:
 
 private:
     /// As long as any that was given until now can last.
-    Nanos a_whole_lease() const;
+    Nanos a_whole_lease(Nanos at_least = {}) const;
 
     const Context& context_;
     const GroupState& group_;

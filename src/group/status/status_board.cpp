@@ -35,6 +35,7 @@ void StatusBoard::write(GroupStatus& status) const {
     status.id = context_.self;
     status.endpoint = transport_.endpoint();
     status.size = context_.options.spec.size;
+    status.timing = context_.timing();
     status.beacon_problem = transport_.beacon_problem();
     status.loop_lateness = context_.lateness;
     status.state = state_of(context_, group_);

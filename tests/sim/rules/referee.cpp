@@ -109,7 +109,8 @@ void Referee::given(Process& process, const io::Command& command) {
                                             "subscribe",
                                             "set property",
                                             "resign",
-                                            "set priority"};
+                                            "set priority",
+                                            "retime"};
     if (std::holds_alternative<io::ActionWoke>(command)) return;
     const char* name = names[command.index()];
     std::visit([&](const auto& each) { requests_.accepted(process.life, each.request, name, now); },

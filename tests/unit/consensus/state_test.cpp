@@ -132,6 +132,10 @@ struct LatestValue {
     std::string operator()(const CancelRejected& e) const { return "rejected: " + e.error.message; }
     std::string operator()(const Resized& e) const { return "size " + std::to_string(e.size); }
     std::string operator()(const ResizeRejected& e) const { return "rejected: " + e.error.message; }
+    std::string operator()(const TimingChanged&) const { return "another timing"; }
+    std::string operator()(const Retimed& e) const {
+        return "retimed " + std::to_string(e.request) + (e.error ? e.error->message : "");
+    }
     std::string operator()(const Malformed&) const { return "malformed"; }
     std::string operator()(const RosterChanged& e) const { return "changed " + e.member.id.hex(); }
     std::string operator()(const ClientOpened& e) const {

@@ -1,0 +1,61 @@
+// The group's timing, changed through the log (docs/protocol.md, Retiming).
+#include <algorithm>
+#include <limits>
+
+#include "consensus/state_machine.h"
+
+namespace quorate::consensus {
+
+std::optional<Error> find_refusal_of_retiming(std::uint16_t level) {
+    if (level >= level_of_retiming) return std::nullopt;
+    return Error{ErrorCode::refused,
+                 "the group goes by a version that can't change its timing: update all members, "
+                 "and have all of them in the group at once"};
+}
+
+base::Nanos StateMachine::longest_lease() const {
+    return retiming_ ? retiming_->former_lease : spec().timing.election_min;
+}
+
+void StateMachine::take(std::uint64_t index, const Retime& command, Effects& effects) {
+    if (find_member(command.requester) == nullptr) return;
+    const bool twice = retiming_ && retiming_->requester == command.requester &&
+                       retiming_->request == command.request;
+    if (twice) return;  // proposed once more on its way here
+    GroupSpec wanted = spec();
+    wanted.timing = command.timing;
+    std::optional<Error> problem = find_refusal_of_retiming(level_);
+    if (!problem) problem = find_problem(wanted);
+    if (problem) {
+        effects.push_back(Retimed{command.requester, command.request, std::move(problem)});
+        return;
+    }
+    const bool same = wanted == spec();
+    // Who asks again doesn't begin the wait anew.
+    const Retiming next{command.requester, command.request,
+                        same && retiming_ ? retiming_->since : index, longest_lease()};
+    if (retiming_) {
+        effects.push_back(Retimed{
+            retiming_->requester, retiming_->request,
+            same ? Error{ErrorCode::unknown_outcome,
+                         "it was asked for once more: that request is told what becomes of it"}
+                 : Error{ErrorCode::too_late, "another timing was asked for meanwhile"}});
+        retiming_.reset();
+    }
+    if (next.former_lease > command.timing.election_min) retiming_ = next;
+    if (!same) {
+        founding_.spec = wanted;
+        if (founding_.retimings < std::numeric_limits<std::uint32_t>::max()) ++founding_.retimings;
+        effects.push_back(TimingChanged{});
+    }
+    if (!retiming_) effects.push_back(Retimed{command.requester, command.request});
+}
+
+void StateMachine::take(std::uint64_t, const FinishRetime& command, Effects& effects) {
+    if (!retiming_ || retiming_->since != command.since) return;
+    effects.push_back(TimingChanged{});
+    effects.push_back(Retimed{retiming_->requester, retiming_->request});
+    retiming_.reset();
+}
+
+}  // namespace quorate::consensus

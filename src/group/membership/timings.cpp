@@ -1,0 +1,131 @@
+#include "group/membership/timings.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/drift.h"
+#include "base/text.h"
+#include "group/membership/sizes.h"
+
+namespace quorate::group {
+
+namespace {
+/// Parts of a group that were apart may each have come to another timing by as many changes.
+auto lateness_of(std::uint32_t retimings, const Timing& timing) {
+    return std::tuple(retimings, timing.election_min, timing.election_max, timing.peer_timeout,
+                      timing.heartbeat);
+}
+
+bool both_follow_retiming(const Context& context, const wire::HelloReply& reply) {
+    return (context.retimed.ever || reply.standing.retimings > 0) && !context.is_leaderless() &&
+           std::min(context.options.level, reply.self.level) >= consensus::level_of_retiming;
+}
+}  // namespace
+
+GroupSpec spec_once_retimed(const Context& context, const wire::HelloReply& reply) {
+    GroupSpec spec = reply.spec;
+    if (both_follow_retiming(context, reply)) spec.timing = context.timing();
+    return spec;
+}
+
+bool is_retimed(const GroupState& group) {
+    bool retimed = group.machine->founding().retimings > 0;
+    if (retimed) return true;
+    group.for_each_unapplied([&](const consensus::Command& command) {
+        retimed |= std::holds_alternative<consensus::Retime>(command);
+    });
+    return retimed;
+}
+
+void Timings::started() {
+    started_at_ = context_.time.raw;
+    withhold_for(context_.timing().election_min);
+}
+
+/// A former life of this process may have promised its backing for so long, up to its start.
+void Timings::withhold_for(Nanos promise) {
+    promises_.withhold(started_at_ +
+                       base::longer_than(promise, context_.options.member.clock_drift));
+}
+
+void Timings::wait_out_former_life() {
+    if (!context_.retimed.ever && !is_retimed(group_)) return;
+    withhold_for(longest_in_log());
+    group_.raft->withhold(promises_.withhold_until());
+}
+
+Nanos Timings::longest_in_log() const {
+    Nanos longest = group_.machine->longest_lease();
+    group_.for_each_unapplied([&](const consensus::Command& command) {
+        const auto* retime = std::get_if<consensus::Retime>(&command);
+        if (retime != nullptr) longest = std::max(longest, retime->timing.election_min);
+    });
+    return longest;
+}
+
+void Timings::expect_leases_of(Nanos longest) {
+    context_.retimed.former_lease = longest;
+    group_.raft->expect_leases_of(context_.time, context_.longest_lease());
+}
+
+bool Timings::take(const Timing& timing, std::uint32_t retimings) {
+    context_.retimed.count = retimings;
+    context_.retimed.ever = true;
+    if (std::exchange(context_.options.spec.timing, timing) == timing) return false;
+    context_.retimed.at = context_.now();
+    context_.look_again_at(context_.now());
+    context_.status_changed();
+    context_.story("goes by heartbeat " + base::in_milliseconds(timing.heartbeat) + ", election " +
+                   base::in_milliseconds(timing.election_min) + " to " +
+                   base::in_milliseconds(timing.election_max) + ", peer timeout " +
+                   base::in_milliseconds(timing.peer_timeout) + " ms");
+    changed_();
+    return true;
+}
+
+void Timings::follow(raft::Index index) {
+    const consensus::Founding& agreed = group_.machine->founding();
+    // A durable member that was started with another timing than this is to be refused.
+    if (agreed.retimings == 0 && !context_.retimed.ever) return;
+    const Timing& timing = agreed.spec.timing;
+    if (take(timing, agreed.retimings)) {
+        group_.raft->retime(context_.time, timing.heartbeat, timing.election_min,
+                            timing.election_max, index);
+    }
+    expect_leases_of(longest_in_log());
+}
+
+/// A lease by the former timing began before this member led, or before it applied the Retime.
+std::optional<consensus::FinishRetime> Timings::finish() {
+    const auto& retiming = group_.machine->retiming();
+    if (!retiming || !group_.leads()) return std::nullopt;
+    const Nanos now = context_.time.elapsed;
+    if (wait_.incarnation != group_.incarnation() || wait_.term != group_.term() ||
+        wait_.since != retiming->since) {
+        wait_ = {
+            group_.incarnation(), group_.term(), retiming->since,
+            now + base::longer_than(retiming->former_lease, context_.options.member.clock_drift)};
+    }
+    if (now < wait_.until) return std::nullopt;
+    wait_.until = now + context_.timing().election_max;  // in case this entry gets lost
+    return consensus::FinishRetime{retiming->since};
+}
+
+void Timings::consider(MemberId from, const wire::HelloReply& reply, bool is_joining) {
+    if (group_.raft || !both_follow_retiming(context_, reply)) return;
+    // An observer that keeps nothing may be in either kind.
+    GroupSpec theirs = spec_once_retimed(context_, reply);
+    if (context_.options.member.role == Role::observer)
+        theirs.durable = context_.options.spec.durable;
+    if (!differ_in_size_alone(theirs, context_.options.spec)) return;
+    const wire::Standing& standing = reply.standing;
+    const bool decides = standing.leader == from && standing.lease;
+    const bool later = lateness_of(standing.retimings, reply.spec.timing) >
+                       lateness_of(context_.retimed.count, context_.timing());
+    withhold_for(reply.spec.timing.election_min);
+    if (decides || (later && (standing.quorum || !is_joining))) {
+        take(reply.spec.timing, standing.retimings);
+    }
+}
+
+}  // namespace quorate::group
