@@ -44,6 +44,13 @@ const Peer& Peers::answered(MemberId id, const wire::Standing& standing, bool sa
     return peer;
 }
 
+bool Peers::found(MemberId id, Nanos asked_at) {
+    Peer* peer = look_up(id);
+    if (peer == nullptr || asked_at < peer->found_at) return false;
+    peer->found_at = asked_at;
+    return true;
+}
+
 void Peers::shows(MemberId id, std::vector<Property> properties) {
     if (Peer* peer = look_up(id)) peer->properties = std::move(properties);
 }
@@ -157,6 +164,13 @@ void Peers::greet_all_again(Nanos now) {
     for (const auto& [id, peer] : peers_) greet(peer.intro.endpoint, now);
     for (auto& [endpoint, greeting] : greetings_) {
         if (!greeting.hinted) greeting.next_at = now;
+    }
+}
+
+void Peers::vacate(const std::string& endpoint, MemberId owner) {
+    const Greeting* greeting = find_greeting(endpoint);
+    if (greeting != nullptr && greeting->owner == owner && !greeting->seed) {
+        greetings_.erase(endpoint);
     }
 }
 

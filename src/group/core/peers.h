@@ -32,6 +32,7 @@ struct Peer {
     Nanos answered_at = base::long_ago;  ///< last fresh HelloReply; standing and same_spec are its
     Nanos sent_at = base::long_ago;      ///< last application message to it alone
     Nanos known_at{};                    ///< since when it is known at intro.endpoint
+    Nanos found_at = base::long_ago;     ///< when the last Hello left that it answered at its place
     Nanos round_trip{};                  ///< smoothed; zero: not measured
     bool kept = false;                   ///< whatever else must be forgotten
     bool dead = false;                   ///< proven (rule 7)
@@ -75,6 +76,8 @@ public:
     void heard_replica(MemberId id, Nanos now) { at(id, now).raft_heard_at = now; }
     const Peer& answered(MemberId id, const wire::Standing& standing, bool same_spec,
                          bool same_but_size, Nanos now);
+    /// It has answered, at its own endpoint, a Hello of that time. False: a later one before.
+    bool found(MemberId id, Nanos asked_at);
     void measured(MemberId id, Nanos round_trip);
     void shows(MemberId id, std::vector<Property> properties);
     void sent_to(MemberId id, Nanos now);
@@ -104,6 +107,8 @@ public:
     void greet_now(const std::string& endpoint, Nanos now);
     /// Says Hello again to everybody, but to whom a datagram alone has named.
     void greet_all_again(Nanos now);
+    /// Its owner has moved away: it is greeted no more, unless it is a seed or another's by now.
+    void vacate(const std::string& endpoint, MemberId owner);
     Greeting* find_greeting(const std::string& endpoint);
     std::map<std::string, Greeting>& greetings() { return greetings_; }
     const std::map<std::string, Greeting>& greetings() const { return greetings_; }

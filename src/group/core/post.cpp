@@ -60,6 +60,7 @@ std::uint64_t Post::run_of(MemberId id) const {
 
 const std::string& Post::endpoint_of(MemberId id) const {
     static const std::string not_known;
+    if (const auto moved = moved_.find(id); moved != moved_.end()) return moved->second;
     if (const MemberRecord* member = group_.find(id)) {
         const Peer* again = has_started_since(*member) ? peers_.find(id) : nullptr;
         const bool says_where = again != nullptr && !again->intro.endpoint.empty();
@@ -71,8 +72,30 @@ const std::string& Post::endpoint_of(MemberId id) const {
     return peer ? peer->intro.endpoint : not_known;
 }
 
+const std::string& Post::endpoint_of(const MemberRecord& member) const {
+    const auto moved = moved_.find(member.id);
+    return moved != moved_.end() ? moved->second : member.endpoint;
+}
+
+void Post::remember(const MemberRecord& member) {
+    endpoints_[member.id] = member.endpoint;
+    moved_.erase(member.id);
+}
+
 void Post::forget_former() {
-    std::erase_if(endpoints_, [&](const auto& entry) { return !group_.counts(entry.first); });
+    const auto is_former = [&](const auto& entry) { return !group_.counts(entry.first); };
+    std::erase_if(endpoints_, is_former);
+    std::erase_if(moved_, is_former);
+}
+
+void Post::forget(MemberId id) {
+    endpoints_.erase(id);
+    moved_.erase(id);
+}
+
+void Post::forget_all() {
+    endpoints_.clear();
+    moved_.clear();
 }
 
 std::string Post::name_of(MemberId id) const {

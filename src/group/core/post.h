@@ -43,13 +43,17 @@ public:
     }
     /// Empty: not known.
     const std::string& endpoint_of(MemberId id) const;
+    /// That of the record, unless the member has been found elsewhere since.
+    const std::string& endpoint_of(const MemberRecord& member) const;
     /// Found by its id from here on, also when it has left the roster and holds a seat still.
-    void remember(const MemberRecord& member) { endpoints_[member.id] = member.endpoint; }
+    void remember(const MemberRecord& member);
+    /// It has answered there, while it runs: that holds until the roster next says where it is.
+    void found_elsewhere(MemberId id, const std::string& endpoint) { moved_[id] = endpoint; }
     /// Those that count no more.
     void forget_former();
     /// It may be elsewhere by now, and says where itself.
-    void forget(MemberId id) { endpoints_.erase(id); }
-    void forget_all() { endpoints_.clear(); }
+    void forget(MemberId id);
+    void forget_all();
     const std::map<MemberId, std::string>& remembered() const { return endpoints_; }
 
     /// As the roster has it, or as the member introduced itself; empty if it is not known any more.
@@ -69,6 +73,7 @@ private:
     const Peers& peers_;
     io::Transport& transport_;
     std::map<MemberId, std::string> endpoints_;  ///< of members, those that left included
+    std::map<MemberId, std::string> moved_;      ///< of those that were found elsewhere
 };
 
 }  // namespace quorate::group

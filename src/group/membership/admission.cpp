@@ -175,9 +175,32 @@ void Admission::on_heartbeat() {
         context_.story("evicts " + member.name + (silent ? ": silent" : ": proven dead"));
         propose_(consensus::Leave{member.id, Departure::lost});
     }
+    for (const MemberRecord& member : group_.roster()) note_move(member);
     keep_seats();
     raise_level();
     if (const auto finish = sizes_.finish()) propose_(*finish);
+}
+
+/// A Join of a member that is in gives the roster its new endpoint. Behind a Leave it would let the
+/// member in again, unasked.
+void Admission::note_move(const MemberRecord& member) {
+    const std::string& endpoint =
+        member.id == context_.self ? post_.own_endpoint() : post_.endpoint_of(member);
+    if (endpoint == member.endpoint) return;
+    // One that has started again asks to be let in, and says where it is then.
+    if (member.id == context_.self ? member.run < context_.run : post_.has_started_since(member)) {
+        return;
+    }
+    bool under_way = false;
+    group_.for_each_unapplied([&](const consensus::Command& command) {
+        const auto* join = std::get_if<consensus::Join>(&command);
+        const auto* leave = std::get_if<consensus::Leave>(&command);
+        under_way |=
+            (join && join->member.id == member.id) || (leave && leave->member == member.id);
+    });
+    if (under_way) return;
+    propose_(consensus::Join{
+        {member.id, member.name, endpoint, member.role, {}, member.run, member.level}});
 }
 
 /// Once the whole deployment is in, and none would be left behind.

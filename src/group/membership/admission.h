@@ -45,6 +45,7 @@ private:
                   wire::JoinReply& reply);
     std::optional<std::string> find_difference_in(const GroupSpec& theirs) const;
     bool all_heard_since(Nanos moment, const std::function<bool(Role)>& counts) const;
+    void note_move(const MemberRecord& member);
     void keep_seats();
     void raise_level();
 

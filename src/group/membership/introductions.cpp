@@ -87,6 +87,36 @@ bool Introductions::is_known(MemberId id) const {
     return group_.has(id) && detection_.last_sign(id) + leaderless_beat() / 2 > context_.now();
 }
 
+void Introductions::tell_of_move() {
+    context_.story("moves from " + told_endpoint_ + " to " + post_.own_endpoint() +
+                   ": the addresses of its host have changed");
+    told_endpoint_ = post_.own_endpoint();
+    context_.membership_changed();
+    announce_at_ = context_.now();
+    peers_.greet_all_again(context_.now());
+    for (const MemberRecord& member : group_.roster()) {
+        if (member.id != context_.self) peers_.greet_now(post_.endpoint_of(member), context_.now());
+    }
+}
+
+/// Without a restart. It may be an old frame, or anybody's: a reason to ask there, and no more.
+bool Introductions::says_it_has_moved(const wire::Header& from,
+                                      const wire::Introduction& self) const {
+    if (from.run != post_.run_of(from.sender) || !group_.counts(from.sender)) return false;
+    const std::string& known = post_.endpoint_of(from.sender);
+    return !known.empty() && known != self.endpoint;
+}
+
+/// A member has answered at the endpoint that it calls its own.
+void Introductions::follow(MemberId id, const std::string& endpoint, Nanos asked_at) {
+    if (!peers_.found(id, asked_at) || post_.endpoint_of(id) == endpoint) return;
+    context_.story("finds " + post_.name_of(id) + " at " + endpoint + ", no longer at " +
+                   post_.endpoint_of(id));
+    peers_.vacate(post_.endpoint_of(id), id);
+    post_.found_elsewhere(id, endpoint);
+    context_.membership_changed();
+}
+
 void Introductions::say_hellos() {
     for (auto& [endpoint, greeting] : peers_.greetings()) {
         if (context_.now() < greeting.next_at || greeting.hinted) continue;
@@ -144,13 +174,21 @@ std::vector<wire::Contact> Introductions::some_of(const std::vector<MemberRecord
         const base::PublicKey key = member.id == context_.self ? transport_.key()
                                     : peer != nullptr          ? peer->key
                                                                : base::PublicKey();
-        contacts.push_back({member.id, member.endpoint, key});
+        contacts.push_back({member.id, post_.endpoint_of(member), key});
     }
     return contacts;
 }
 
 void Introductions::introduce(const wire::Header& from, const wire::Introduction& self) {
     transport_.learn_key(self.endpoint, peers_.introduce(from.sender, self, context_.now()).key);
+}
+
+/// The next Hello makes the answer to the last one stale, so each is left the time for it.
+void Introductions::look_for(const wire::Header& from, const wire::Introduction& self) {
+    if (!says_it_has_moved(from, self)) return;
+    const Greeting* last = peers_.find_greeting(self.endpoint);
+    if (last != nullptr && last->sent_at + context_.timing().heartbeat > context_.now()) return;
+    peers_.greet_now(self.endpoint, context_.now());
 }
 
 /// Each announcement reaches all: the more there are, the more seldom each makes one.
@@ -218,6 +256,7 @@ void Introductions::greeted(const wire::Header& from, const wire::Hello& hello) 
             peers_.greet_now(hello.self.endpoint, context_.now());
         }
     }
+    look_for(from, hello.self);
     learn_contacts(hello.contacts);
 }
 
@@ -269,6 +308,7 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     const bool there = reply.self.endpoint == endpoint;
     if (there) mark_predecessors_dead(from.sender, endpoint, greeting->sent_at);
     introduce(from, reply.self);
+    if (there) follow(from.sender, endpoint, greeting->sent_at);
     sizes_.consider_former(from.sender, reply);
     // A member that keeps nothing for the group may be in either kind.
     const bool looks_on = context_.options.member.role == Role::observer && context_.run == 0;
@@ -280,6 +320,7 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     const Peer& peer = peers_.answered(from.sender, reply.standing, reply.spec == ours,
                                        same_but_size, context_.now());
     if (!there) peers_.greet(reply.self.endpoint, context_.now());
+    if (!there) look_for(from, reply.self);
     if (!group_.raft) joining_.reached(endpoint);
     promises_.heard_of(reply.standing.epoch);
     learn_contacts(reply.contacts);
@@ -306,7 +347,8 @@ void Introductions::heard_beacon(const wire::Header& from, const wire::Beacon& b
             : !reaches_leader() || beacon.standing.incarnation != group_.incarnation();
     // Anybody can send datagrams, in anybody's name: each is worth one knock at most, and an
     // endpoint one in two heartbeats, however many name it.
-    if (!stranger || !transport_.lets_in(beacon.key)) return;
+    if (!stranger && !says_it_has_moved(from, beacon.self)) return;
+    if (!transport_.lets_in(beacon.key)) return;
     Greeting& greeting = peers_.greet_hinted(beacon.self.endpoint, context_.now());
     const Nanos pause = 2 * context_.timing().heartbeat;
     if (!greeting.hinted || context_.now() < greeting.sent_at + pause) return;

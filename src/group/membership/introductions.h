@@ -30,9 +30,11 @@ public:
           detection_(detection),
           watch_(watch),
           sizes_(sizes),
-          joining_(joining) {}
+          joining_(joining),
+          told_endpoint_(transport.endpoint()) {}
 
     void on_turn() {
+        if (post_.own_endpoint() != told_endpoint_) tell_of_move();
         say_hellos();
         announce();
     }
@@ -57,6 +59,11 @@ public:
     bool is_settled() const;
 
 private:
+    /// This member's host has another address (docs/protocol.md, Moving).
+    void tell_of_move();
+    bool says_it_has_moved(const wire::Header& from, const wire::Introduction& self) const;
+    void look_for(const wire::Header& from, const wire::Introduction& self);
+    void follow(MemberId id, const std::string& endpoint, Nanos asked_at);
     void say_hellos();
     /// By the beacon, if there is one.
     void announce();
@@ -85,6 +92,7 @@ private:
     const QuorumWatch& watch_;
     Sizes& sizes_;
     Joining& joining_;
+    std::string told_endpoint_;  ///< this member's own
     Nanos announce_at_{};
     Nanos knocked_at_ = base::long_ago;
     wire::Frame announcement_;  ///< the last one; its room is used again

@@ -19,6 +19,7 @@ void LeaderlessGroup::open() {
 }
 
 void LeaderlessGroup::on_heartbeat() {
+    if (!group_.members_met.empty()) group_.members_met.front().endpoint = post_.own_endpoint();
     std::vector<MemberId> silent;
     for (const MemberRecord& member : group_.members_met) {
         if (member.id != context_.self && detection_.is_silent(member.id)) {
@@ -27,9 +28,9 @@ void LeaderlessGroup::on_heartbeat() {
     }
     for (const MemberId& id : silent) part_with(id, Departure::lost);
     std::erase_if(out_of_touch_, [&](const auto& entry) {
-        return entry.second + out_of_touch_bound < context_.now();
+        return entry.second.since + out_of_touch_bound < context_.now();
     });
-    for (const auto& [endpoint, since] : out_of_touch_) peers_.greet(endpoint, context_.now());
+    for (const auto& [endpoint, missed] : out_of_touch_) peers_.greet(endpoint, context_.now());
 }
 
 bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
@@ -46,6 +47,12 @@ bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
         ++context_.drops.overflow;
         return false;
     }
+    // It may be back at another endpoint.
+    std::erase_if(out_of_touch_, [&](const auto& entry) {
+        if (entry.second.id != from.sender) return false;
+        peers_.vacate(entry.first, from.sender);
+        return true;
+    });
     peers_.keep(from.sender, true);  // strangers may be many
     members.push_back({from.sender, peer.intro.name, peer.intro.endpoint, peer.intro.role});
     context_.status_changed();
@@ -69,7 +76,7 @@ void LeaderlessGroup::part_with(MemberId id, Departure reason) {
     context_.status_changed();
     context_.story("misses " + member.name);
     if (!dead && out_of_touch_.size() < max_out_of_touch) {
-        out_of_touch_[member.endpoint] = context_.now();
+        out_of_touch_[member.endpoint] = {id, context_.now()};
     }
     context_.outbox.post(MemberLeft{id, member.name, reason});
     if (dead) post_.close_unless_reused(member.endpoint);

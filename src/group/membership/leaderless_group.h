@@ -42,7 +42,11 @@ private:
     Detection& detection_;
     /// Endpoints of members that fell silent, unproven dead, and since when: the way back together
     /// after a long cut.
-    std::map<std::string, Nanos> out_of_touch_;
+    struct Missed {
+        MemberId id;
+        Nanos since{};
+    };
+    std::map<std::string, Missed> out_of_touch_;
 };
 
 }  // namespace quorate::group

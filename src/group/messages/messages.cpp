@@ -128,7 +128,7 @@ bool Messages::send_to_roster(wire::AppMessages messages) {
         if (member.id == context_.self || member.role == Role::witness) continue;
         SentMessages::Receiver& receiver = sent_.to(member.id);
         const bool taken = post_.send_bytes(
-            member.endpoint,
+            post_.endpoint_of(member),
             frame.messages_for(member.id, post_.run_of(member.id), receiver.count));
         if (taken) sent_.add(receiver, count, context_.now());
         all &= taken;
