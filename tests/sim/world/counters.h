@@ -20,6 +20,7 @@ struct Counters {
     std::uint64_t suspends = 0;
     std::uint64_t refusals = 0;  ///< by hosts whose process lives
     std::uint64_t slews = 0;
+    std::uint64_t moves = 0;   ///< machines that got another address
     std::uint64_t breaks = 0;  ///< connections closed without a death
     std::uint64_t full_disks = 0;
     std::uint64_t failed_syncs = 0;

@@ -49,6 +49,30 @@ void Network::vanish(Life life, bool silently) {
     }
 }
 
+void Network::move(Life life, std::string endpoint, bool refused) {
+    Process& process = processes_[life];
+    // Where two swap their addresses, the other one may be there already.
+    if (listener(process.endpoint) == life) {
+        listeners_.erase(process.endpoint);
+        homes_.erase(process.endpoint);
+        if (refused) strangers_.insert(process.endpoint);
+    }
+    strangers_.erase(endpoint);
+    listeners_[endpoint] = life;
+    homes_[endpoint] = process.node;
+    process.endpoint = std::move(endpoint);
+    for (io::ConnectionId id = 1; id < connections_.size(); ++id) {
+        Connection& connection = connections_[id];
+        if (connection.from != life && connection.to != life) continue;
+        connection.broken = true;
+        connection.held.clear();
+        // A sender finds out by a reset, or when nothing has answered for 2 s (net/cut.h).
+        const Nanos found_out = connection.from == life ? Nanos(0) : refused ? delay() : Nanos(2s);
+        if (!connection.open) continue;
+        scheduler_.after(found_out, [this, id] { connections_[id].open = false; });
+    }
+}
+
 Life Network::listener(const std::string& endpoint) const {
     const auto found = listeners_.find(endpoint);
     return found == listeners_.end() ? 0 : found->second;
@@ -72,6 +96,9 @@ void Network::answer_probe(Life from, const std::string& endpoint, Nanos asked_a
     const Nanos timeout = asked_at + random_.between(500ms, 1000ms);
     const auto home = homes_.find(endpoint);
     const Node here = processes_[from].node;
+    if (home == homes_.end() && strangers_.contains(endpoint)) {
+        return reply_to_probe(from, endpoint, Answer::refused, scheduler_.now());
+    }
     // Whose own host refuses gets no answer: the others' are refused, not its question.
     const bool reached = home != homes_.end() && !is_cut(here, home->second) &&
                          !is_cut(home->second, here) && answering_[home->second] &&

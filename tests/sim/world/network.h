@@ -6,12 +6,13 @@
 // after it, and reach a new process at an old endpoint. A closed connection is told to the
 // receiving side, except over a cut. A probe finds a listening process even when that is stopped.
 //
-// Endpoints are spelt tcp://10.0.0.NODE:PORT. Single-threaded.
+// Endpoints are spelt tcp://10.0.0.HOST:PORT. Single-threaded.
 #pragma once
 
 #include <deque>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -49,6 +50,9 @@ public:
     void listen(Life life, Node node, std::string endpoint, std::size_t link_bound, bool beacon);
     /// The process is gone. `silently`: with its machine, so that nobody is told.
     void vanish(Life life, bool silently);
+    /// Its machine has another address; connections from and to the former one lead nowhere, and
+    /// nobody is told. `refused`: a host has that one now, and refuses connections.
+    void move(Life life, std::string endpoint, bool refused);
     /// Receivers count what waits with them towards the sender's bound.
     void taken(const io::TransportEvent& event);
 
@@ -138,6 +142,7 @@ private:
     std::vector<Process> processes_;  ///< by life
     std::map<std::string, Life> listeners_;
     std::unordered_map<std::string, Node> homes_;  ///< of every endpoint there ever was
+    std::set<std::string> strangers_;              ///< endpoints at which other hosts refuse
     std::vector<Connection> connections_;          ///< by id
     std::uint64_t frames_ = 0;
 };
@@ -165,6 +170,7 @@ public:
     void probe(const std::string& to) override { network_.probe(life_, to); }
     void announce(Payload datagram) override { network_.announce(life_, std::move(datagram)); }
     const std::string& endpoint() const override { return endpoint_; }
+    void set_endpoint(std::string endpoint) { endpoint_ = std::move(endpoint); }
 
 private:
     Network& network_;

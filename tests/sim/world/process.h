@@ -28,7 +28,7 @@ struct Process {
 
     const Life life;
     const Node node;
-    const std::string endpoint;
+    std::string endpoint;
     SimClock& clock;
     SimTransport transport;
     SimMailbox mailbox;

@@ -167,6 +167,8 @@ Profile draw_profile(std::uint64_t seed) {
     profile.resigns = seed % 11 < 3;
     if (profile.resigns) profile.member.component_timeout = profile.spec.timing.election_max;
     profile.member.keeps_lease = seed % 11 < 2;
+    // One seed in nineteen is of machines that get other addresses.
+    profile.renumbers = seed % 19 == 4;
     // One seed in four is of members that serve clients, too.
     if (seed % 4 == 1) profile.outside_clients = 1 + seed % 5;
     return profile;

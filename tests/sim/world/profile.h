@@ -65,6 +65,7 @@ struct Profile {
     bool updates = false;
     std::uint32_t anchors =
         1;  ///< machines that never change their endpoint and are everybody's seeds
+    bool renumbers = false;     ///< machines get other addresses (renumbering.h)
     bool usual_clocks = false;  ///< they differ as those of real machines do, not as is stated
     Weather weather;
     Nanos wall_clock_spread{};

@@ -9,6 +9,7 @@
 #include "tests/sim/world/operator.h"
 #include "tests/sim/world/outside_clients.h"
 #include "tests/sim/world/put_back.h"
+#include "tests/sim/world/renumbering.h"
 #include "tests/sim/world/settling.h"
 #include "tests/sim/world/workload.h"
 #include "tests/sim/world/world.h"
@@ -40,6 +41,7 @@ public:
           settling_(world_, workload_),
           operator_(world_, seed),
           clients_(world_, seed),
+          renumbering_(world_, seed),
           put_back_(world_, seed) {
         world_.on_start = [this](Process& process) { workload_.begin(process); };
         world_.on_event = [this](Process& process, const Event& event) {
@@ -63,6 +65,7 @@ public:
         hostile_.begin();
         operator_.begin();
         clients_.begin();
+        renumbering_.begin();
         put_back_.begin();
         world_.scheduler().run_until(profile_.chaos);
         workload_.calm_down();
@@ -86,6 +89,7 @@ private:
     SettlingRule settling_;
     Operator operator_;
     OutsideClients clients_;
+    Renumbering renumbering_;
     PutBack put_back_;
 };
 

@@ -37,11 +37,13 @@ World::World(const Profile& profile, std::uint64_t seed, const Story& story, Cou
                 .raw = uptime / 2,
                 .realtime = SimClock::epoch + random_.between(0s, profile.wall_clock_spread),
                 .rate_error = error});
+        machines_.back().host = node + 1;
     }
 }
 
 std::string World::endpoint_of(Node node) const {
-    return "tcp://10.0.0." + std::to_string(node + 1) + ":" + std::to_string(machines_[node].port);
+    const Machine& machine = machines_[node];
+    return "tcp://10.0.0." + std::to_string(machine.host) + ":" + std::to_string(machine.port);
 }
 
 std::vector<Process*> World::processes() const {
@@ -215,6 +217,21 @@ void World::refuse(Node node, Nanos time) {
     if (Process* refused = process(node)) refused->refused_until = scheduler_.now() + time;
     network_.refuse(node, true);
     scheduler_.after(time, [this, node] { network_.refuse(node, false); });
+}
+
+void World::renumber(Node node, std::uint32_t host, bool refused) {
+    ++counters_.moves;
+    machines_[node].host = host;
+    Process* moved = process(node);
+    if (moved == nullptr) return;
+    moved->endpoint = endpoint_of(node);
+    if (story_.on()) story_.tell(scheduler_.now(), moved->label(), "is at " + moved->endpoint);
+    // Others may hold it dead for as long as they look for it where it was.
+    moved->refused_until = std::max(moved->refused_until, scheduler_.now() + 2s);
+    network_.move(moved->life, moved->endpoint, refused);
+    scheduler_.after(random_.between(0ms, 100ms), [this, life = moved->life] {
+        if (Process* noticing = find(life)) noticing->transport.set_endpoint(noticing->endpoint);
+    });
 }
 
 void World::slew_clock(Node node, double by) {

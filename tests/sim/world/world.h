@@ -69,6 +69,11 @@ public:
     void suspend(Node node);
     /// The host's firewall resets every connection for a while, though its process lives.
     void refuse(Node node, Nanos time);
+    /// The last number of a machine's address.
+    std::uint32_t host(Node node) const { return machines_[node].host; }
+    /// The machine gets another address, which no other keeps. Its process notices within 100 ms.
+    /// `refused`: a host that runs no member takes the former one.
+    void renumber(Node node, std::uint32_t host, bool refused);
     void slew_clock(Node node, double by);
     void wake(Node node);
     /// The machine loses power; start() brings it back.
@@ -103,6 +108,7 @@ private:
         bool off = false;
         bool power_was_cut = false;  ///< since a process last started
         std::uint32_t starts = 0;
+        std::uint32_t host = 0;
         std::uint32_t port = 5000;
     };
 

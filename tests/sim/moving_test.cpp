@@ -1,0 +1,134 @@
+// Machines get other addresses while their members run. The referee looks on: one lease at a time.
+#include <gtest/gtest.h>
+
+#include "tests/sim/small_world.h"
+
+namespace quorate::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+enum class Sort : std::uint8_t { in_memory, durable, leaderless };
+
+/// Three members and an observer. Without a beacon the first is the only seed.
+class MovingWorld : public SmallWorld {
+public:
+    static constexpr Node observer = 3;
+
+    MovingWorld(Sort sort, bool beacon) : SmallWorld(profile_of(sort, beacon)) {
+        for (Node node = 0; node < world_.machines(); ++node) world_.start(node);
+        run_for(5s);
+        for (const Process* each : world_.processes()) ids_.push_back(each->loop->id());
+        world_.on_event = [this](Process&, const Event& event) {
+            departures += std::holds_alternative<MemberLeft>(event) ? 1 : 0;
+        };
+    }
+    using SmallWorld::run_for;
+    World& world() { return world_; }
+    Node follower() { return world_.leader() == 1u ? 2 : 1; }
+
+    /// Each has all in its roster, under the ids that they had, and where they are now.
+    void expect_all_together() {
+        for (const Process* each : world_.processes()) {
+            const GroupStatus status = each->loop->status();
+            EXPECT_EQ(status.endpoint, each->endpoint);
+            EXPECT_EQ(status.id, ids_[each->node]);
+            EXPECT_EQ(status.members.size(), ids_.size()) << each->label();
+            for (const auto& member : status.members) {
+                const auto node = std::find(ids_.begin(), ids_.end(), member.id) - ids_.begin();
+                ASSERT_LT(static_cast<Node>(node), world_.machines());
+                EXPECT_EQ(member.endpoint, world_.process(static_cast<Node>(node))->endpoint)
+                    << "as " << each->label() << " has it";
+            }
+            if (each->loop->raft() != nullptr) {
+                EXPECT_TRUE(status.quorum && status.leader) << each->label();
+            }
+        }
+    }
+
+    int departures = 0;
+
+private:
+    static Profile profile_of(Sort sort, bool beacon) {
+        Profile profile = group_of(3, sort == Sort::durable);
+        if (sort == Sort::leaderless) profile.spec.kind = Kind::membership;
+        profile.observers = 1;
+        profile.machines = 4;
+        profile.beacon = beacon;
+        return profile;
+    }
+
+    std::vector<MemberId> ids_;
+};
+
+class Moving : public testing::TestWithParam<Sort> {};
+INSTANTIATE_TEST_SUITE_P(Groups, Moving,
+                         testing::Values(Sort::in_memory, Sort::durable, Sort::leaderless));
+
+TEST_P(Moving, each_member_in_turn_and_nobody_is_missed) {
+    MovingWorld group(GetParam(), false);
+    for (const Node node : {1u, 2u, MovingWorld::observer, 0u}) {
+        group.world().renumber(node, 50 + node, false);
+        group.run_for(1s);
+        group.expect_all_together();
+    }
+    group.run_for(5s);
+    EXPECT_EQ(group.departures, 0);
+}
+
+TEST_P(Moving, all_at_once_and_they_meet_by_the_beacon) {
+    MovingWorld group(GetParam(), true);
+    for (Node node = 0; node < 4; ++node) group.world().renumber(node, 50 + node, false);
+    group.run_for(1s);
+    group.expect_all_together();
+    EXPECT_EQ(group.departures, 0);
+}
+
+TEST_P(Moving, all_but_one_at_once_and_they_meet_through_that_one) {
+    MovingWorld group(GetParam(), false);
+    for (Node node = 1; node < 4; ++node) group.world().renumber(node, 50 + node, false);
+    group.run_for(2s);
+    group.expect_all_together();
+}
+
+TEST_P(Moving, two_that_swap_their_addresses) {
+    MovingWorld group(GetParam(), false);
+    group.world().renumber(group.follower(), MovingWorld::observer + 1, true);
+    group.world().renumber(MovingWorld::observer, group.follower() + 1, true);
+    group.run_for(3s);
+    group.expect_all_together();
+}
+
+// It is cut off meanwhile, so the others know of the refusal first.
+TEST_P(Moving, a_leader_whose_former_address_refuses_is_held_dead_and_comes_back) {
+    MovingWorld group(GetParam(), true);
+    World& world = group.world();
+    const Node moved = world.leader().value_or(0);
+    for (Node other = 0; other < 4; ++other) world.network().cut(moved, other);
+    world.renumber(moved, 50, true);
+    group.run_for(1500ms);
+    EXPECT_GT(group.departures, 0);
+    world.network().mend_all();
+    group.run_for(3s);
+    group.expect_all_together();
+}
+
+TEST_P(Moving, nothing_is_sent_to_the_former_address_for_long) {
+    MovingWorld group(GetParam(), true);
+    World& world = group.world();
+    const Node moved = group.follower();
+    const std::uint32_t former = world.host(moved);
+    world.renumber(moved, 50, false);
+    group.run_for(3s);
+    // Whoever gets that address would get it all, and drop it.
+    world.renumber(MovingWorld::observer, former, false);
+    group.run_for(1s);
+    const Process& heir = *world.process(MovingWorld::observer);
+    const std::uint64_t dropped = heir.loop->drops().wrong_receiver;
+    group.run_for(3s);
+    EXPECT_EQ(heir.loop->drops().wrong_receiver, dropped);
+    group.expect_all_together();
+}
+
+}  // namespace
+}  // namespace quorate::sim
