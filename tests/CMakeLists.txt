@@ -33,7 +33,7 @@ endfunction()
 set(QUORATE_TESTS_LEFT_OUT "" CACHE STRING "Folders of tests that aren't built")
 
 add_subdirectory(unit)
-set(rooms house scenarios sim exploration integration blackbox examples tutorial fuzz install zookeeper python)
+set(rooms house scenarios sim exploration integration blackbox page examples tutorial fuzz install zookeeper python)
 list(REMOVE_ITEM rooms ${QUORATE_TESTS_LEFT_OUT})
 foreach(room IN LISTS rooms)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt)
