@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <istream>
 #include <optional>
 #include <string>
@@ -22,7 +23,7 @@ public:
     TextLines(std::istream& input, std::size_t longest);
     /// False: there is no more.
     bool next(std::string& line);
-    std::size_t bytes_read() const { return bytes_read_; }
+    std::uint64_t bytes_read() const { return bytes_read_; }
 
 private:
     int take_byte();
@@ -30,7 +31,7 @@ private:
 
     std::istream& input_;
     const std::size_t longest_;
-    std::size_t bytes_read_ = 0;
+    std::uint64_t bytes_read_ = 0;
     std::string begun_;  ///< its first bytes, which tell the encoding
     int next_ = 0;       ///< the unit that comes next; -1: the end
     bool is_wide_ = false;

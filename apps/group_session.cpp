@@ -7,11 +7,11 @@ namespace quorate::apps {
 namespace {
 
 /// The library gives up on leaving after 2 s; this is for what nobody thought of.
-constexpr long leave_bound_ms = 4000;
+constexpr std::int64_t leave_bound_ms = 4000;
 /// When a vote is sent again that the group had no room for.
-constexpr long vote_again_ms = 10;
+constexpr std::int64_t vote_again_ms = 10;
 /// For how long a line waits for room while no request is done.
-constexpr long room_bound_ms = 3000;
+constexpr std::int64_t room_bound_ms = 3000;
 
 }  // namespace
 
@@ -100,11 +100,11 @@ void GroupSession::answer_all() {
     }
 }
 
-long GroupSession::next_look_ms() const {
+std::int64_t GroupSession::next_look_ms() const {
     if (gone()) return never_ms;
     if (leaving()) return leave_deadline_ms_;
     if (!owed_votes_.empty()) return now_ms() + vote_again_ms;
-    const long overdue = std::min(registry_.next_deadline_ms(), reads_.deadline_ms());
+    const std::int64_t overdue = std::min(registry_.next_deadline_ms(), reads_.deadline_ms());
     return lines_wait() ? std::min(room_deadline_ms_, overdue) : overdue;
 }
 

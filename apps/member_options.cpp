@@ -296,10 +296,10 @@ std::variant<DoctorCommandOptions, HelpWanted, BadUsage> parse_doctor_options(
         [](DoctorCommandOptions& options, const Values& values, const auto& /*config*/) {
             const bool named = values.has("group");
             const GroupOptions group = check_group(values, named);
+            const auto expected = static_cast<std::size_t>(number_in(values, "expect", 0, 1000));
             options.groups.push_back(
                 {.group = named ? group.name() : "",
-                 .options = {.member = group.member,
-                             .expect_others = number_in(values, "expect", 0, 1000)}});
+                 .options = {.member = group.member, .expect_others = expected}});
             options.json = values.map["json"].as<bool>();
         });
 }

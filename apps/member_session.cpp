@@ -16,9 +16,9 @@ namespace {
 /// Room for the longest message that a group takes, and the words before it.
 constexpr std::size_t longest_line = (std::size_t{1} << 20) + 4096;
 /// Nothing tells a job that it got its terminal: how often one in the background looks.
-constexpr long terminal_again_ms = 500;
+constexpr std::int64_t terminal_again_ms = 500;
 /// For how long the end of the input waits for what was asked before it.
-constexpr long last_reads_ms = 1000;
+constexpr std::int64_t last_reads_ms = 1000;
 
 }  // namespace
 
@@ -79,7 +79,7 @@ void MemberSession::wait() {
                             {output_.errors().waits_for(), POLLOUT, 0},
                             {manager_.waits_for(), POLLOUT, 0},
                             {manager_.watchdog(), POLLIN, 0}};
-    long deadline = std::min(background ? now_ms() + terminal_again_ms : never_ms, end_ms_);
+    std::int64_t deadline = std::min(background ? now_ms() + terminal_again_ms : never_ms, end_ms_);
     for (const auto& group : groups_.all()) {
         const bool waits = held_up && !group->leaving();
         fds.push_back({waits ? -1 : group->group().descriptor(), POLLIN, 0});

@@ -45,7 +45,7 @@ private:
     const bool terminal_;  ///< standard input is one
     LineSplitter input_;
     bool input_open_ = true;
-    long end_ms_ = never_ms;  ///< at the latest, as the input has ended
+    std::int64_t end_ms_ = never_ms;  ///< at the latest, as the input has ended
     std::uint64_t commands_ = 0;
     MemberOutput output_;
     MemberGroups groups_;

@@ -4,7 +4,7 @@
 
 namespace quorate::apps {
 
-std::optional<ReadsInTurn::Read> ReadsInTurn::take(long now_ms) {
+std::optional<ReadsInTurn::Read> ReadsInTurn::take(std::int64_t now_ms) {
     if (waiting_.empty()) return std::nullopt;
     const Waiting& next = waiting_.front();
     const bool first = changes_.empty() || *changes_.begin() > next.read.name.seq;

@@ -26,24 +26,26 @@ public:
 
     void begin(std::uint64_t change) { changes_.insert(change); }
     void end(std::uint64_t change) { changes_.erase(change); }
-    void add(Read read, long now_ms) {
+    void add(Read read, std::int64_t now_ms) {
         waiting_.push_back({std::move(read), now_ms + longest_wait_ms});
     }
     /// The next that waits no longer: for no change before it, or because it has waited too long.
-    std::optional<Read> take(long now_ms);
+    std::optional<Read> take(std::int64_t now_ms);
     /// The next, whatever it waits for.
     std::optional<Read> take_any();
 
     std::size_t size() const { return waiting_.size(); }
-    long deadline_ms() const { return waiting_.empty() ? never_ms : waiting_.front().deadline_ms; }
+    std::int64_t deadline_ms() const {
+        return waiting_.empty() ? never_ms : waiting_.front().deadline_ms;
+    }
 
     /// The outcome of a request is told within 5 s.
-    static constexpr long longest_wait_ms = 6000;
+    static constexpr std::int64_t longest_wait_ms = 6000;
 
 private:
     struct Waiting {
         Read read;
-        long deadline_ms = never_ms;
+        std::int64_t deadline_ms = never_ms;
     };
     std::set<std::uint64_t> changes_;  ///< those that are not answered yet, by number
     std::deque<Waiting> waiting_;      ///< in the order of the input

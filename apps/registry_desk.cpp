@@ -9,7 +9,7 @@ namespace quorate::apps {
 namespace {
 
 /// The group answers each request within that time.
-constexpr long told_within_ms = 5000;
+constexpr std::int64_t told_within_ms = 5000;
 
 Json names_of(const Node& node) {
     Json names = Json::array();
@@ -211,8 +211,8 @@ void RegistryDesk::tell_overdue() {
     }
 }
 
-long RegistryDesk::next_deadline_ms() const {
-    const long comes = untold_.empty() ? never_ms : untold_.front()->deadline_ms;
+std::int64_t RegistryDesk::next_deadline_ms() const {
+    const std::int64_t comes = untold_.empty() ? never_ms : untold_.front()->deadline_ms;
     return leaving_.empty() ? comes : std::min(comes, leaving_.front().deadline_ms);
 }
 

@@ -57,14 +57,14 @@ public:
 
     /// Tells who has waited too long.
     void tell_overdue();
-    long next_deadline_ms() const;
+    std::int64_t next_deadline_ms() const;
     /// This member is out of the group, and what went with it is gone.
     void tell_all_that_left();
 
 private:
     struct Announced {
         Told told;  ///< none: it was
-        long deadline_ms = never_ms;
+        std::int64_t deadline_ms = never_ms;
         Presence presence = {};
         std::function<void()> then = {};  ///< it was withdrawn before it was told
     };
@@ -73,7 +73,7 @@ private:
         std::string path;
         std::function<bool(const Node&)> is_gone;  ///< by the node at that path
         Told told;
-        long deadline_ms = never_ms;
+        std::int64_t deadline_ms = never_ms;
         View view = {};
     };
 

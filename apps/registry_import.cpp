@@ -20,7 +20,7 @@ namespace {
 using PathAndData = std::pair<std::string, std::string>;
 
 /// A full registry's export: it is longer than its data, which may be written in base64.
-constexpr std::size_t most_bytes_read = std::size_t{16} << 30;
+constexpr std::uint64_t most_bytes_read = std::uint64_t{16} << 30;
 /// No node has so much data, however they are written.
 constexpr std::size_t longest_node_line = std::size_t{100} << 20;
 

@@ -39,7 +39,8 @@ Samples sleep_until_each(std::int64_t first_ns) {
     Samples samples;
     for (int i = 0; i < rounds; ++i) {
         const std::int64_t moment = first_ns + i * between_ns;
-        const timespec until{moment / 1'000'000'000, moment % 1'000'000'000};
+        const timespec until{static_cast<time_t>(moment / 1'000'000'000),
+                             static_cast<long>(moment % 1'000'000'000)};
         while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, nullptr) == EINTR) {
         }
         samples.add(monotonic_ns() - moment);

@@ -54,6 +54,8 @@ std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
 }
 
 std::optional<Error> find_problem_in_bounds(const MemberOptions& options) {
+    // With 32 bits, what is added to such a bound has to fit a size_t as well.
+    constexpr std::size_t most_bytes = std::size_t{sizeof(std::size_t) < 8 ? 1 : 64} << 30;
     const struct {
         const char* name;
         std::size_t value, low, high;
@@ -62,10 +64,10 @@ std::optional<Error> find_problem_in_bounds(const MemberOptions& options) {
         {"mailbox_events", options.mailbox_events, 16, 10'000'000},
         {"message_bytes", options.message_bytes, 1, std::size_t{32} << 20},
         {"link_messages", options.link_messages, 16, 1'000'000},
-        {"link_bytes", options.link_bytes, 64 << 10, std::size_t{64} << 30},
+        {"link_bytes", options.link_bytes, 64 << 10, most_bytes},
         {"uncommitted_bytes", options.uncommitted_bytes, 64 << 10, std::size_t{1} << 30},
         {"kept_entries", options.kept_entries, 100, 100'000'000},
-        {"kept_bytes", options.kept_bytes, 64 << 10, std::size_t{64} << 30},
+        {"kept_bytes", options.kept_bytes, 64 << 10, most_bytes},
         {"open_polls", options.open_polls, 1, 1024},
         {"peers", options.peers, 16, 65'536},
         {"MemberOptions::beacon_hops", options.beacon_hops, 1, 255},

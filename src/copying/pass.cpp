@@ -226,7 +226,10 @@ void Pass::visit_children(std::span<Node> nodes) {
 void Pass::name(Node& node, const std::string& why) {
     if (purpose_ == Purpose::survey) return;
     if (!std::exchange(node.is_named, true)) ++differing_;
-    if (tally_.named.insert(std::hash<std::string>()(node.path + '\0' + why)).second) {
+    // Of two hashes: one of 32 bits would hide a difference among some 100,000.
+    const std::hash<std::string> hash;
+    const std::uint64_t both = std::uint64_t{hash(node.path)} << 32 ^ hash(why + '\0' + node.path);
+    if (tally_.named.insert(both).second) {
         sides_.tell({CopyNews::Kind::differs, shown(node), why});
     }
 }

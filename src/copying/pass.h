@@ -22,8 +22,8 @@ namespace quorate::copying {
 /// What the passes of one copy share.
 struct Tally {
     CopyReport report;
-    std::uint64_t writes = 0;               ///< that were done
-    std::unordered_set<std::size_t> named;  ///< hashes of what was told, so that it is told once
+    std::uint64_t writes = 0;                 ///< that were done
+    std::unordered_set<std::uint64_t> named;  ///< hashes of what was told, so that it is told once
 };
 
 class Pass {

@@ -1,6 +1,7 @@
 // Timers, campaigns, and the succession of a leader that is proven dead.
 #include <algorithm>
 
+#include "raft/entry_bytes.h"
 #include "raft/raft.h"
 
 namespace quorate::raft {
@@ -146,7 +147,7 @@ void Raft::become_leader(Moment now) {
     leading_.pace.begin(now.monotonic);
     leading_.uncommitted_bytes = 0;
     for (Index index = commit_index_ + 1; index <= log_.last_index(); ++index) {
-        leading_.uncommitted_bytes += log_.at(index).data.size() + sizeof(Entry);
+        leading_.uncommitted_bytes += counted_bytes(log_.at(index));
     }
     // An entry of its own term, so that those of earlier terms can be committed (section 3.6.2).
     append_own(EntryKind::noop, {}, nullptr);

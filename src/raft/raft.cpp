@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "raft/entry_bytes.h"
 #include "raft/validate.h"
 
 namespace quorate::raft {
@@ -101,7 +102,7 @@ void Raft::append_own(EntryKind kind, Payload data, std::shared_ptr<const Config
     entry.kind = kind;
     entry.data = std::move(data);
     entry.configuration = std::move(changed);
-    leading_.uncommitted_bytes += entry.data.size() + sizeof(Entry);
+    leading_.uncommitted_bytes += counted_bytes(entry);
     log_.append(std::move(entry));
 }
 

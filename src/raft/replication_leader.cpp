@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "raft/entry_bytes.h"
 #include "raft/quorum.h"
 #include "raft/raft.h"
 
@@ -178,7 +179,7 @@ bool Raft::flush_replicating(Moment now, MemberId id, Progress& progress) {
         if (witness) entries = without_application_data(entries);
         progress.next += entries.size();  // optimistic: the pipeline doesn't wait (section 10.2.1)
         std::size_t bytes = 0;
-        for (const Entry& entry : entries) bytes += entry.data.size() + sizeof(Entry);
+        for (const Entry& entry : entries) bytes += counted_bytes(entry);
         progress.in_flight.push_back({prev, progress.next - 1, bytes});
         progress.in_flight_bytes += bytes;
         progress.resume_at = leading_.pace.resume_after(progress.resume_at, bytes);
@@ -335,7 +336,7 @@ void Raft::advance_commit_as_leader(Moment now, Index index) {
     QUORATE_CHECK(index <= log_.last_index(), "only what is in the log is committed");
     auto entry = log_.find(commit_index_ + 1);
     for (Index at = commit_index_ + 1; at <= index; ++at, ++entry) {
-        const std::size_t bytes = entry->data.size() + sizeof(Entry);
+        const std::size_t bytes = counted_bytes(*entry);
         leading_.uncommitted_bytes -= bytes;
         leading_.pace.note_committed(now.monotonic, bytes);
     }

@@ -34,7 +34,8 @@ std::optional<raft::Entry> EntryReader::next() {
     const std::uint64_t about = word_at(rest_, 1);
     const std::size_t bytes = about & 0xffffffff;
     const std::uint64_t kind = about >> 32;
-    if (kind > static_cast<std::uint64_t>(raft::EntryKind::application) ||
+    // Rounded up, a length near 4 GiB is 0 where size_t has 32 bits.
+    if (kind > static_cast<std::uint64_t>(raft::EntryKind::application) || bytes > rest_.size() ||
         whole_words(bytes) > rest_.size() - before_content) {
         return std::nullopt;
     }

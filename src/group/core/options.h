@@ -73,8 +73,9 @@ struct LoopOptions {
     /// How much differently two machines' raw clocks run at most (group_clock.h).
     std::int64_t raw_drift_ppm = base::raw_drift_ppm;
     /// A longer state of another member is not taken: whatever a group may agree on has room, the
-    /// whole of its registry and all that is beside it.
-    std::size_t max_state_bytes = registry::max_image_bytes + (std::size_t{1} << 30);
+    /// whole of its registry and all that is beside it. A process of 32 bits has no room for that.
+    std::size_t max_state_bytes = static_cast<std::size_t>(
+        (sizeof(std::size_t) < 8 ? 0 : registry::max_image_bytes) + (1 << 30));
     std::uint16_t level = consensus::newest_level;  ///< the newest that this member understands
     LoopProbe probe;
 };

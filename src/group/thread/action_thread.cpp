@@ -10,6 +10,7 @@
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
 #include "io/blocked_signals.h"
+#include "io/timespec.h"
 
 namespace quorate::group {
 
@@ -30,9 +31,7 @@ constexpr Nanos longest_wait = 100ms;
 std::optional<Nanos> sleep_until(const ActionTime& clock, Nanos moment) {
     const Nanos began = read_monotonic();
     const Nanos left = moment - clock.read();
-    const Nanos until = began + left - spin;
-    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(until);
-    const timespec time{seconds.count(), (until - seconds).count()};
+    const timespec time = io::to_timespec(began + left - spin);
     while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, nullptr) == EINTR) {
     }
     Nanos actual = clock.read();

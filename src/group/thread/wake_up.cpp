@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <ctime>
 
 #include "group/thread/system_clock.h"
+#include "io/timespec.h"
 
 namespace quorate::group {
 
@@ -41,10 +41,7 @@ Woken wait_until(std::span<pollfd> fds, base::Nanos deadline) {
     const timespec* timeout = nullptr;
     timespec left{};
     if (deadline < base::never) {
-        const base::Nanos rest = std::max(deadline - read_monotonic(), base::Nanos::zero());
-        const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(rest);
-        left.tv_sec = seconds.count();
-        left.tv_nsec = (rest - seconds).count();
+        left = io::to_timespec(std::max(deadline - read_monotonic(), base::Nanos::zero()));
         timeout = &left;
     }
     const int ready = ppoll(fds.data(), fds.size(), timeout, nullptr);

@@ -6,11 +6,11 @@
 namespace quorate::apps {
 namespace {
 
-void add(ReadsInTurn& reads, std::uint64_t seq, long now_ms = 0) {
+void add(ReadsInTurn& reads, std::uint64_t seq, std::int64_t now_ms = 0) {
     reads.add({{"get", seq}, "/a"}, now_ms);
 }
 /// The numbers of those that wait no longer.
-std::vector<std::uint64_t> taken(ReadsInTurn& reads, long now_ms = 0) {
+std::vector<std::uint64_t> taken(ReadsInTurn& reads, std::int64_t now_ms = 0) {
     std::vector<std::uint64_t> all;
     while (const auto read = reads.take(now_ms)) all.push_back(read->name.seq);
     return all;
@@ -38,7 +38,7 @@ TEST(ReadsInTurn, WaitForNoChangeForEver) {
     ReadsInTurn reads;
     reads.begin(1);
     add(reads, 2, 1000);
-    const long deadline = reads.deadline_ms();
+    const std::int64_t deadline = reads.deadline_ms();
     EXPECT_EQ(taken(reads, deadline - 1), Numbers{});
     EXPECT_EQ(taken(reads, deadline), Numbers{2});
     EXPECT_EQ(reads.deadline_ms(), never_ms);

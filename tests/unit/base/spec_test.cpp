@@ -154,6 +154,8 @@ TEST(MemberOptions, KeepTheirBounds) {
     EXPECT_TRUE(refused([](auto& o) { o.uncommitted_bytes = 1000; }));
     EXPECT_TRUE(refused([](auto& o) { o.kept_entries = 99; }));
     EXPECT_TRUE(refused([](auto& o) { o.kept_bytes = 1000; }));
+    EXPECT_FALSE(refused([](auto& o) { o.link_bytes = o.kept_bytes = 1 << 30; }));
+    EXPECT_EQ(refused([](auto& o) { o.kept_bytes = 3u << 30; }), sizeof(std::size_t) < 8);
     EXPECT_TRUE(refused([](auto& o) { o.open_polls = 1025; }));
     EXPECT_TRUE(refused([](auto& o) { o.peers = 15; }));
     EXPECT_TRUE(refused([](auto& o) { o.clock_drift = 0.21; }));

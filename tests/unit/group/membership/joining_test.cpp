@@ -88,8 +88,12 @@ TEST(Joining, IsLetInByTheStateOfTheIncarnationThatItAsked) {
 
 TEST(Joining, TakesAStateAsLongAsAGroupMayHave) {
     Newcomer here;
-    EXPECT_GT(here.context.options.max_state_bytes, registry::max_image_bytes)
-        << "whoever comes to a full registry gets in";
+    if (sizeof(std::size_t) < 8) {
+        EXPECT_EQ(here.context.options.max_state_bytes, 1u << 30);
+    } else {
+        EXPECT_GT(here.context.options.max_state_bytes, registry::max_image_bytes)
+            << "whoever comes to a full registry gets in";
+    }
     here.meet(2, Newcomer::in(older, 10, 2));
     here.joining.on_turn();
     auto snapshot = std::make_shared<raft::Snapshot>();
