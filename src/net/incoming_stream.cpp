@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "base/recycling.h"
 
@@ -28,17 +29,18 @@ void say(const Fd& socket, const std::string& words) {
 }  // namespace
 
 IncomingStream::IncomingStream(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism,
-                               io::ConnectionId id, base::Nanos now)
+                               io::ConnectionId id, base::Nanos now, bool way_back)
     : socket_(std::move(socket)),
       id_(id),
       since_(now),
-      opening_(std::move(mechanism), zmtp::Opening::Part::listens) {
-    say(socket_, opening_.first_words());
+      opening_(std::move(mechanism), zmtp::Opening::Part::listens),
+      greeted_(!way_back) {
+    if (greeted_) say(socket_, opening_.first_words());
 }
 
 /// False: it came to nothing.
 bool IncomingStream::open(std::string_view& bytes) {
-    std::string answer;
+    std::string answer = std::exchange(greeted_, true) ? std::string() : opening_.first_words();
     state_ = opening_.take(bytes, answer);
     say(socket_, answer);
     return state_ == zmtp::Opening::State::incomplete || opened();

@@ -30,9 +30,9 @@ public:
         bool used_up() const { return frames == 0 || bytes == 0; }
     };
 
-    /// Greets.
+    /// Greets at once; on a way back (way_back.h) only when the other side has.
     IncomingStream(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, io::ConnectionId id,
-                   base::Nanos now);
+                   base::Nanos now, bool way_back = false);
 
     /// False: it has closed, or broken the protocol. `scratch`: room to read into.
     bool read(std::span<char> scratch, Allowance& allowance, std::vector<io::TransportEvent>& out);
@@ -54,6 +54,8 @@ public:
     /// How far both have come; where that is the end, why.
     zmtp::Opening::State state() const { return state_; }
     int socket() const { return socket_.get(); }
+    /// It is over for this stream then.
+    Fd release_socket() { return std::move(socket_); }
     io::ConnectionId id() const { return id_; }
     /// For another inbox, which numbers its connections itself.
     void set_id(io::ConnectionId id) { id_ = id; }
@@ -84,6 +86,7 @@ private:
     base::Nanos since_;
     zmtp::Opening opening_;
     zmtp::Opening::State state_ = zmtp::Opening::State::incomplete;
+    bool greeted_;
     std::string header_;  ///< what is there of the next frame's
     Frame frame_;         ///< being read, if it has bytes
     bool in_frame_ = false;

@@ -32,18 +32,31 @@ std::size_t length_of(const io::OutgoingFrame& frame) {
 bool OutgoingStream::dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism,
                           base::Nanos now, base::Nanos patience) {
     hang_up();
-    socket_ = Fd(::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    if (!socket_) return false;
+    Fd socket(::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    if (!socket) return false;
+    take_over(std::move(socket), std::move(mechanism), now, patience);
+    // Whatever comes of it, poll() tells.
+    (void)connect(socket_.get(), to.get(), to.length);
+    return true;
+}
+
+void OutgoingStream::take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism,
+                               base::Nanos now, base::Nanos patience) {
+    hang_up();
+    socket_ = std::move(socket);
     const int on = 1;
     setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     // What the system holds back counts as sent here, and would keep signs of life waiting.
     setsockopt(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &most_unsent, sizeof most_unsent);
-    // Whatever comes of it, poll() tells.
-    (void)connect(socket_.get(), to.get(), to.length);
     opening_.emplace(std::move(mechanism), zmtp::Opening::Part::dials);
     state_ = State::dialling;
     due_ = now + patience;
-    return true;
+}
+
+Fd OutgoingStream::release_socket() {
+    Fd socket = std::move(socket_);
+    hang_up();
+    return socket;
 }
 
 /// A frame that was begun goes once more over the next connection, as a whole.

@@ -53,6 +53,13 @@ public:
     /// False: the system had no socket to give.
     bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
               base::Nanos patience = longest_dial);
+    /// As dial(), on a connection that is there (way_back.h).
+    void take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
+                   base::Nanos patience = longest_dial);
+    /// Hangs up, and leaves the connection to the caller.
+    Fd release_socket();
+    /// Somebody has taken the call.
+    bool is_connected() const { return !rests() && state_ != State::dialling; }
     bool rests() const { return state_ == State::resting; }
     bool is_open() const { return state_ == State::open; }
     void hang_up();

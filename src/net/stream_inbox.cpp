@@ -49,6 +49,12 @@ void set_options(int socket) {
     set(IPPROTO_TCP, TCP_KEEPCNT, 3);
 }
 
+/// Empty: it names none.
+std::string group_named_by(std::string_view frame) {
+    const auto offer = WayBackOffer::in(frame);
+    return offer ? offer->group : wire::group_of(frame).value_or("");
+}
+
 }  // namespace
 
 Result<> StreamInbox::open(const std::string& listen, std::size_t frame_bytes, const Curve* curve,
@@ -203,7 +209,7 @@ bool StreamInbox::pass_on(Connection& connection, bool goes_on, std::size_t firs
                           std::vector<io::TransportEvent>& out) {
     if (!share_ || connection.own || first == out.size()) return false;
     const auto bytes_at = [&](std::size_t i) { return std::get<io::FrameArrived>(out[i]).bytes; };
-    const std::string named = wire::group_of(bytes_at(first).view()).value_or("");
+    const std::string named = group_named_by(bytes_at(first).view());
     const PortShare::Whose whose = share_->whose(named);
     connection.own = whose == PortShare::Whose::own;
     if (whose != PortShare::Whose::other) return false;
@@ -235,15 +241,31 @@ void StreamInbox::take_passed(std::vector<io::TransportEvent>& out) {
 /// Of an open connection's frames, from `first` on. False: they are dropped, and it is over.
 bool StreamInbox::let_in(Connection& connection, std::size_t first,
                          std::vector<io::TransportEvent>& out) {
-    if (connection.proof == nullptr) return true;
-    if (keys_->contains(connection.proof->sender())) {
+    if (connection.proof != nullptr) {
+        if (!keys_->contains(connection.proof->sender())) {
+            // It was let in, and is no more.
+            dropped_.unknown_key += out.size() - first;
+            out.resize(first);
+            return false;
+        }
         prove(connection, first, out);
-        return true;
     }
-    // It was let in, and is no more.
-    dropped_.unknown_key += out.size() - first;
+    return !take_offer(connection, first, out);
+}
+
+/// Whether the frame at `first` offers the connection as a way back. Then nothing else counts.
+bool StreamInbox::take_offer(Connection& connection, std::size_t first,
+                             std::vector<io::TransportEvent>& out) {
+    if (first == out.size()) return false;
+    const auto& frame = std::get<io::FrameArrived>(out[first]);
+    auto offer = WayBackOffer::in(frame.bytes.view());
+    if (!offer) return false;
+    if (frame.same_deployment) {
+        offers_.push_back(
+            {std::move(offer->endpoint), frame.key, connection.stream.release_socket()});
+    }
     out.resize(first);
-    return false;
+    return true;
 }
 
 /// The same where memory is short: to the end of what the frame has room for, or a first portion of
@@ -340,12 +362,22 @@ void StreamInbox::hang_up_on_some(base::Nanos now, std::vector<io::TransportEven
     close(over, out);
 }
 
-std::unique_ptr<zmtp::Mechanism> StreamInbox::make_mechanism(const CurveListener*& proof) {
-    if (curve_ == nullptr) return std::make_unique<NullMechanism>(false);
-    auto curve = std::make_unique<CurveListener>(
-        *curve_, [this](const PublicKey& key) { return keys_->contains(key); });
-    proof = curve.get();
-    return curve;
+void StreamInbox::add(Fd socket, base::Nanos now, bool way_back) {
+    set_options(socket.get());
+    std::unique_ptr<zmtp::Mechanism> mechanism;
+    const CurveListener* proof = nullptr;
+    if (curve_ == nullptr) {
+        mechanism = std::make_unique<NullMechanism>(false);
+    } else {
+        // It looks at this inbox only until the connection is open: so that can be passed on.
+        auto curve = std::make_unique<CurveListener>(
+            *curve_, [this](const PublicKey& key) { return keys_->contains(key); });
+        proof = curve.get();
+        mechanism = std::move(curve);
+    }
+    connections_.push_back(
+        {IncomingStream(std::move(socket), std::move(mechanism), ++last_id_, now, way_back),
+         proof});
 }
 
 /// Whoever connects and says nothing must not take every descriptor: the first of them goes.
@@ -367,12 +399,8 @@ void StreamInbox::accept_all(base::Nanos now, std::vector<io::TransportEvent>& o
             if (errno == EINTR || errno == ECONNABORTED) continue;
             return;
         }
-        set_options(socket.get());
         make_room(out);
-        const CurveListener* proof = nullptr;
-        auto mechanism = make_mechanism(proof);
-        connections_.push_back(
-            {IncomingStream(std::move(socket), std::move(mechanism), ++last_id_, now), proof});
+        add(std::move(socket), now, false);
     }
 }
 

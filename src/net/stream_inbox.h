@@ -8,11 +8,13 @@
 
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "net/curve_mechanism.h"
 #include "net/incoming_stream.h"
 #include "net/shared_port.h"
+#include "net/way_back.h"
 #include "quorate/result.h"
 
 namespace quorate::net {
@@ -32,6 +34,13 @@ public:
     void collect(std::span<const pollfd> polled, std::size_t max,
                  std::vector<io::TransportEvent>& out);
 
+    // ---- ways back (way_back.h) ----
+    /// Hears a connection that this side has dialled and offered. Not between add_to() and
+    /// collect().
+    void listen_to(Fd socket, base::Nanos now) { add(std::move(socket), now, true); }
+    /// What others have offered.
+    std::vector<WayBack> take_offers() { return std::exchange(offers_, {}); }
+
     const std::string& bound_endpoint() const { return bound_endpoint_; }
     const io::UnseenDrops& dropped() const { return dropped_; }
 
@@ -46,7 +55,7 @@ private:
     /// Of what add_to() adds; behind them come the connections.
     enum Place : std::size_t { listener_place, bell_place, first_connection };
     int listener() const { return share_ ? share_->listener() : listener_.get(); }
-    std::unique_ptr<zmtp::Mechanism> make_mechanism(const CurveListener*& proof);
+    void add(Fd socket, base::Nanos now, bool way_back);
     bool read(Connection& connection, std::span<char> scratch, IncomingStream::Allowance& allowance,
               std::vector<io::TransportEvent>& out);
     bool read_little(Connection& connection, IncomingStream::Allowance& allowance,
@@ -55,6 +64,8 @@ private:
                  std::vector<io::TransportEvent>& out);
     void take_passed(std::vector<io::TransportEvent>& out);
     bool let_in(Connection& connection, std::size_t first, std::vector<io::TransportEvent>& out);
+    bool take_offer(Connection& connection, std::size_t first,
+                    std::vector<io::TransportEvent>& out);
     void prove(Connection& connection, std::size_t first, std::vector<io::TransportEvent>& out);
     void tell_why(const Connection& connection, std::vector<io::TransportEvent>& out) const;
     std::size_t place_of_next() const;
@@ -72,6 +83,7 @@ private:
     std::string bound_endpoint_;
     std::size_t frame_bytes_ = 0;
     std::vector<Connection> connections_;
+    std::vector<WayBack> offers_;
     std::size_t held_ = 0;     ///< by all of them, for frames that aren't whole yet
     base::Nanos shared_at_{};  ///< when not all that need more of it waited
     const Curve* curve_ = nullptr;

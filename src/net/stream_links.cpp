@@ -11,6 +11,8 @@ namespace {
 
 /// How long what was said last may still be on its way.
 constexpr base::Nanos closes_within = std::chrono::seconds(1);
+/// An offer of a way back takes several round trips, on any network.
+constexpr base::Nanos offered_within = std::chrono::seconds(2);
 /// How long a dial on a network for real-time control may take.
 constexpr base::Nanos somebody_within = std::chrono::milliseconds(100);
 /// How often the resolver is asked whether a name has moved.
@@ -74,17 +76,51 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
     const auto found = links_.find(endpoint);
     if (found == links_.end() || !found->second.stream.is_open()) return false;
     Link& link = found->second;
-    if (!link.ahead) {
-        link.ahead = std::make_unique<Link>();
-        link.ahead->endpoint = endpoint;
-        link.ahead->where = link.where;
-        link.ahead->addresses = {link.addresses[link.at]};
-        link.ahead->search = link.search;
-        link.ahead->opened = io::read_monotonic();
-    }
+    if (!link.ahead) link.ahead = std::make_unique<Link>(beside(link));
     // Whatever comes of the second connection, the frame comes late at least.
     const bool comes_late = !link.ahead->stream.is_open() && push(link, frame);
     return push(*link.ahead, std::move(frame)) || comes_late;
+}
+
+/// A second one to whom an open link leads.
+StreamLinks::Link StreamLinks::beside(const Link& link) {
+    Link second;
+    second.endpoint = link.endpoint;
+    second.where = link.where;
+    second.addresses = {link.addresses[link.at]};
+    second.search = link.search;
+    second.opened = io::read_monotonic();
+    return second;
+}
+
+void StreamLinks::offer_way_back(const std::string& endpoint, Payload offer) {
+    const auto found = links_.find(endpoint);
+    if (found == links_.end() || !found->second.stream.is_open()) return;
+    Link& once = closing_.emplace_back(beside(found->second));
+    once.offers = true;
+    once.give_up_at = once.opened + offered_within;
+    once.stream.push(std::move(offer));
+}
+
+void StreamLinks::take_way_back(WayBack offered) {
+    const auto found = links_.find(offered.endpoint);
+    const auto from = remote_address(offered.socket.get());
+    if (found == links_.end() || !from) return;
+    Link& link = found->second;
+    const auto is_from = [&](const SocketAddress& address) {
+        // A socket for all of IPv6 names hosts of IPv4 in its own way.
+        return from->host() == address.host() || from->host() == "::ffff:" + address.host();
+    };
+    if (link.stream.is_connected() || link.stream.waiting() == 0 ||
+        std::none_of(link.addresses.begin(), link.addresses.end(), is_from)) {
+        return;
+    }
+    link.dialled_at = io::read_monotonic();
+    link.search = {};
+    link.search.hint(offered.key);
+    if (auto mechanism = make_mechanism(link, link.dialled_at)) {
+        link.stream.take_over(std::move(offered.socket), std::move(mechanism), link.dialled_at);
+    }
 }
 
 StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::Nanos now) {
@@ -301,7 +337,11 @@ void StreamLinks::prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now)
 
 void StreamLinks::add_to(std::vector<pollfd>& fds, base::Nanos now) {
     // Who is closed is gone with its last word.
-    for (Link& link : closing_) link.stream.write(share_of_each());
+    for (Link& link : closing_) {
+        link.stream.write(share_of_each());
+        if (link.offers && link.stream.waiting() == 0)
+            offered_.push_back(link.stream.release_socket());
+    }
     std::erase_if(closing_, [now](const Link& link) {
         return link.stream.waiting() == 0 || now >= link.give_up_at;
     });

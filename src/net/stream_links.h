@@ -18,6 +18,7 @@
 #include <span>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "io/transport.h"
@@ -26,6 +27,7 @@
 #include "net/link_limits.h"
 #include "net/outgoing_stream.h"
 #include "net/resolver.h"
+#include "net/way_back.h"
 
 namespace quorate::net {
 
@@ -61,6 +63,15 @@ public:
     bool has_news() const { return !news_.empty(); }
     void tell(std::vector<io::TransportEvent>& out);
 
+    // ---- ways back (way_back.h) ----
+    /// Sends `offer` over a second connection to `endpoint`, if the first one is open.
+    void offer_way_back(const std::string& endpoint, Payload offer);
+    /// The connections that such offers have left by, to be listened to.
+    std::vector<Fd> take_offered() { return std::exchange(offered_, {}); }
+    /// Takes one that comes from its endpoint's host, if frames wait for that and dialling brings
+    /// nothing.
+    void take_way_back(WayBack offered);
+
     // ---- with keys ----
     /// Somebody says that the holder of `key` is at `endpoint`.
     void learn_key(const std::string& endpoint, const PublicKey& key);
@@ -79,6 +90,7 @@ private:
         std::size_t tried = 0;                 ///< addresses in a row, in vain
         KeySearch search;
         std::optional<PublicKey> only_key;  ///< of a knock
+        bool offers = false;                ///< its one frame offers a way back
         OutgoingStream stream;
         bool heard = false;  ///< somebody has answered
         base::Nanos opened{};
@@ -94,6 +106,7 @@ private:
     };
 
     Link* find_or_open(const std::string& endpoint, base::Nanos now);
+    static Link beside(const Link& link);
     void follow_name(Link& link, base::Nanos now, bool news);
     base::Nanos patience_for(const Link& link) const;
     void dial(Link& link, base::Nanos now);
@@ -128,6 +141,7 @@ private:
     /// How long the last connection to an endpoint took to open. It outlives the link.
     std::unordered_map<std::string, base::Nanos> opened_in_;
     std::vector<Link> closing_;
+    std::vector<Fd> offered_;
     std::vector<io::TransportEvent> news_;
     base::Nanos deadline_ = base::never;
     base::Nanos look_for_cut_at_ = base::long_ago;

@@ -12,6 +12,7 @@
 #include "net/resolver.h"
 #include "net/stream_inbox.h"
 #include "net/stream_links.h"
+#include "net/way_back.h"
 
 namespace quorate::net {
 
@@ -75,6 +76,7 @@ void TcpTransport::Impl::gather(std::span<const int> others, base::Nanos now) {
     for (const int other : others) fds_.push_back({other, POLLIN, 0});
     prober_.add_to(fds_);
     links_.add_to(fds_, now);
+    for (Fd& socket : links_.take_offered()) inbox_.listen_to(std::move(socket), now);
     inbox_.add_to(fds_, now);
 }
 
@@ -111,6 +113,7 @@ void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size
     if (found(datagrams)) beacon_.collect(max_datagrams_per_turn, out);
     links_.tell(out);
     inbox_.collect(fds_, max_frames, out);
+    for (WayBack& offered : inbox_.take_offers()) links_.take_way_back(std::move(offered));
     if (watched_keys_) {
         for (std::string& problem : watched_keys_->take_problems()) {
             out.push_back(io::SecurityNotice{std::move(problem)});
@@ -207,6 +210,11 @@ bool TcpTransport::no_key_fits(const std::string& endpoint) const {
 
 bool TcpTransport::knock(const std::string& endpoint, const base::PublicKey& key, Payload frame) {
     return impl_->links_.knock(endpoint, key, frame);
+}
+
+void TcpTransport::offer_way_back(const std::string& endpoint, const std::string& group) {
+    impl_->links_.offer_way_back(endpoint,
+                                 Payload(WayBackOffer{group, impl_->advertised_}.frame()));
 }
 
 bool TcpTransport::wait(base::Nanos timeout, std::span<const int> others) {

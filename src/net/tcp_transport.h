@@ -77,6 +77,10 @@ public:
     /// are let in here.
     bool no_key_fits(const std::string& endpoint) const;
 
+    /// For who waits for a frame of `group` at `endpoint`, to which something was sent: lets it
+    /// come though this side can't be dialled (way_back.h).
+    void offer_way_back(const std::string& endpoint, const std::string& group);
+
     /// Sleeps until there is something to collect, one of `others` (descriptors) may be read, or
     /// `timeout` has passed (nanosecond precision, as far as the kernel has it; zero or less: only
     /// looks; base::never: no deadline). False: the timeout passed. May return true with nothing to

@@ -21,6 +21,8 @@ using base::Nanos;
 
 /// A member drops questions where too many wait, and one that is starting up may not hear yet.
 constexpr Nanos ask_again_after = std::chrono::milliseconds(400);
+/// An answer that takes longer may be held up by a firewall here.
+constexpr Nanos offer_way_back_after = std::chrono::milliseconds(50);
 /// How long a question may still be on its way when the inspector goes.
 constexpr std::chrono::milliseconds no_linger{0};
 
@@ -110,6 +112,7 @@ Result<Inspector::Impl::Answer> Inspector::Impl::ask(wire::Inspect question) {
     of_keys_.clear();
     const Nanos deadline = io::read_monotonic() + options_.timeout;
     Nanos ask_at = io::read_monotonic();
+    Nanos offer_at = ask_at + offer_way_back_after;
     transport_->probe(options_.endpoint);
     std::vector<io::TransportEvent> arrived;
     while (!refused_ && io::read_monotonic() < deadline) {
@@ -117,7 +120,11 @@ Result<Inspector::Impl::Answer> Inspector::Impl::ask(wire::Inspect question) {
             send_question(question);
             ask_at += ask_again_after;
         }
-        transport_->wait(std::min(ask_at, deadline) - io::read_monotonic());
+        if (io::read_monotonic() >= offer_at) {
+            transport_->offer_way_back(options_.endpoint, options_.group);
+            offer_at += ask_again_after;
+        }
+        transport_->wait(std::min({ask_at, offer_at, deadline}) - io::read_monotonic());
         arrived.clear();
         transport_->collect(arrived);
         for (const io::TransportEvent& event : arrived) {
