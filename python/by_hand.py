@@ -468,7 +468,7 @@ def lock_within(
 
 
 @overload
-def discover(group: Group, name: str, /) -> Advert | None:
+def discover(group: Group, /, name: str) -> Advert | None:
     """The advert of that name, if this member knows one."""
 
 
@@ -482,8 +482,11 @@ def discover(*given: Any, **named: Any) -> Advert | None:
 
     discover(coordinator, group, name, wait): dispatches until it is there, but no longer than `wait`."""
 
+    def at_once(group: Group, name: str) -> Advert | None:
+        return _native.discover_1(group, name)
+
     def waiting(coordinator: Coordinator, group: Group, name: str, wait: float) -> Advert | None:
         coordinator._dispatch_until(lambda: discover(group, name), wait)
         return discover(group, name)
 
-    return waiting(*given, **named) if given and isinstance(given[0], Coordinator) else _native.discover_1(*given)
+    return waiting(*given, **named) if given and isinstance(given[0], Coordinator) else at_once(*given, **named)

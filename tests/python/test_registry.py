@@ -153,6 +153,7 @@ def test_an_advert_is_discovered(plant: Plant) -> None:
     anna, bert = (plant.join(name, 2, kind="membership") for name in ("anna", "bert"))
     address = quorate.advertise(anna, "kitchen/light")
     found = quorate.discover(plant.coordinators[1], bert, "kitchen/light", PATIENCE)
+    assert quorate.discover(bert, name="kitchen/light") == found
     assert found == quorate.Advert("kitchen/light", address, anna.id())
     assert quorate.discover_group(bert, "kitchen") == [found]
     with pytest.raises(quorate.Error, match="node_exists"):
