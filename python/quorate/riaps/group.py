@@ -150,14 +150,13 @@ class Group(Inbox):
         """The group chooses a poll's id, so that all members know it by the same one. That takes a commit."""
         if not self._is_led():
             return None
-        with self._loop.lock:
-            with as_port_error():
-                number = request()
-            try:
-                return None if number is None else str(self.core.wait(number).poll)
-            except quorate.Error as error:
-                self._loop.logger.warning("%s: no vote: %s", self._name, error.message)
-                return None
+        with as_port_error():
+            number = request()
+        try:
+            return None if number is None else str(self.core.wait(number).poll)
+        except quorate.Error as error:
+            self._loop.logger.warning("%s: no vote: %s", self._name, error.message)
+            return None
 
     def _retire(self) -> None:
         self._last_id = self.getGroupId()

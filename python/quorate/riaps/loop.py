@@ -32,8 +32,7 @@ class Loop:
     def __init__(self, options: dict[str, Any], logger: logging.Logger, last: Callable[[], None]) -> None:
         self.coordinator = quorate.Coordinator(**options)
         self.logger = logger
-        # Held while events are pulled, never while a handler runs. Who waits for an outcome holds it, and so keeps
-        # the loop from taking that outcome away. It also guards the fields below.
+        # Held while events are pulled, never while a handler runs. It also guards the fields below.
         self.lock = threading.RLock()
         self.groups: dict[quorate.Group, Callable[[quorate.Event], None]] = {}
         # Each fires if it is due, and returns when it is due next, on time.monotonic().
