@@ -1,8 +1,14 @@
 """What the tests of the Python package share. ctest sets PYTHONPATH, and QUORATE: the path of the executable."""
 
+import json
+import re
+import signal
 import socket
+import subprocess
+import threading
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any, TypeVar
 
 import quorate
@@ -31,6 +37,47 @@ def until(condition: Callable[[], T | None], *coordinators: quorate.Coordinator)
         if not coordinators:
             time.sleep(0.002)
     return found
+
+
+class Program:
+    """A child process, and the lines that it has printed, on standard error too."""
+
+    def __init__(self, *words: str | Path) -> None:
+        self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                        text=True)
+        self.lines: list[str] = []
+        self._reader = threading.Thread(target=self._read, daemon=True)
+        self._reader.start()
+
+    def _read(self) -> None:
+        for line in self.process.stdout or []:
+            print(self.process.pid, line, end="")  # pytest shows it if the test fails
+            self.lines.append(line)
+
+    def type(self, line: str) -> None:
+        print(line, file=self.process.stdin, flush=True)
+
+    def says(self, pattern: str) -> re.Match[str]:
+        return until(lambda: re.search(pattern, "".join(self.lines)))
+
+    def all(self, pattern: str, since: int = 0) -> list[str]:
+        """The pattern's group, of each line that it matches."""
+        return [match[1] for line in self.lines[since:] if (match := re.fullmatch(pattern, line.rstrip("\n")))]
+
+    def first(self, pattern: str, since: int = 0) -> str:
+        return until(lambda: self.all(pattern, since))[0]
+
+    def event(self, name: str, **fields: object) -> dict[str, Any]:
+        wanted = dict(fields, event=name).items()
+        return until(lambda: next((told for told in map(json.loads, self.lines) if wanted <= told.items()), None))
+
+    def status(self) -> int:
+        self._reader.join(PATIENCE)
+        return self.process.wait(PATIENCE)
+
+    def end(self, how: signal.Signals) -> int:
+        self.process.send_signal(how)
+        return self.status()
 
 
 class Plant:

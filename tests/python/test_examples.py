@@ -1,50 +1,17 @@
 """The programs of examples/python as their users run them: as processes."""
 
 import os
-import re
 import signal
 import socket
 import subprocess
 import sys
-import threading
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from members import PATIENCE, until
+from members import Program, until
 
 EXAMPLES = Path(__file__).parents[2] / "examples" / "python"
-
-
-class Member:
-    def __init__(self, command: list[str]) -> None:
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self.lines: list[str] = []
-        self.reader = threading.Thread(target=self.read)
-        self.reader.start()
-
-    def read(self) -> None:
-        assert self.process.stdout
-        for line in self.process.stdout:
-            print(self.process.pid, line, end="")  # pytest shows it if the test fails
-            self.lines.append(line.rstrip("\n"))
-
-    def type(self, text: str) -> None:
-        assert self.process.stdin
-        print(text, file=self.process.stdin, flush=True)
-
-    def all(self, pattern: str, since: int = 0) -> list[str]:
-        """The pattern's group, of each line that it matches."""
-        return [match[1] for line in self.lines[since:] if (match := re.fullmatch(pattern, line))]
-
-    def first(self, pattern: str, since: int = 0) -> str:
-        return until(lambda: self.all(pattern, since))[0]
-
-    def end(self, how: signal.Signals) -> int:
-        self.process.send_signal(how)
-        status = self.process.wait(PATIENCE)
-        self.reader.join()
-        return status
 
 
 class Members:
@@ -52,17 +19,17 @@ class Members:
 
     def __init__(self, nobody: str) -> None:
         self.seeds = [nobody]
-        self.started: list[Member] = []
+        self.started: list[Program] = []
 
-    def example(self, program: str, *arguments: str) -> Member:
-        self.started.append(member := Member([sys.executable, str(EXAMPLES / program), *arguments, *self.seeds]))
+    def example(self, program: str, *arguments: str) -> Program:
+        self.started.append(member := Program(sys.executable, EXAMPLES / program, *arguments, *self.seeds))
         self.seeds.append(member.first("listening at (.*)"))
         return member
 
-    def in_cpp(self, *arguments: str) -> Member:
+    def in_cpp(self, *arguments: str) -> Program:
         seeds = [f"--seed={seed}" for seed in self.seeds]
         command = [os.environ["QUORATE"], "member", "--json", "--beacon=off", *seeds, *arguments]
-        self.started.append(member := Member(command))
+        self.started.append(member := Program(*command))
         return member
 
     def one_may_fail(self) -> bool:
@@ -80,7 +47,7 @@ def members() -> Iterator[Members]:
             member.end(signal.SIGKILL)
 
 
-def voter(members: Members, file: Path) -> Member:
+def voter(members: Members, file: Path) -> Program:
     file.write_text("set point 0.8")
     return members.example("vote.py", file.name, str(file))
 

@@ -1,10 +1,7 @@
 """quorate.riaps: components in this process, as programs, and beside a member of another kind."""
 
-import json
 import os
-import re
 import signal
-import subprocess
 import sys
 import threading
 import time
@@ -14,7 +11,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 import pytest
-from members import CALM, PATIENCE, free_beacon, until
+from members import CALM, PATIENCE, Program, free_beacon, until
 
 import quorate
 from quorate import riaps
@@ -75,31 +72,6 @@ class Recorder(Component):
         self.calls.append(("result", rfvId, vote))
 
 
-class Program:
-    """A child process, and the lines that it has printed."""
-
-    def __init__(self, *words: str | Path) -> None:
-        self.process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                        text=True, bufsize=1)
-        self.lines: list[str] = []
-        self.reader = threading.Thread(target=lambda: self.lines.extend(self.process.stdout or []), daemon=True)
-        self.reader.start()
-
-    def says(self, pattern: str) -> re.Match[str]:
-        return until(lambda: re.search(pattern, "".join(self.lines)))
-
-    def event(self, name: str, **fields: object) -> dict[str, Any]:
-        wanted = dict(fields, event=name).items()
-        return until(lambda: next((told for told in map(json.loads, self.lines) if wanted <= told.items()), None))
-
-    def type(self, line: str) -> None:
-        print(line, file=self.process.stdin)
-
-    def status(self) -> int:
-        self.reader.join(PATIENCE)
-        return self.process.wait(PATIENCE)
-
-
 class Plant:
     """A beacon for one test, and all that it has started."""
 
@@ -139,7 +111,7 @@ def plant() -> Iterator[Plant]:
         riaps.stop(component)
     for program in made.programs:
         program.process.kill()
-        print(program.status(), *program.lines)
+        program.status()
 
 
 def test_without_a_leader_requests_say_so(plant: Plant) -> None:
