@@ -13,6 +13,16 @@ constexpr std::int64_t vote_again_ms = 10;
 /// For how long a line waits for room while no request is done.
 constexpr std::int64_t room_bound_ms = 3000;
 
+/// A line for people, who would wonder at the silence; empty: it waits for nobody.
+std::string what_it_waits_for(const GroupOptions& options) {
+    const GroupSpec& spec = options.spec;
+    const bool observes = options.member.role == Role::observer;
+    if (spec.kind != Kind::coordinated || (spec.founders() == 1 && !observes)) return {};
+    return "Waiting for others: " + options.name() + " begins with " +
+           std::to_string(spec.founders()) + " of its " + std::to_string(spec.size) +
+           " members. If they run and don't come, ask quorate doctor.\n";
+}
+
 }  // namespace
 
 GroupSession::GroupSession(const GroupOptions& options, Coordinator& coordinator, Group& group,
@@ -55,6 +65,7 @@ void GroupSession::tell(const Event& event) {
         if (!problem.empty()) complain(problem);
         const auto loopback = find_unwanted_loopback(options_.member, started->endpoint);
         if (loopback) complain(*loopback);
+        if (output_.style() == Style::readable) output_.write_text(what_it_waits_for(options_));
     } else if (const auto* refused = std::get_if<Refused>(&event)) {
         refused_ = true;
         complain("refused: " + refused->reason);

@@ -35,12 +35,16 @@ MemberSession::MemberSession(const MemberCommandOptions& options, Coordinator& c
 }
 
 int MemberSession::run() {
+    bool owes_hint = terminal_ && !options_.json;
     while (!groups_.gone()) {
         wait();
         for (const auto& group : groups_.all()) {
             group->vote();
             take_events(*group);
             group->answer_overdue();
+        }
+        if (groups_.started() && std::exchange(owes_hint, false)) {
+            output_.write_text("Type help for the commands, or Ctrl-C to end.\n");
         }
         groups_.join_waiting();
         take_lines();

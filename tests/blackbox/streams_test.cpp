@@ -31,6 +31,15 @@ Process::Program shell(const std::string& script) {
     return {.path = "/bin/sh", .arguments = {"-c", script}};
 }
 
+TEST(Terminal, a_member_says_what_it_waits_for_and_what_to_type) {
+    Terminal terminal(QUORATE_EXECUTABLE " member --group test.A --size 5 --beacon off");
+    ASSERT_TRUE(terminal.shows("started"));
+    ASSERT_TRUE(terminal.shows("Waiting for others: test.A begins with 3 of its 5 members"));
+    ASSERT_TRUE(terminal.shows("Type help"));
+    terminal.type("help\n");
+    EXPECT_TRUE(terminal.shows("request-vote"));
+}
+
 TEST(Terminal, a_member_in_the_background_is_not_stopped_by_a_key) {
     const std::uint16_t port = free_port(SOCK_STREAM);
     Terminal terminal(first_of_two(port) + " & sleep 60");
