@@ -28,12 +28,14 @@ struct Relay {
     int process = 0;
 };
 
-/// Until it has told who leads and what was decided, in whichever order they came to it.
+/// Until it has told who is there, who leads and what was decided, in whichever order they came to
+/// it.
 std::string read_to_decision(std::FILE* output) {
     std::string text;
     std::array<char, 256> piece{};
     const auto tells = [&](const char* part) { return text.find(part) != std::string::npos; };
-    while (!(tells("open breaker 7: ") && tells(" leads\n")) &&
+    while (!(tells("open breaker 7: ") && tells(" leads\n") && tells("anna is here\n") &&
+             tells("bert is here\n") && tells("carl is here\n")) &&
            std::fgets(piece.data(), piece.size(), output) != nullptr) {
         text += piece.data();
     }
@@ -47,6 +49,9 @@ TEST(Readme, its_program_runs) {
     for (std::size_t i = 0; i < names.size(); ++i) {
         const std::string told = read_to_decision(relays[i].output);
         EXPECT_EQ(told.find(names[i] + " looks for two others\n"), 0u) << told;
+        for (const std::string& name : names) {
+            EXPECT_NE(told.find(name + " is here\n"), std::string::npos) << told;
+        }
         EXPECT_NE(told.find(" leads\n"), std::string::npos) << told;
         EXPECT_NE(told.find("open breaker 7: yes\n"), std::string::npos) << told;
     }
