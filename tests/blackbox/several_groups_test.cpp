@@ -6,6 +6,7 @@
 
 #include "group_of_members.h"
 #include "keys.h"
+#include "loopback.h"
 
 namespace quorate::blackbox {
 namespace {
@@ -77,6 +78,27 @@ TEST_F(SeveralGroups, are_those_of_the_file_and_commands_say_which) {
     EXPECT_EQ(ask(right, "@plant.A status")["quorum"], true) << "the other one goes on";
     right.send_signal(SIGTERM);
     EXPECT_EQ(right.await_exit(), 0);
+}
+
+TEST_F(SeveralGroups, share_the_port_of_the_file_also_when_it_is_read_again) {
+    const std::string left_port = endpoint_at(free_port(SOCK_STREAM));
+    const std::string above = "size = 2\nlisten = " + left_port + "\n";
+    Process left({"member", "--config", save("left", above + "[feeder.A]\n[plant.A]\n")});
+    for (const auto& [group, endpoint] : endpoints_of(left, 2)) EXPECT_EQ(endpoint, left_port);
+    Process right(
+        {"member", "--config",
+         save("right", "size = 2\nlisten = " + endpoint_at(free_port(SOCK_STREAM)) +
+                           "\nseed = " + left_port + "\n[feeder.A]\n[plant.A]\n[fleet.A]\n")});
+    EXPECT_EQ(one_of_each(right, "joined", 2).count("fleet.A"), 0u);
+
+    save("left", above + "[plant.A]\n[fleet.A]\n");
+    left.send_signal(SIGUSR1);
+    EXPECT_FALSE(await_in(right, "fleet.A", "joined").is_null());
+    for (const std::string group : {"plant.A", "fleet.A"}) {
+        const Ended asked = run({"status", "--json", "--connect", left_port, "--group", group});
+        ASSERT_EQ(asked.status, 0) << asked.errors;
+        EXPECT_EQ(Json::parse(asked.output)["group"], group);
+    }
 }
 
 TEST_F(SeveralGroups, may_refuse_a_member_each_for_itself) {
