@@ -12,6 +12,19 @@
 
 namespace quorate::net {
 
+namespace {
+
+/// IFF_RUNNING follows the carrier up to a second late.
+bool is_up(unsigned flags) {
+    // IFF_LOWER_UP and IFF_DORMANT of netdevice(7), which <net/if.h> lacks.
+    constexpr unsigned carrier = 1U << 16;
+    constexpr unsigned dormant = 1U << 17;
+    return (flags & IFF_UP) != 0 &&
+           ((flags & IFF_RUNNING) != 0 || (flags & (carrier | dormant)) == carrier);
+}
+
+}  // namespace
+
 bool Interface::is(const std::string& host) const {
     if (host.empty()) return false;
     if (host == name) return true;
@@ -67,7 +80,7 @@ std::vector<Interface> interfaces() {
         Interface found;
         found.name = each->ifa_name;
         found.index = if_nametoindex(each->ifa_name);
-        found.up = (each->ifa_flags & IFF_UP) != 0 && (each->ifa_flags & IFF_RUNNING) != 0;
+        found.up = is_up(each->ifa_flags);
         found.multicast = (each->ifa_flags & IFF_MULTICAST) != 0;
         found.loopback = (each->ifa_flags & IFF_LOOPBACK) != 0;
         const int family = each->ifa_addr == nullptr ? AF_UNSPEC : each->ifa_addr->sa_family;
@@ -84,13 +97,15 @@ std::vector<Interface> interfaces() {
 }
 
 bool is_wildcard(const std::string& host) {
+    if (host == "*") return true;  // getaddrinfo() takes it for the loopback
     const auto address = numeric_address({host, 0});
-    if (!address) return host == "*";
+    if (!address) return false;
     if (address->family() == AF_INET) return address->v4().sin_addr.s_addr == htonl(INADDR_ANY);
     return IN6_IS_ADDR_UNSPECIFIED(&address->v6().sin6_addr) != 0;
 }
 
 bool is_loopback(const std::string& host) {
+    if (host == "*") return false;
     const auto address = numeric_address({host, 0});
     if (!address) return host == "localhost";
     if (address->family() == AF_INET6) {
