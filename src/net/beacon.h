@@ -21,9 +21,9 @@ struct BeaconPlace {
     /// HOST:PORT with HOST in digits, broadcast (127.255.255.255, 10.0.0.255, 255.255.255.255) or
     /// multicast (224.0.0.0/4, ff00::/8); empty: off.
     std::string address;
-    /// The interface's name. Empty: a multicast group is joined on the interface that has the
-    /// address or the name `listen_host`, so that a host with several of them doesn't pick another
-    /// one than its members listen on; for the rest the system chooses.
+    /// The interface's name. Empty: the one that has the address or the name `listen_host`, so that
+    /// a host with several of them doesn't pick another one than its members listen on; else the
+    /// one that the routes lead by; else all that are on a network.
     std::string interface = {};
     std::string listen_host = {};
     /// How many networks a multicast datagram may cross, 1 to 255.
@@ -34,6 +34,7 @@ struct BeaconPlace {
 /// Blocks if the member listens on a host by name, until that is looked up.
 BeaconPlace beacon_place(const MemberOptions& member);
 
+/// Goes by the interfaces and routes as they are when it is made. Make another when they change.
 class Beacon {
 public:
     explicit Beacon(const BeaconPlace& place);
@@ -43,8 +44,10 @@ public:
     void collect(std::size_t max, std::vector<io::TransportEvent>& out);
     /// -1 when off or not usable.
     int fd() const { return socket_.get(); }
-    /// The one it is on; empty where the system chooses for each datagram.
-    const std::string& interface() const { return place_.interface; }
+    /// The names of those that it is on; empty where the system chooses for each datagram.
+    std::string interface() const;
+    /// It needs a network, and no interface is on one: it is heard on this host alone.
+    bool lacks_network() const { return lacks_network_; }
     /// Why the beacon doesn't work, as a sentence; empty while it does.
     const std::string& problem() const { return problem_; }
 
@@ -52,17 +55,25 @@ public:
     static constexpr std::size_t max_datagram = 1400;
 
 private:
+    /// An interface that datagrams leave by.
+    struct Way {
+        std::string name;
+        unsigned index = 0;  ///< 0: the system chooses
+    };
+
     bool open();
     bool set(int level, int option, int value);
-    bool find_interface();
-    std::string choose_interface() const;
-    bool join_v4();
-    bool join_v6();
+    bool take_named_way();
+    void choose_ways();
+    bool join(const Way& way);
+    bool send(const Way& way, std::string_view datagram);
     void fail(const std::string& doing, int error);
+    void tell(const std::string& trouble);
 
     BeaconPlace place_;
-    unsigned interface_ = 0;  ///< its index; 0: the system chooses
     SocketAddress address_;
+    std::vector<Way> ways_;  ///< one at least while there is a socket
+    bool lacks_network_ = false;
     Fd socket_;
     std::string problem_;
 };

@@ -10,6 +10,7 @@
 
 #include "io/blocked_signals.h"
 #include "io/monotonic_clock.h"
+#include "net/interfaces.h"
 #include "wire/bundle.h"
 
 namespace quorate::net {
@@ -21,8 +22,17 @@ constexpr char heard_kind = 'H';
 constexpr char problem_kind = 'P';
 
 constexpr base::Nanos reopen_every = std::chrono::seconds(1);
+/// Changes of the network come in bursts.
+constexpr base::Nanos reopen_after_change = std::chrono::milliseconds(100);
 constexpr std::size_t datagrams_a_turn = 64;
 constexpr std::size_t longest_packet = 1 + Beacon::max_datagram;
+
+/// No change matters to a beacon that never leaves this host.
+std::optional<NetworkChanges> changes_for(const BeaconPlace& place) {
+    const auto where = base::parse_host_port(place.address);
+    if (!where || is_loopback(where->host)) return std::nullopt;
+    return NetworkChanges();
+}
 
 }  // namespace
 
@@ -85,7 +95,7 @@ BeaconLine BeaconStation::connect(const std::shared_ptr<BeaconStation>& station,
 }
 
 BeaconStation::BeaconStation(const BeaconPlace& place, Fd wake)
-    : place_(place), wake_(std::move(wake)), beacon_(place) {
+    : place_(place), wake_(std::move(wake)), changes_(changes_for(place)), beacon_(place) {
     told_problem_ = beacon_.problem();
     const io::BlockedSignals while_starting;
     thread_ = std::thread([this] { run(); });
@@ -115,30 +125,37 @@ bool BeaconStation::admit() {
 }
 
 void BeaconStation::turn() {
-    std::vector<pollfd> fds{{wake_.get(), POLLIN, 0}, {beacon_.fd(), POLLIN, 0}};
+    std::vector<pollfd> fds{{changes_ ? changes_->fd() : -1, POLLIN, 0},
+                            {wake_.get(), POLLIN, 0},
+                            {beacon_.fd(), POLLIN, 0}};
     for (const Peer& peer : peers_) fds.push_back({peer.socket.get(), POLLIN, 0});
     base::Nanos now = io::read_monotonic();
-    const bool broken = !beacon_.problem().empty();
-    if (broken && reopen_at_ == base::never) reopen_at_ = now + reopen_every;
-    const auto pause = std::chrono::ceil<std::chrono::milliseconds>(reopen_at_ - now);
-    const int timeout = broken ? std::max(0, static_cast<int>(pause.count())) : -1;
+    if (!beacon_.problem().empty()) reopen_at_ = std::min(reopen_at_, now + reopen_every);
+    int timeout = -1;
+    if (reopen_at_ != base::never) {
+        const auto pause = std::chrono::ceil<std::chrono::milliseconds>(reopen_at_ - now);
+        timeout = std::max(0, static_cast<int>(pause.count()));
+    }
     if (poll(fds.data(), fds.size(), timeout) < 0) return;
     if (!admit()) return;  // whoever had a line before a datagram was sent hears it
     now = io::read_monotonic();
-    keep_open(now);
+    if (fds.front().revents != 0 && changes_->take()) {
+        reopen_at_ = std::min(reopen_at_, now + reopen_after_change);
+    }
     hear_network();
-    if (hear_lines(now)) say_what_is_due(now);
+    const bool reopened = keep_open(now);
+    if (hear_lines(now) || reopened) say_what_is_due(now);
     tell_problem();
 }
 
-/// An interface may come up later than its members.
-void BeaconStation::keep_open(base::Nanos now) {
-    if (beacon_.problem().empty()) {
-        reopen_at_ = base::never;
-    } else if (now >= reopen_at_) {
-        reopen_at_ = base::never;
-        beacon_ = Beacon(place_);
-    }
+/// True: the beacon is a new one. All is said on it at once: it may reach others than the last one
+/// did, and only sending shows whether it works.
+bool BeaconStation::keep_open(base::Nanos now) {
+    if (now < reopen_at_) return false;
+    reopen_at_ = base::never;
+    beacon_ = Beacon(place_);
+    for (Peer& peer : peers_) peer.changed = true;
+    return true;
 }
 
 /// Takes what the groups announce; true if any of it wants to be sent.

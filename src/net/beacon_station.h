@@ -14,12 +14,14 @@
 #include <list>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "base/time.h"
 #include "net/beacon.h"
+#include "net/network_changes.h"
 
 namespace quorate::net {
 
@@ -49,8 +51,9 @@ private:
 
 class BeaconStation {
 public:
-    /// Any thread. What can't be opened is told by the lines, and tried again every second. Null:
-    /// no file descriptors are left.
+    /// Any thread. What can't be opened is told by the lines, and tried again every second. The
+    /// beacon follows the host's interfaces, addresses and routes. Null: no file descriptors are
+    /// left.
     static std::shared_ptr<BeaconStation> open(const BeaconPlace& place);
     /// A line for `group` (TYPE.INSTANCE); to no station, one that tells why it is silent. Any
     /// thread.
@@ -81,7 +84,7 @@ private:
     void say_what_is_due(base::Nanos now);
     void hear_network();
     void tell_problem();
-    void keep_open(base::Nanos now);
+    bool keep_open(base::Nanos now);
     static bool tell(const Peer& peer, char kind, std::string_view bytes);
 
     const BeaconPlace place_;
@@ -92,6 +95,7 @@ private:
     bool ending_ = false;
 
     // the thread's own:
+    std::optional<NetworkChanges> changes_;  ///< opened before the beacon, so that none is missed
     Beacon beacon_;
     base::Nanos reopen_at_ = base::never;
     std::string told_problem_;

@@ -57,7 +57,7 @@ public:
     bool heard_itself() const { return heard_itself_; }
     const std::set<std::string>& others() const { return names_; }
     std::size_t count() const { return others_.size(); }
-    const std::string& interface() const { return mouth_.interface(); }
+    std::string interface() const { return mouth_.interface(); }
     const std::string& problem() const {
         return mouth_.problem().empty() ? ear_.problem() : mouth_.problem();
     }

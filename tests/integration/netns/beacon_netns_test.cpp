@@ -99,6 +99,7 @@ TEST_P(BeaconBetweenHosts, a_doctor_says_where_nothing_gets_across) {
 std::string kind_of(const testing::TestParamInfo<const char*>& beacon) {
     const std::string address = beacon.param;
     if (address[0] == '[') return "ipv6_multicast";
+    if (address.starts_with("10.")) return "broadcast_of_the_network";
     return address.starts_with("239.") ? "multicast" : "broadcast";
 }
 
@@ -159,6 +160,108 @@ TEST_P(OneHost, members_meet_on_the_interface_that_they_listen_on) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, OneHost, testing::Values("239.192.7.7:17670"), kind_of);
+
+/// Two hosts with a cable between them and nothing else, whose members name no interface.
+struct WithoutADefaultRoute : BeaconBetweenHosts {
+    void SetUp() override {
+        BeaconBetweenHosts::SetUp();
+        if (IsSkipped()) return;
+        for (const std::size_t host : {0u, 1u}) ip(host, "link delete eth0");
+    }
+    void ip(std::size_t host, const std::string& command) const {
+        ASSERT_EQ(std::system(("ip -n " + network_->space(host) + " " + command).c_str()), 0);
+    }
+    /// On another network, where nobody is.
+    void add_interface(std::size_t host) const {
+        ip(host, "link add name office index 2 type veth peer name wall");
+        ip(host, "address add 192.168." + std::to_string(host) + ".1/24 dev office");
+        ip(host, "link set office up");
+        ip(host, "link set wall up");
+    }
+    std::unique_ptr<Process> start(std::size_t host, Arguments arguments) const {
+        arguments.insert(arguments.end(),
+                         {"--listen", "tcp://*:5600", "--beacon", GetParam(), "--json"});
+        return std::make_unique<Process>(arguments, network_->space(host));
+    }
+    std::unique_ptr<Process> member(std::size_t host, const Arguments& more = {}) const {
+        Arguments arguments{"member", "--group", "test.A", "--size", "2"};
+        arguments.insert(arguments.end(), more.begin(), more.end());
+        return start(host, arguments);
+    }
+    /// One that tells its address on the cable, whatever else its host has.
+    std::unique_ptr<Process> member_on_cable(std::size_t host) const {
+        auto started =
+            member(host, {"--advertise", "tcp://" + network_->cable_address(host) + ":5600"});
+        EXPECT_FALSE(started->await_event("started").is_null());
+        return started;
+    }
+    std::string beacon_problem(std::size_t host) const {
+        Process status({"status", "--connect", "tcp://127.0.0.1:5600", "--json"},
+                       network_->space(host));
+        return status.await([](const Json&) { return true; }).value("beacon_problem", "");
+    }
+    static void expect_to_meet(Process& one, Process& other) {
+        EXPECT_FALSE(one.await_event("joined").is_null());
+        EXPECT_FALSE(other.await_event("joined").is_null());
+    }
+};
+
+TEST_P(WithoutADefaultRoute, members_meet) {
+    expect_to_meet(*member(0), *member(1));
+}
+
+TEST_P(WithoutADefaultRoute, the_beacon_is_on_every_interface) {
+    for (const std::size_t host : {0u, 1u}) add_interface(host);
+    expect_to_meet(*member_on_cable(0), *member_on_cable(1));
+}
+
+TEST_P(WithoutADefaultRoute, a_member_says_that_it_has_no_network_until_it_has_one) {
+    ip(0, "link set cable down");
+    const auto one = member_on_cable(0);
+    const auto other = member_on_cable(1);
+    EXPECT_NE(beacon_problem(0).find("no interface"), std::string::npos) << beacon_problem(0);
+    ip(0, "link set cable up");
+    expect_to_meet(*one, *other);
+    EXPECT_EQ(beacon_problem(0), "");
+}
+
+TEST_P(WithoutADefaultRoute, the_beacon_takes_an_interface_that_is_plugged_in_later) {
+    for (const std::size_t host : {0u, 1u}) add_interface(host);
+    ip(0, "link delete cable");
+    const auto one = member_on_cable(0);
+    const auto other = member_on_cable(1);
+    network_->join_by_cable(0, 1, "cable");
+    expect_to_meet(*one, *other);
+}
+
+INSTANTIATE_TEST_SUITE_P(Each, WithoutADefaultRoute,
+                         testing::Values("239.192.7.7:17670", "[ff02::7:7]:17670",
+                                         "255.255.255.255:17670", "10.98.0.255:17670"),
+                         kind_of);
+
+struct AnotherAddress : WithoutADefaultRoute {};
+
+/// The member tells the address that its host is going to get: it is the beacon that is looked at.
+TEST_P(AnotherAddress, the_beacon_goes_on_saying_and_hearing) {
+    const auto one = member(0, {"--advertise", "tcp://10.98.0.77:5600"});
+    ASSERT_FALSE(one->await_event("started").is_null());
+    ip(0, "address delete 10.98.0.1/24 dev cable");
+    ip(0, "address add 10.98.0.77/24 dev cable");
+    const auto doctor = start(1, {"doctor", "--expect", "1"});
+    EXPECT_EQ(finding(*doctor, "beacon_others")["verdict"], "ok");
+    doctor->await_exit();
+    // From here on nobody hears it: they meet only if it hears the other one.
+    const std::string deaf = "ip netns exec " + network_->space(1) +
+                             " nft 'table inet wall { chain in { type filter hook input priority 0;"
+                             " udp dport 17670 drop; }; }'";
+    if (std::system(deaf.c_str()) != 0) GTEST_SKIP() << "nftables can't be had";
+    expect_to_meet(*one, *member(1));
+}
+
+INSTANTIATE_TEST_SUITE_P(Each, AnotherAddress,
+                         testing::Values("239.192.7.7:17670", "255.255.255.255:17670",
+                                         "10.98.0.255:17670"),
+                         kind_of);
 
 }  // namespace
 }  // namespace quorate::netns
