@@ -4,6 +4,7 @@
 #   libquorate-dev   the headers, and what CMake and pkg-config read
 #   quorate          the command with its unit file, tab completion and manual pages
 #   python3-quorate  the Python package, if it is built; it has the library inside
+#   quorate-doc      the manual and the examples
 # and where Apache's C library for ZooKeeper is installed, apart from the others, so that nobody else needs that:
 #   libquorate-ensemble0, libquorate-ensemble-dev      libquorate_ensemble.so.0, and what programs are built with
 set(folder ${PROJECT_BINARY_DIR}/packages)
@@ -99,15 +100,22 @@ if(ensemble)
   set(CPACK_DEBIAN_ENSEMBLE_DEVELOPMENT_PACKAGE_DEPENDS
       "${ensemble_package} ${same_version}, libquorate-dev ${same_version}")
 endif()
-set(python)
+quorate_package(manual quorate-doc doc "groups of real-time components that decide together (manual)"
+                "This package has the manual and the examples, in /usr/share/doc/quorate.")
+set(CPACK_DEBIAN_MANUAL_PACKAGE_ARCHITECTURE all)
+# As they stand in the sources, so that the links between them hold.
+install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/quorate COMPONENT manual EXCLUDE_FROM_ALL)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs ${PROJECT_SOURCE_DIR}/examples DESTINATION share/doc/quorate
+        COMPONENT manual EXCLUDE_FROM_ALL PATTERN __pycache__ EXCLUDE
+        PATTERN *.sh PERMISSIONS OWNER_WRITE OWNER_READ OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SUGGESTS quorate-doc)
 if(TARGET quorate_python)
-  set(python quorate_python)
   quorate_package(python python3-quorate python "groups of real-time components that decide together (Python)"
                   "This package has the Python module, with the calls of RIAPS's groups and of\nnetworkzero, and a driver for tooz.")
   quorate_install_python(lib/python3/dist-packages COMPONENT python EXCLUDE_FROM_ALL)
   math(EXPR next "${Python3_VERSION_MINOR} + 1")
   set(CPACK_DEBIAN_PYTHON_PACKAGE_DEPENDS "python3 (>= 3.${Python3_VERSION_MINOR}~), python3 (<< 3.${next})")
-  set(CPACK_DEBIAN_PYTHON_PACKAGE_SUGGESTS "python3-tooz, quorate")
+  set(CPACK_DEBIAN_PYTHON_PACKAGE_SUGGESTS "python3-tooz, quorate, quorate-doc")
   set(CPACK_DEBIAN_PYTHON_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/packaging/python/postinst
                                                 ${PROJECT_SOURCE_DIR}/packaging/python/prerm)
 endif()
@@ -117,9 +125,18 @@ file(WRITE ${folder}/triggers "activate-noawait ldconfig\n")
 foreach(prefix IN ITEMS LIBRARY ENSEMBLE)
   set(CPACK_DEBIAN_${prefix}_PACKAGE_CONTROL_EXTRA ${folder}/triggers ${folder}/none/postinst ${folder}/none/postrm)
 endforeach()
-set(CPACK_DEBIAN_COMMAND_PACKAGE_SUGGESTS "bash-completion")
+set(CPACK_DEBIAN_COMMAND_PACKAGE_SUGGESTS "bash-completion, quorate-doc")
+if(QUORATE_ARCHITECTURE)
+  # dpkg-shlibdeps reads the target's libraries. Which packages have them, it finds in the sysroot's folder DEBIAN.
+  set(CPACK_DEBIAN_PACKAGE_ARCHITECTURE ${QUORATE_ARCHITECTURE})
+  list(APPEND CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${CMAKE_SYSROOT}/usr/${libdir})
+  set(CPACK_PROJECT_CONFIG_FILE ${folder}/target.cmake)
+  file(WRITE ${CPACK_PROJECT_CONFIG_FILE} "set(ENV{DEB_HOST_ARCH} ${QUORATE_ARCHITECTURE})\n")
+endif()
 include(CPack)
 
 add_custom_target(packages COMMAND ${CMAKE_CPACK_COMMAND} -G DEB WORKING_DIRECTORY ${PROJECT_BINARY_DIR}
                   COMMENT "Packing what was built" VERBATIM)
-add_dependencies(packages ${libraries} ${ensemble} ${python} quorate_cli)
+# Who has built what is installed, as script/demo does, can pack it: these are only linked.
+add_dependencies(quorate_to_install ${libraries} ${ensemble})
+add_dependencies(packages quorate_to_install)

@@ -1,11 +1,21 @@
 # Small programs that users copy from: one file each, nothing but the library's public headers.
+# A copy of this folder is a project of its own, which builds them with the Quorate that is installed.
+cmake_minimum_required(VERSION 3.25)
+if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+  project(quorate_examples LANGUAGES C CXX)
+  find_package(quorate REQUIRED)
+  set(programs ${PROJECT_BINARY_DIR})
+else()
+  link_libraries(quorate_flags)
+  set(programs ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/examples)
+endif()
+
 file(GLOB examples CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 add_custom_target(quorate_examples)
 foreach(source ${examples})
   cmake_path(GET source STEM name)
   add_executable(example_${name} ${source})
-  target_link_libraries(example_${name} PRIVATE quorate::quorate quorate_flags)
-  set_target_properties(example_${name} PROPERTIES OUTPUT_NAME ${name}
-                        RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/examples)
+  target_link_libraries(example_${name} PRIVATE quorate::quorate)
+  set_target_properties(example_${name} PROPERTIES OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${programs})
   add_dependencies(quorate_examples example_${name})
 endforeach()

@@ -32,6 +32,15 @@ if ls "$room"/packed/libquorate-ensemble-dev_*.deb >/dev/null 2>&1; then
     "$room/component/on_an_ensemble"
 fi
 
+# The manual is whole, and an example is built where it is installed.
+manual=$root/usr/share/doc/quorate
+cmp "$here/../../README.md" "$manual/README.md"
+for folder in docs examples; do diff -r -x __pycache__ "$here/../../$folder" "$manual/$folder"; done
+[ -x "$manual/examples/rolling_restart.sh" ]
+cmake -S "$manual/examples" -B "$room/examples" -G Ninja -DCMAKE_PREFIX_PATH="$root/usr" -DCMAKE_BUILD_TYPE=None
+cmake --build "$room/examples" --target example_lock
+readelf -d "$room/examples/lock" | grep 'NEEDED.*libquorate.so.0'
+
 "$here/shown_symbols.sh" "$root/usr"
 
 if ls "$room"/packed/python3-quorate_*.deb >/dev/null 2>&1; then
