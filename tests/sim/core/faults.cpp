@@ -230,10 +230,10 @@ void Faults::slew_clock(Node& node) {
     const double by = (random_.one_in(2) ? 1 : -1) * (0.005 + 0.078 * random_.unit());
     world_.tell(node, "has its clock slewed by " + std::to_string(100 * by) + " %");
     world_.slew_clock(node, by);
-    world_.scheduler().after(length() + random_.between(100ms, 5s),
-                             [this, &node, life = node.life] {
-                                 if (!over_ && node.life == life) world_.slew_clock(node, 0);
-                             });
+    const Nanos more = random_.between(100ms, 5s);
+    world_.scheduler().after(length() + more, [this, &node, life = node.life] {
+        if (!over_ && node.life == life) world_.slew_clock(node, 0);
+    });
 }
 
 /// The power fails: all durable nodes at once.

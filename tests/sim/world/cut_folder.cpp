@@ -13,7 +13,7 @@ Error problem(const std::string& what) {
 }
 
 void put(std::string& bytes, std::uint64_t offset, std::string_view piece) {
-    bytes.resize(std::max(bytes.size(), offset + piece.size()));
+    bytes.resize(std::max<std::size_t>(bytes.size(), offset + piece.size()));
     piece.copy(bytes.data() + offset, piece.size());
 }
 

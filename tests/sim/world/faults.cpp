@@ -47,6 +47,11 @@ void Faults::tell(const std::string& what) const {
 }
 
 void Faults::strike() {
+    // One draw in a call: the order of arguments is another on ARM than on x86.
+    const auto crash_one = [&](Node (Faults::*which)(), Nanos least, Nanos most, bool silently) {
+        const Nanos down = random_.between(least, most);
+        crash((this->*which)(), down, silently);
+    };
     switch (draw()) {
         case Fault::cut_pair:
             return cut_pair(true);
@@ -69,15 +74,15 @@ void Faults::strike() {
         case Fault::shuttle:
             return shuttle();
         case Fault::crash:
-            return crash(any(), random_.between(10ms, 5s));
+            return crash_one(&Faults::any, 10ms, 5s, false);
         case Fault::crash_leader:
-            return crash(leader_or_any(), random_.between(10ms, 3s));
+            return crash_one(&Faults::leader_or_any, 10ms, 3s, false);
         case Fault::crash_and_return:
-            return crash(any(), random_.between(100us, 3ms));
+            return crash_one(&Faults::any, 100us, 3ms, false);
         case Fault::crash_many:
             return crash_many();
         case Fault::power_off:
-            return crash(any(), random_.between(100ms, 5s), true);
+            return crash_one(&Faults::any, 100ms, 5s, true);
         case Fault::break_connections:
             return break_connections();
         case Fault::suspend:
@@ -287,7 +292,8 @@ void Faults::slew_clock(Node node) {
     tell("the clock of n" + std::to_string(node) + " is slewed by " + std::to_string(100 * by) +
          " %");
     world_.slew_clock(node, by);
-    world_.scheduler().after(length() + random_.between(100ms, 5s), [this, node] {
+    const Nanos more = random_.between(100ms, 5s);
+    world_.scheduler().after(length() + more, [this, node] {
         if (!over_) world_.slew_clock(node, 0);
     });
 }
