@@ -24,6 +24,12 @@ function(quorate_test name)
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
   endif()
+  if(CMAKE_CROSSCOMPILING)
+    # As one test: to start a program takes an emulator longer than most tests do.
+    add_test(NAME ${name} COMMAND ${name} --gtest_brief=1)
+    set_tests_properties(${name} PROPERTIES TIMEOUT 1800 LABELS "${arg_LABELS}")
+    return()
+  endif()
   # On a busy machine asking for the list may take its time.
   gtest_discover_tests(${name} DISCOVERY_TIMEOUT 300 PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS "${arg_LABELS}"
                        RUN_SERIAL ${arg_SERIAL}
@@ -34,6 +40,9 @@ set(QUORATE_TESTS_LEFT_OUT "" CACHE STRING "Folders of tests that aren't built")
 
 add_subdirectory(unit)
 set(rooms house scenarios sim exploration integration blackbox page examples tutorial fuzz install zookeeper python)
+if(QUORATE_ARCHITECTURE)
+  set(rooms sim arm)  # the others start programs, and know of no emulator
+endif()
 list(REMOVE_ITEM rooms ${QUORATE_TESTS_LEFT_OUT})
 foreach(room IN LISTS rooms)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt)

@@ -10,6 +10,9 @@ add_executable(sim_driver sim_main.cpp driver.cpp)
 set_target_properties(sim_driver PROPERTIES OUTPUT_NAME quorate_sim)
 target_link_libraries(sim_driver PRIVATE quorate_sim quorate_flags)
 
+if(CMAKE_CROSSCOMPILING)
+  return()  # they would take an emulator an hour: tests/arm runs the driver
+endif()
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cpp)
 quorate_test(sim_test SOURCES ${sources} LINK quorate_sim LABELS sim TIMEOUT 300)
 target_compile_definitions(sim_test PRIVATE

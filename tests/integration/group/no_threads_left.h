@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 #include <pthread.h>
 
+#include <cstdint>
+
 namespace quorate::testing {
 
 class NoThreadsLeft {
@@ -13,7 +15,7 @@ public:
         EXPECT_EQ(pthread_getattr_default_np(&before_), 0);
         pthread_attr_t huge;
         pthread_attr_init(&huge);
-        EXPECT_EQ(pthread_attr_setstacksize(&huge, std::size_t{1} << 60), 0);
+        EXPECT_EQ(pthread_attr_setstacksize(&huge, SIZE_MAX - (16 << 20)), 0);
         EXPECT_EQ(pthread_setattr_default_np(&huge), 0);
         pthread_attr_destroy(&huge);
     }

@@ -67,7 +67,8 @@ TEST(Opening, OfSomebodyElseIsToldAsSoonAsItCanBe) {
 }
 
 TEST(Header, OfEachSizeIsReadAsItWasWritten) {
-    for (const std::size_t size : {0UL, 1UL, 255UL, 256UL, 65'536UL, std::size_t{1} << 40}) {
+    constexpr std::size_t huge = std::size_t{1} << (sizeof(std::size_t) < 8 ? 31 : 40);
+    for (const std::size_t size : std::vector<std::size_t>{0, 1, 255, 256, 65'536, huge}) {
         char bytes[longest_header] = {};
         const std::size_t length = write_header(bytes, size);
         for (std::size_t part = 0; part < length; ++part) {

@@ -1,6 +1,7 @@
 // A busy leader brings up who is behind at a pace (pace.h).
 #include <gtest/gtest.h>
 
+#include "raft/entry_bytes.h"
 #include "raft/validate.h"
 #include "tests/unit/raft/solo.h"
 
@@ -271,7 +272,7 @@ TEST_F(PacedState, ComesInChunksWithTheCommits) {
     solo.turn();
     EXPECT_EQ(chunks(), before);
     for (int i = 0; i < 20; ++i) commit_one();
-    const std::size_t bytes = 20 * (sizeof(Entry) + 1);
+    const std::size_t bytes = 20 * (counted_bytes(Entry{}) + 1);
     EXPECT_NEAR(static_cast<double>(chunks() - before), bytes * 1.5 / 300, 1.0);
     EXPECT_EQ(solo.raft.needed_after(solo.now), solo.raft.log().snapshot()->index)
         << "of the log it needs what comes after it";

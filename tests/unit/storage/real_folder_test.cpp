@@ -76,6 +76,20 @@ TEST_F(InATemporaryFolder, RemovesWhatSomebodyElseHasRemoved) {
     EXPECT_TRUE((*folder)->remove("log"));
 }
 
+/// All before it is a hole, which takes no room.
+TEST_F(InATemporaryFolder, WritesAndReadsBeyondFourGibibytes) {
+    constexpr std::uint64_t far = std::uint64_t{5} << 30;
+    auto folder = RealFolder::lock(path_);
+    ASSERT_TRUE(folder) << folder.error().message;
+    ASSERT_TRUE((*(*folder)->create("state"))->write(far, "end"));
+    const auto file = (*folder)->open("state");
+    ASSERT_TRUE(file) << file.error().message;
+    EXPECT_EQ((*file)->size(), far + 3);
+    std::string text(3, '?');
+    EXPECT_TRUE((*file)->read(far, text.data(), text.size()));
+    EXPECT_EQ(text, "end");
+}
+
 /// As daemons do, which go to the root.
 TEST_F(InATemporaryFolder, IsTheSameWhereverTheProgramGoes) {
     const auto before = std::filesystem::current_path();

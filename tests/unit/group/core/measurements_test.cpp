@@ -97,7 +97,7 @@ TEST(Measurements, CountingAndShowingCostNoAllocation) {
     published.set_metrics(measurements.values(), {});  // makes room
     const std::uint64_t before = steady::allocations();
     const steady::Counting counting;
-    for (std::uint64_t i = 1; i < 1000; ++i) {
+    for (std::size_t i = 1; i < 1000; ++i) {
         measurements.turn_began(milliseconds(i), milliseconds(i));
         measurements.leader_heard(milliseconds(i), 1, milliseconds(50));
         measurements.proposed(i, milliseconds(i));

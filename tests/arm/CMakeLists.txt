@@ -1,0 +1,16 @@
+# What was cross-built, under qemu and beside this machine's own build. script/test arm builds all that these use first.
+set(QUORATE_NATIVE_PROGRAMS ${PROJECT_SOURCE_DIR}/build/release/bin CACHE PATH
+    "Where quorate and quorate_sim for this machine are")
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+set(environment PYTHONDONTWRITEBYTECODE=1 QUORATE_ARCHITECTURE=${QUORATE_ARCHITECTURE}
+                QUORATE_NATIVE_PROGRAMS=${QUORATE_NATIVE_PROGRAMS})
+
+set(names packages simulator groups)
+if(QUORATE_ARCHITECTURE STREQUAL "armhf")
+  list(APPEND names mixed_group)  # it has members of all kinds: once is enough
+endif()
+foreach(name IN LISTS names)
+  add_test(NAME Arm.${name} COMMAND Python3::Interpreter -m pytest -q -p no:cacheprovider --tb=short test_${name}.py
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(Arm.${name} PROPERTIES TIMEOUT 1800 LABELS arm ENVIRONMENT "${environment}")
+endforeach()

@@ -1,0 +1,71 @@
+"""Members of the target's kind among themselves."""
+
+import re
+import shutil
+import subprocess
+
+import pytest
+from machines import Machine, output_of
+from plant import Plant, leader_of, work_together
+
+
+def test_three_work_together_and_outlive_their_leader(target: Machine, plant: Plant) -> None:
+    members = [plant.start(name, target.quorate) for name in ("anna", "bert", "carl")]
+    leader = leader_of(members)
+    for member in members:
+        member.tells("seats", voters=3)
+    work_together(members, members[0])
+
+    term = leader.do("status")["term"]
+    leader.kill()
+    members.remove(leader)
+    leader_of(members, after_term=term).do("create /after all")
+    assert [member.reads("/after") for member in members] == ["all", "all"]
+
+
+def test_a_member_keeps_its_deadlines_on_a_machine_that_has_run_for_a_month(target: Machine, plant: Plant) -> None:
+    """Its milliseconds don't fit 31 bits any more."""
+    month = 30 * 24 * 3600
+    later = ["unshare", "--map-root-user", "--time", f"--monotonic={month}", f"--boottime={month}"]
+    if subprocess.run([*later, "true"], check=False).returncode != 0:
+        pytest.skip("there are no time namespaces")
+    alone = plant.start("anna", [*later, *target.quorate], "--size", "1")
+    assert alone.tells("leader_elected")["t_ns"] > month * 10**9
+    work_together([alone], alone)
+    alone.do("leave")
+    assert alone.process.wait(60) == 0
+
+
+def permitted_by(unit: str) -> set[str]:
+    """A set of calls holds calls and other sets."""
+    listing = output_of("systemd-analyze", "syscall-filter")
+    paragraphs = re.findall(r"^(@\S+)\n((?: .*\n)*)", listing, re.M)
+    sets = {name: re.findall(r"^ +([@\w-]+)$", lines, re.M) for name, lines in paragraphs}
+
+    def calls(name: str) -> set[str]:
+        return set().union(*map(calls, sets[name])) if name in sets else {name}
+
+    return set().union(*map(calls, ["@default", *re.findall(r"^SystemCallFilter=(.*)", unit, re.M)[0].split()]))
+
+
+@pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="there is no systemd-analyze")
+def test_the_units_permit_the_system_calls_of_a_member(target: Machine, plant: Plant) -> None:
+    """Where time_t had 32 bits, the calls with times have other names."""
+    trace = plant.folder / "trace"
+    traced = [*target.qemu, "-strace", "-D", str(trace), target.quorate[-1]]
+    options = ["--size", "1", "--data-dir", str(plant.folder / "data"), "--metrics", "127.0.0.1:0"]
+    alone = plant.start("anna", traced, *options, clock="realtime")
+    alone.tells("leader_elected")
+    alone.do("create /kept yes", "status")
+    alone.do("leave")
+    alone.process.wait(60)
+
+    told = trace.read_text(errors="replace")
+    made = set(re.findall(rf"{alone.process.pid} ([a-z_][a-z_0-9]*)\(", told))
+    # Of some, qemu tells only the number.
+    macros = output_of(f"{target.triplet}-gcc", "-dM", "-E", "-include", "asm/unistd.h", "-x", "c", "/dev/null")
+    names = {number: name for name, number in re.findall(r"#define __NR_(\w+) (?:\(.* )?(\d+)\)?$", macros, re.M)}
+    made |= {names[number] for number in re.findall(r"Unknown syscall (\d+)", told)}
+    assert any("adjtime" in call for call in made)
+    for unit in ("quorate@", "quorate-serve@"):
+        assert made - permitted_by((target.root / f"usr/lib/systemd/system/{unit}.service").read_text()) == set()

@@ -1,0 +1,48 @@
+"""What the cross-built packages say of themselves, and that programs in C++ and Python run with them."""
+
+import re
+from pathlib import Path
+
+from machines import SOURCES, Machine, output_of
+
+CORE = {"libc6", "libstdc++6", "libzmq5", "libsodium23", "libssl3", "libcapnp-0.9.2"}
+NEEDS = {
+    "libquorate0": CORE,
+    "libquorate-dev": {"libquorate0", "libcapnp-dev"},
+    "libquorate-ensemble0": {"libquorate0", "libzookeeper-mt2"},
+    "libquorate-ensemble-dev": {"libquorate-ensemble0", "libquorate-dev"},
+    "quorate": CORE | {"libboost-program-options1.74.0"},
+    "python3-quorate": CORE | {"python3"},
+    "quorate-doc": set(),
+}
+
+
+def field(package: Path, name: str) -> str:
+    return output_of("dpkg-deb", "--field", package, name).strip()
+
+
+def test_they_are_for_the_target_and_name_what_they_need(target: Machine) -> None:
+    assert target.packages.keys() == NEEDS.keys()
+    for name, package in target.packages.items():
+        assert field(package, "Architecture") == ("all" if name == "quorate-doc" else target.architecture)
+        assert NEEDS[name] <= set(re.findall(r"(?:^|, )([^ ,]+)", field(package, "Depends"))), name
+
+
+def test_nothing_in_them_points_into_the_sysroot(target: Machine) -> None:
+    files = [file for file in target.root.rglob("*") if file.is_file()]
+    assert [file for file in files if f"{target.sysroot}/usr/lib".encode() in file.read_bytes()] == []
+    assert target.root / "usr/share/man/man1/quorate-member.1.gz" in files
+
+
+def test_a_program_is_built_with_them_and_runs(target: Machine, tmp_path: Path) -> None:
+    """It has the system's own time_t and off_t, not the library's."""
+    output_of("cmake", "-S", SOURCES / "tests/install/component", "-B", tmp_path, "-G", "Ninja",
+              "--toolchain", SOURCES / "cmake/cross.cmake", f"-DQUORATE_ARCHITECTURE={target.architecture}",
+              f"-DCMAKE_FIND_ROOT_PATH={target.root}", "-DCMAKE_CXX_FLAGS=-Wno-psabi")
+    output_of("cmake", "--build", tmp_path, "--target", "component")
+    output_of(*target.qemu, tmp_path / "component")
+
+
+def test_the_targets_python_takes_part_in_a_group(target: Machine) -> None:
+    output_of(*target.qemu, "-E", f"PYTHONPATH={target.root}/usr/lib/python3/dist-packages",
+              target.sysroot / "usr/bin/python3", SOURCES / "tests/install/component.py", target.root)
