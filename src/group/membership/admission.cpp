@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "consensus/seats.h"
+#include "group/membership/timings.h"
 
 namespace quorate::group {
 
@@ -81,9 +82,11 @@ void Admission::let_itself_in() {
 
 /// A newcomer comes with the size agreed on; or, once a greater one was asked for, with that: so
 /// nobody comes in any more who does not know it. One that started again may be needed for it.
+/// Where the timing was changed, it comes with any, and takes the group's from the log.
 std::optional<std::string> Admission::find_difference_in(const GroupSpec& theirs) const {
     GroupSpec ours = group_.machine->spec();
     ours.size = group_.machine->coming_size();
+    if (theirs.timing != ours.timing && is_retimed(group_)) ours.timing = theirs.timing;
     return find_difference(theirs, ours);
 }
 

@@ -4,6 +4,7 @@
 
 #include "group/membership/inheritance.h"
 #include "group/membership/outsiders.h"
+#include "group/membership/timings.h"
 
 namespace quorate::group {
 
@@ -24,6 +25,7 @@ void Introductions::write_standing(wire::Standing& standing) const {
     standing.company = group_.members_met.size() > 1;
     standing.only_joins = context_.only_joins;
     standing.other_size = sizes_.other();
+    standing.retimings = context_.retimed.count;
     standing.inheritance =
         watch_.has_quorum() ? std::nullopt : claim_of_heir(context_, group_, peers_);
     if (!group_.raft) return;
@@ -314,11 +316,12 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     const bool looks_on = context_.options.member.role == Role::observer && context_.run == 0;
     if (looks_on && !group_.raft) context_.set_durable(reply.spec.durable);
     const GroupSpec& ours = context_.options.spec;
-    const bool same_but_size = differ_in_size_alone(reply.spec, ours);
+    const GroupSpec theirs = spec_once_retimed(context_, reply);
+    const bool same_but_size = differ_in_size_alone(theirs, ours);
     if (same_but_size && !joining_.is_under_way()) sizes_.consider_greater(reply);
     if (same_but_size && reply.standing.quorum) joining_.note_size(reply);
-    const Peer& peer = peers_.answered(from.sender, reply.standing, reply.spec == ours,
-                                       same_but_size, context_.now());
+    const Peer& peer =
+        peers_.answered(from.sender, reply.standing, theirs == ours, same_but_size, context_.now());
     if (!there) peers_.greet(reply.self.endpoint, context_.now());
     if (!there) look_for(from, reply.self);
     if (!group_.raft) joining_.reached(endpoint);

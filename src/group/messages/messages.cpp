@@ -25,9 +25,10 @@ Messages::Messages(Context& context, const GroupState& group, Peers& peers, Post
       peers_(peers),
       post_(post),
       take_other_(std::move(take_other)),
-      sent_(context.options.member.peers, context.timing().heartbeat / 2),
-      order_(context.options.member.peers,
-             std::max<Nanos>(2 * context.timing().heartbeat, std::chrono::milliseconds(100))) {}
+      sent_(context.options.member.peers, {}),
+      order_(context.options.member.peers, {}) {
+    on_other_timing();
+}
 
 std::optional<Error> Messages::why_not_to(MemberId to) const {
     const MemberRecord* member = group_.find(to);
