@@ -126,6 +126,9 @@ void GroupSession::carry_out(const CommandName& name, const command::Transfer& c
 void GroupSession::carry_out(const CommandName& name, const command::Resize& command) {
     expect(name, group_.resize(command.size));
 }
+void GroupSession::carry_out(const CommandName& name, const command::Retime& command) {
+    expect(name, group_.retime(command.timing));
+}
 void GroupSession::carry_out(const CommandName& name, const command::Help&) {
     if (output_.style() == Style::readable) output_.write_text(command_help());
     Json reply = describe_success(name);

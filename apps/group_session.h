@@ -97,6 +97,7 @@ private:
     void carry_out(const CommandName& name, const command::Status& command);
     void carry_out(const CommandName& name, const command::Transfer& command);
     void carry_out(const CommandName& name, const command::Resize& command);
+    void carry_out(const CommandName& name, const command::Retime& command);
     void carry_out(const CommandName& name, const command::Sync& command);
     void carry_out(const CommandName& name, const command::Help& command);
     void carry_out(const CommandName& name, const command::Leave& command);

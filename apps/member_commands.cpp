@@ -173,6 +173,19 @@ MemberCommand parse_resize(Words words) {
     return command::Resize{static_cast<std::uint32_t>(*size)};
 }
 
+MemberCommand parse_retime(Words words) {
+    const auto heartbeat = read_milliseconds(words.next());
+    const auto election_min = read_milliseconds(words.next());
+    const auto election_max = read_milliseconds(words.next());
+    const auto peer_timeout = read_milliseconds(words.next());
+    if (!heartbeat || !election_min || !election_max || !peer_timeout || !words.at_end()) {
+        return command::Bad{
+            "takes four times in milliseconds (1 to 86400000), each greater than the one before: "
+            "heartbeat, shortest and longest election timeout, peer timeout"};
+    }
+    return command::Retime{{*heartbeat, *election_min, *election_max, *peer_timeout}};
+}
+
 template <class Plain>
 MemberCommand parse_plain(Words words) {
     if (!words.at_end()) return command::Bad{"takes nothing after it"};
@@ -223,6 +236,9 @@ constexpr Command command_table[] = {
      parse_plain<command::Sync>},
     {{"transfer", "MEMBER", "hand leadership on"}, parse_transfer},
     {{"resize", "N", "the group is deployed with N members from now on"}, parse_resize},
+    {{"retime", "HEARTBEAT ELECTION_MIN ELECTION_MAX PEER_TIMEOUT",
+      "the group goes by this timing from now on (ms)"},
+     parse_retime},
     {{"help", "", "these commands"}, parse_plain<command::Help>},
     {{"leave", "", "leave the group, and end"}, parse_plain<command::Leave>},
 };

@@ -120,6 +120,9 @@ struct Transfer {
 struct Resize {
     std::uint32_t size = 0;
 };
+struct Retime {
+    Timing timing;
+};
 struct Sync {};
 struct Help {};
 struct Leave {};
@@ -136,8 +139,8 @@ using MemberCommand =
                  command::RemoveAll, command::Transaction, command::View, command::Unview,
                  command::Announce, command::Withdraw, command::Lock, command::Unlock,
                  command::RequestVote, command::RequestAction, command::Cancel, command::Vote,
-                 command::Status, command::Sync, command::Transfer, command::Resize, command::Help,
-                 command::Leave, command::Bad>;
+                 command::Status, command::Sync, command::Transfer, command::Resize,
+                 command::Retime, command::Help, command::Leave, command::Bad>;
 
 MemberCommand parse_command(const std::string& line);
 /// The line's first word, for its reply; cut where it is too long to be one.

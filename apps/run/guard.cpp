@@ -251,6 +251,8 @@ private:
                 [[fallthrough]];
             case GuardOrder::Kind::renew:
                 until_ = order.until;
+                plan_.stop_within = order.stop_within;
+                plan_.kill_within = order.kill_within;
                 return;
             case GuardOrder::Kind::revoke:
                 revoked_ = true;

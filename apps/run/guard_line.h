@@ -70,6 +70,9 @@ struct GuardOrder {
     std::uint64_t epoch = 0;
     std::uint64_t term = 0;
     MemberId member = {};
+    /// With `until`; they replace those of the plan, as the group may change its timing.
+    Duration stop_within = {};
+    Duration kill_within = {};
 };
 
 struct GuardReport {

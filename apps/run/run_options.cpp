@@ -40,15 +40,13 @@ std::optional<std::string> take_command(Arguments& arguments, const std::string&
 }
 
 void take_stop_times(const Values& values, const Timing& timing, RunCommandOptions& options) {
-    // So much of a lease is left when a heartbeat renews it. What the program doesn't get of that
-    // is for a renewal that is late.
-    const Duration spare = timing.election_min - timing.heartbeat;
+    if (values.has("stop-within")) options.stop_within = milliseconds_in(values, "stop-within");
+    const StopTimes times = stop_times_by(timing, options.stop_within);
     ProgramPlan& plan = options.program;
-    plan.stop_within = spare / 3;
-    plan.exit_within = std::chrono::seconds(1);
-    if (values.has("stop-within")) {
-        plan.exit_within = milliseconds_in(values, "stop-within");
-        plan.stop_within = std::min(plan.exit_within, spare * 6 / 10);
+    plan.stop_within = times.stop_within;
+    plan.kill_within = times.kill_within;
+    plan.exit_within = options.stop_within.value_or(std::chrono::seconds(1));
+    if (options.stop_within) {
         const std::string advice = "this timing leaves " +
                                    std::to_string(plan.stop_within.count() / 1'000'000) +
                                    " ms; a greater --election-min-ms leaves more";
@@ -57,7 +55,6 @@ void take_stop_times(const Values& values, const Timing& timing, RunCommandOptio
         if (plan.stop_within < plan.exit_within)
             options.warning = "--stop-within is shortened: " + advice;
     }
-    plan.kill_within = std::min(spare / 10, plan.stop_within / 3);
 }
 
 void take_program(const Values& values, ProgramPlan& plan) {
@@ -88,6 +85,14 @@ void fit_member(const Values& values, GroupOptions& group) {
 }
 
 }  // namespace
+
+StopTimes stop_times_by(const Timing& timing, std::optional<Duration> asked_for) {
+    // So much of a lease is left when a heartbeat renews it. What the program doesn't get of that
+    // is for a renewal that is late.
+    const Duration spare = timing.election_min - timing.heartbeat;
+    const Duration stop_within = asked_for ? std::min(*asked_for, spare * 6 / 10) : spare / 3;
+    return {stop_within, std::min(spare / 10, stop_within / 3)};
+}
 
 std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
     const Arguments& arguments) {

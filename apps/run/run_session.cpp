@@ -25,6 +25,8 @@ constexpr Duration sound_turn = std::chrono::minutes(1);
 
 RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinator, int signals)
     : plan_(options.program),
+      stop_within_(options.stop_within),
+      timing_(options.member.groups.front().spec.timing),
       signals_(signals),
       output_(options.member.json ? Style::json : Style::readable,
               options.member.groups.front().name(), "run"),
@@ -66,8 +68,8 @@ void RunSession::wait() {
                                {manager_.waits_for(), POLLOUT, 0}}};
     // No event tells of a renewal.
     const GroupOptions& options = session().options();
-    Duration pause = std::min(options.spec.timing.heartbeat / (may_act() ? 5 : 1),
-                              options.member.component_timeout / 2);
+    Duration pause =
+        std::min(timing_.heartbeat / (may_act() ? 5 : 1), options.member.component_timeout / 2);
     if (guard_ && !guard_->is_open()) pause = std::chrono::milliseconds(1);
     const timespec timeout = to_timespec(pause);
     if (ppoll(all.data(), all.size(), &timeout, nullptr) <= 0) return;
@@ -169,14 +171,20 @@ void RunSession::follow_lease() {
     const Duration now = boot_time();
     const GroupStatus status = group.status();
     const Duration left = status.lease_until - std::chrono::steady_clock::now();
+    if (status.timing && *status.timing != timing_) follow_timing(*status.timing, left);
+    granted_.stop_within = plan_.stop_within;
+    granted_.kill_within = plan_.kill_within;
     if (turn_ == Turn::granted) {
         const bool goes_on =
             status.lease && status.epoch == granted_.epoch && status.term == granted_.term;
-        guard_->say(
-            GuardOrder{goes_on ? GuardOrder::Kind::renew : GuardOrder::Kind::revoke, now + left});
+        granted_.kind = goes_on ? GuardOrder::Kind::renew : GuardOrder::Kind::revoke;
+        // A faster timing shortens the lease that is shown, not the one that is kept.
+        if (goes_on) granted_.until = std::max(granted_.until, now + left);
+        guard_->say(granted_);
         if (!goes_on) turn_ = Turn::revoked;
     } else if (turn_ == Turn::ready && !exits_ && status.lease && left > plan_.stop_within) {
-        granted_ = {GuardOrder::Kind::begin, now + left, status.epoch, status.term, status.id};
+        granted_ = {GuardOrder::Kind::begin, now + left,       status.epoch, status.term, status.id,
+                    plan_.stop_within,       plan_.kill_within};
         guard_->say(granted_);
         granted_at_ = now;
         turn_ = Turn::granted;
@@ -185,6 +193,21 @@ void RunSession::follow_lease() {
         preferred_again_at_.reset();
         (void)group.set_priority(session().options().member.priority);
     }
+}
+
+/// A program that acts gets more time to stop only once the lease has grown to leave room for that:
+/// else it would be stopped at once.
+void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
+    const StopTimes times = stop_times_by(timing, stop_within_);
+    const bool needs_room = turn_ == Turn::granted && times.stop_within > plan_.stop_within;
+    if (needs_room && lease_left <= times.stop_within + timing.heartbeat) return;
+    if (stop_within_ && times.stop_within < std::min(*stop_within_, plan_.stop_within)) {
+        output_.complain("--stop-within is shortened: the group's timing now leaves " +
+                         std::to_string(times.stop_within.count() / 1'000'000) + " ms");
+    }
+    timing_ = timing;
+    plan_.stop_within = times.stop_within;
+    plan_.kill_within = times.kill_within;
 }
 
 /// Requests are refused only where the member has left.
@@ -205,7 +228,7 @@ void RunSession::apply_for_lease() {
 void RunSession::note_failure() {
     const GroupOptions& options = session().options();
     const Duration now = boot_time();
-    rests_until_ = std::max(now + options.spec.timing.heartbeat, granted_at_ + between_starts);
+    rests_until_ = std::max(now + timing_.heartbeat, granted_at_ + between_starts);
     if (now - granted_at_ >= sound_turn) not_preferred_for_ = {};
     not_preferred_for_ = std::clamp(2 * not_preferred_for_, shortest_demotion, longest_demotion);
     preferred_again_at_ = now + not_preferred_for_;

@@ -46,12 +46,15 @@ private:
     void look_after_guard();
     bool clear_up_after_guard();
     void follow_lease();
+    void follow_timing(const Timing& timing, Duration lease_left);
     void decline();
     void apply_for_lease();
     void note_failure();
     void exit();
 
     ProgramPlan plan_;
+    const std::optional<Duration> stop_within_;  ///< as it was asked for
+    Timing timing_;                              ///< that the plan is made for
     const int signals_;
     MemberOutput output_;
     MemberGroups groups_;

@@ -130,6 +130,14 @@ struct Spelling {
     std::string operator()(const command::Resize& c) const {
         return "resize " + std::to_string(c.size);
     }
+    std::string operator()(const command::Retime& c) const {
+        std::string line = "retime";
+        for (const Duration time : {c.timing.heartbeat, c.timing.election_min,
+                                    c.timing.election_max, c.timing.peer_timeout}) {
+            line += " " + std::to_string(time / std::chrono::milliseconds(1));
+        }
+        return line;
+    }
     std::string operator()(const command::Help&) const { return "help"; }
     std::string operator()(const command::Leave&) const { return "leave"; }
     std::string operator()(const command::Bad& c) const {

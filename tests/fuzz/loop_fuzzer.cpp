@@ -209,6 +209,7 @@ io::Command Story::some_action(RequestId request) {
         }
         default:
             if (kind > 191) return io::Sync{request};
+            if (kind > 175) return io::AskForTiming{request, kind > 183 ? Timing::rt() : Timing{}};
             if (kind > 127) return io::AskForSize{request, kind % 8u};
             return io::LeaveGroup{request};
     }

@@ -48,6 +48,15 @@ void go_on(StateMachine machine) {
         apply(Resize{roster.back().id, 2, std::max(machine.deployed(), 1u)});
         require(machine.spec().size <= most, "a group grows to what was asked for");
     }
+    if (!roster.empty()) {
+        apply(Retime{roster.back().id, 3, Timing::rt()});
+        require(machine.longest_lease() >= machine.spec().timing.election_min,
+                "no lease is forgotten");
+        if (machine.retiming()) apply(FinishRetime{machine.retiming()->since});
+        require(!find_problem(GroupSpec{.timing = machine.spec().timing,
+                                        .refound_after = machine.spec().refound_after}),
+                "a timing stays one that can be");
+    }
     const auto actions = machine.actions();
     for (const auto& [id, action] : actions) {
         const base::Nanos time = action.terms.at / 2;
