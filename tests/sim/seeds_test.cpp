@@ -38,6 +38,14 @@ TEST(Seeds, the_first_ones_keep_all_rules) {
     EXPECT_GT(total.ordered, 5 * seeds / 2);
 }
 
+TEST(Seeds, the_first_ones_that_change_the_timing_keep_all_rules) {
+    for (const auto run : {run_seed, run_durable_seed}) {
+        const Verdict verdict = run(9, {});
+        EXPECT_TRUE(verdict.ok()) << verdict.describe();
+        EXPECT_GT(verdict.counters.retimings, 2u);
+    }
+}
+
 TEST(Seeds, the_first_ones_of_default_groups_keep_all_rules) {
     const std::uint64_t seeds = runs(20);
     const Counters total = play_first(seeds, run_default_seed);

@@ -16,7 +16,7 @@ Referee::Referee(const Profile& profile, const std::string& group, const Schedul
       receiver_(group),
       commands_(committed_),
       // Refused once, it tries again an election timeout later, by its own clock.
-      stamps_(2 * profile.spec.timing.election_max) {}
+      stamps_(2 * profile.slowest_timing().election_max) {}
 
 void Referee::started(Process& process) {
     if (is_dismissed_) return;

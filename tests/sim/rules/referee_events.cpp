@@ -306,6 +306,10 @@ void Referee::told(Process& process, const RequestDone& event) {
 void Referee::told(Process& process, const Refused& event) {
     watch(process).polls_lost = true;
     if (story_.on()) story_.tell(scheduler_.now(), process.label(), "is refused: " + event.reason);
+    // All are started with the same one.
+    if (event.reason.find("Timing::") != std::string::npos) {
+        broken("a change of the timing locks nobody out", process.label() + ": " + event.reason);
+    }
 }
 
 void Referee::told(Process& process, const Left&) {

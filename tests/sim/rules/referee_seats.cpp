@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 /// A new voter that lags would hold up every decision (section 4.2.1). Its last round took less
 /// than an election timeout, and the one under way as well: what was committed two ago it holds.
 void Referee::look_at_newly_seated(const Watch& seen, const raft::Raft& raft) const {
-    const Nanos past = seen.clock->now().monotonic - 2 * profile_.spec.timing.election_min;
+    const Nanos past = seen.clock->now().monotonic - 2 * profile_.slowest_timing().election_min;
     if (seen.commits.empty() || seen.commits.front().first > past) return;
     const raft::Index due = seen.commits.front().second;
     const raft::Configuration& configuration = raft.configuration();
@@ -42,7 +42,7 @@ void Referee::look_at_unseated(const Process& process) const {
         if (process.loop->machine()->find_member(id) == nullptr || really_gone(id)) continue;
         const Process* holder = find_running(id);
         if (holder == nullptr || holder->loop->finished()) continue;
-        const Nanos remembered = profile_.spec.timing.peer_timeout + 1s;
+        const Nanos remembered = profile_.slowest_timing().peer_timeout + 1s;
         if (holder->refused_until + remembered > scheduler_.now()) continue;
         // One that has just come back was dead before, and the leader may not have heard of it yet.
         const Nanos back_since = watches_[holder->life]->started_at;
@@ -59,7 +59,7 @@ void Referee::look_at_more_seats(const Process& process, std::uint32_t before) c
     // The dead may be heard of at any time.
     if (profile_.weather.hold_when_cut || profile_.forged_gap > Nanos(0)) return;
     // The last word of one that died may have been on its way for that long.
-    const Nanos long_since = scheduler_.now() - profile_.spec.timing.election_max - 3s;
+    const Nanos long_since = scheduler_.now() - profile_.slowest_timing().election_max - 3s;
     const auto& voters = configuration.joint() ? configuration.outgoing : configuration.voters;
     const auto lived = std::count_if(voters.begin(), voters.end(), [&](const MemberId& id) {
         const auto gone = gone_.find(id);
@@ -79,7 +79,7 @@ void Referee::look_at_spare_voters(const Process& process) {
     Watch& seen = watch(process);
     // Who is asked to leave has said it of a group with itself in it.
     if (seen.may_fail == 0 || process.leaving) return;
-    const Timing& timing = profile_.spec.timing;
+    const Timing& timing = profile_.slowest_timing();
     const raft::Raft& raft = *process.loop->raft();
     const bool leads = raft.role() == raft::Role::leader;
     // A follower repeats what its leader says, whose configuration may be newer than its own.

@@ -1,6 +1,7 @@
 #include "tests/sim/world/operator.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace quorate::sim {
 
@@ -8,6 +9,7 @@ using namespace std::chrono_literals;
 
 void Operator::begin() {
     const Profile& profile = world_.profile();
+    if (profile.other_timing) retime();
     if (profile.resize_to == 0) {
         const bool too_many = profile.deployed() > profile.spec.size;
         if (too_many && profile.spec.durable) start_one_too_many();
@@ -19,6 +21,23 @@ void Operator::begin() {
     } else {
         world_.scheduler().after(at, [this] { resize(); });
     }
+}
+
+/// To the one that some member doesn't go by; sometimes before the last change is through.
+void Operator::retime() {
+    const Profile& profile = world_.profile();
+    if (world_.scheduler().now() >= profile.chaos) return;
+    world_.scheduler().after(random_.between(1ms, random_.one_in(3) ? 200ms : 3s),
+                             [this] { retime(); });
+    const auto processes = world_.processes();
+    if (processes.empty()) return;
+    Process& process = *processes[random_.below(processes.size())];
+    const std::optional<Timing>& timing = process.mailbox.status().timing;
+    if (!timing || process.leaving || world_.stopped(process.node)) return;
+    if (std::exchange(timing_, *timing) != *timing) ++world_.counters().retimings;
+    const bool has_first = *timing == profile.spec.timing;
+    world_.submit(process,
+                  io::AskForTiming{0, has_first ? *profile.other_timing : profile.spec.timing});
 }
 
 /// Once any one may go: two durable groups that were founded side by side would stay for ever, and

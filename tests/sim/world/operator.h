@@ -1,5 +1,5 @@
-// Who changes the size of the group in some seeds, as docs/operation.md tells people to.
-// And who starts one member too many beside a durable group.
+// Who changes the size or the timing of the group in some seeds, as docs/operation.md tells people
+// to. And who starts one member too many beside a durable group.
 #pragma once
 
 #include "tests/sim/world/world.h"
@@ -16,6 +16,7 @@ private:
     void start_one_too_many();
     void lose_one();
     void resize();
+    void retime();
     void retire();
     void start_the_new();
     void look_later();
@@ -30,6 +31,7 @@ private:
     World& world_;
     base::Random random_;
     bool agreed_ = false;
+    Timing timing_ = world_.profile().spec.timing;  ///< as it was seen last
 };
 
 }  // namespace quorate::sim

@@ -116,6 +116,20 @@ void draw_faults(base::Random& random, Profile& profile) {
     }
 }
 
+/// Weather and faults stay those of the faster timing. The configurations say the slower one, as
+/// docs/operation.md asks.
+void draw_retiming(base::Random& random, Profile& profile) {
+    GroupSpec& spec = profile.spec;
+    const Timing fast = spec.timing;
+    const auto times = static_cast<int>(2 + random.below(5));
+    spec.timing = {times * fast.heartbeat, times * fast.election_min, times * fast.election_max,
+                   times * fast.peer_timeout};
+    // Within it a request is answered.
+    if (spec.timing.election_max > 2s) spec.timing = {250ms, 1s, 2s, 6s};
+    spec.refound_after = std::max(*spec.refound_after, spec.timing.election_max);
+    profile.other_timing = fast;
+}
+
 }  // namespace
 
 Profile draw_profile(std::uint64_t seed) {
@@ -163,6 +177,8 @@ Profile draw_profile(std::uint64_t seed) {
     profile.keeps_nodes = seed % 6 == 5 || profile.writes_under_lock;
     profile.lists_access = seed % 11 == 3;
     profile.updates = seed % 5 == 1;
+    // One seed in seventeen is about an operator who changes the timing, again and again.
+    if (seed % 17 == 9) draw_retiming(random, profile);
     // Three seeds in eleven are of standbys; in two of them a component needs time to stop.
     profile.resigns = seed % 11 < 3;
     if (profile.resigns) profile.member.component_timeout = profile.spec.timing.election_max;
@@ -183,6 +199,9 @@ Profile draw_durable_profile(std::uint64_t seed) {
     weigh(Fault::failed_sync, seed % 5);
     weigh(Fault::slow_disks, seed % 2);
     profile.spec.durable = true;
+    // Its disks know the timing: its configurations may say the faster one.
+    if (profile.other_timing && seed % 2 == 0)
+        std::swap(profile.spec.timing, *profile.other_timing);
     // A group of one grows only if it is durable, and not at level 1.
     if (seed % 7 == 4 && profile.deployed() == 1 && !profile.updates) {
         profile.resize_to = 2;
@@ -205,6 +224,7 @@ Profile draw_default_profile(std::uint64_t seed) {
         profile.machines -= profile.resize_to - profile.spec.size;
     }
     profile.resize_to = 0;
+    profile.other_timing.reset();
     profile.witnesses = 0;
     profile.mutes_candidates = false;
     for (const Fault fault : {Fault::strand, Fault::interrupt_state, Fault::shuttle}) {
@@ -221,9 +241,9 @@ std::string Profile::describe() const {
            std::to_string(observers) + " observers, " + std::to_string(spec.seats()) +
            " seats, heartbeat " + ms(spec.timing.heartbeat) + ", election " +
            ms(spec.timing.election_min) + " to " + ms(spec.timing.election_max) +
-           ", peer timeout " + ms(spec.timing.peer_timeout) + ", refound after " +
-           ms(*spec.refound_after) + ", " + (beacon ? "beacon, " : "no beacon, ") +
-           std::to_string(anchors) + " anchors, " +
+           ", peer timeout " + ms(spec.timing.peer_timeout) + (other_timing ? ", retimed" : "") +
+           ", refound after " + ms(*spec.refound_after) + ", " +
+           (beacon ? "beacon, " : "no beacon, ") + std::to_string(anchors) + " anchors, " +
            (member.trust_refusals ? "refusals trusted" : "refusals not trusted") + ", drift " +
            std::to_string(member.clock_drift) + ", delay up to " + ms(weather.delay_max) +
            ", a fault every " + ms(fault_gap) + ", log cut after " +

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/drift.h"
@@ -61,7 +62,7 @@ struct Profile {
     bool beacon = true;
     bool resigns = false;      ///< components resign now and then, and change their priorities
     bool preferences = false;  ///< members differ in their wish to lead
-    /// Each machine's first process is of one version, and all after it are of the next.
+    /// Each machine's first process is of the first version, and all after it are of this one.
     bool updates = false;
     std::uint32_t anchors =
         1;  ///< machines that never change their endpoint and are everybody's seeds
@@ -84,12 +85,19 @@ struct Profile {
     bool puts_back = false;             ///< directories, from copies, when all is over (put_back.h)
     bool observers_keep_data = true;    ///< in a durable group, where they need not
     bool lists_access = false;  ///< of nodes some have access lists, and some go after a time
+    /// The group is retimed, to this one and back. Members start with that of `spec` all the same.
+    std::optional<Timing> other_timing = {};
 
     /// Whether what is said of several incarnations is promised: at most size members run, and each
     /// of them has a seat (design rule 1).
     bool across_incarnations() const {
         const std::uint32_t largest = std::max(spec.size, resize_to);
         return deployed() <= largest && largest <= spec.max_voters;
+    }
+    /// By which whatever has to happen in time is judged.
+    const Timing& slowest_timing() const {
+        const bool slower = other_timing && other_timing->election_min > spec.timing.election_min;
+        return slower ? *other_timing : spec.timing;
     }
     std::uint32_t deployed() const { return machines - observers; }
     /// How much faster or slower than simulated time a machine's clocks run at most: 0.01 is 1%.

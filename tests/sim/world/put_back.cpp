@@ -64,7 +64,8 @@ void PutBack::run() {
         scheduler.after(delay, [this, node] { world_.start(node); });
     }
     scheduler.run_until(scheduler.now() + 5s);
-    const Nanos deadline = scheduler.now() + 30 * world_.profile().spec.timing.election_max + 30s;
+    const Nanos deadline =
+        scheduler.now() + 30 * world_.profile().slowest_timing().election_max + 30s;
     while (const auto other = find_other_history()) {
         if (scheduler.now() >= deadline) {
             broken("a group that decides has one history", *other);

@@ -11,7 +11,8 @@ using namespace std::chrono_literals;
 void Settling::run() {
     const GroupSpec& spec = world_.profile().spec;
     Scheduler& scheduler = world_.scheduler();
-    Nanos patience = std::max<Nanos>(30s, 30 * spec.timing.election_max + 2 * *spec.refound_after);
+    Nanos patience = std::max<Nanos>(
+        30s, 30 * world_.profile().slowest_timing().election_max + 2 * *spec.refound_after);
     // A state in tiny chunks takes long, and may be out of date when it is there.
     if (world_.profile().compaction.chunk_bytes < 100) patience *= 3;
     const Nanos deadline = scheduler.now() + patience;
@@ -88,6 +89,9 @@ std::optional<std::string> Settling::not_settled() {
         if (in != incarnation) return "there are two incarnations";
         if (loop.machine()->spec().size != world_.size()) {
             return process->label() + " has size " + std::to_string(loop.machine()->spec().size);
+        }
+        if (process->mailbox.status().timing != loop.machine()->spec().timing) {
+            return process->label() + " goes by another timing than its group";
         }
         if (!loop.raft()->leader()) return process->label() + " knows no leader";
         if (!leader) leader = loop.raft()->leader();

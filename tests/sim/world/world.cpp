@@ -139,8 +139,8 @@ void World::start(Node node, bool move) {
     Process& process = *machine.process;
     network_.listen(life, node, process.endpoint, profile_.member.link_messages, profile_.beacon);
     group::LoopOptions options = loop_options(node, process);
-    // A machine runs the version before this one, until it is started again.
-    if (profile_.updates && machine.starts++ == 0) --options.level;
+    // A machine runs the first version, until it is started again.
+    if (profile_.updates && machine.starts++ == 0) options.level = 1;
     process.level = options.level;
     io::LogStore::Stored stored;
     if (profile_.is_durable(node)) stored = open_disk(node, process);

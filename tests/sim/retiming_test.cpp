@@ -1,0 +1,181 @@
+// A group whose timing is changed. Members start with the timing that it had at first. Each story
+// is played with several seeds, and the referee looks on.
+#include <gtest/gtest.h>
+
+#include "tests/sim/small_world.h"
+
+namespace quorate::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+class RetimedGroup : SmallWorld {
+public:
+    RetimedGroup(std::uint64_t seed, const Timing& first, const Timing& other, bool durable = false)
+        : SmallWorld(profile_of(first, other, durable), seed) {
+        world_.on_exit = [this](Node) { ++ended; };
+        world_.on_event = [this](Process&, const Event& event) { notice(event); };
+        for (Node node = 0; node < 3; ++node) world_.start(node);
+        run_for(10 * first.election_max);
+        world_.submit(*world_.process(0), io::SendTransaction{0, {registry::Create{"/kept"}}});
+        run_for(1s);
+        leader = world_.leader().value();
+        disturbances = 0;
+        answers.clear();
+    }
+    using SmallWorld::run_for;
+    World& world() { return world_; }
+
+    /// 1 and 2: the followers.
+    Node beside_leader(Node number) const { return (leader + number) % 3; }
+    void retime(const Timing& timing) {
+        world_.submit(*world_.process(beside_leader(1)), io::AskForTiming{0, timing});
+    }
+    void restart(Node node) {
+        world_.kill(node);
+        world_.start(node);
+    }
+    const GroupStatus& status(Node node) { return world_.process(node)->mailbox.status(); }
+    void expect_whole_with(const Timing& timing) {
+        ASSERT_EQ(ended, 0);
+        for (Node node = 0; node < 3; ++node) {
+            EXPECT_EQ(status(node).timing, timing) << node;
+            EXPECT_EQ(status(node).may_fail, 1U) << node;
+        }
+    }
+
+    Node leader = 0;
+    int ended = 0;
+    int disturbances = 0;
+    std::vector<RequestDone> answers;
+
+private:
+    static Profile profile_of(const Timing& first, const Timing& other, bool durable) {
+        Profile profile = group_of(3, durable);
+        profile.anchors = 3;
+        profile.spec.timing = first;
+        profile.other_timing = other;
+        return profile;
+    }
+    void notice(const Event& event) {
+        if (const auto* done = std::get_if<RequestDone>(&event)) answers.push_back(*done);
+        disturbances += std::holds_alternative<LeaderLost>(event) ||
+                        std::holds_alternative<LeaseChanged>(event) ||
+                        std::holds_alternative<MemberLeft>(event) ||
+                        std::holds_alternative<QuorumLost>(event);
+    }
+};
+
+TEST(RetimedGroups, keep_their_leader_its_lease_and_all_members) {
+    for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+        SCOPED_TRACE(seed);
+        RetimedGroup group(seed, Timing::lan(), Timing::riaps(), seed % 2 == 0);
+        for (const Timing& timing :
+             {Timing::riaps(), Timing::lan(), Timing::wan(), Timing::lan()}) {
+            group.retime(timing);
+            group.run_for(3s + seed * 137ms);
+            group.expect_whole_with(timing);
+        }
+        EXPECT_EQ(group.disturbances, 0);
+        ASSERT_EQ(group.answers.size(), 4U);
+        for (const RequestDone& answer : group.answers) EXPECT_TRUE(answer.ok());
+    }
+}
+
+TEST(RetimedGroups, replace_a_silent_leader_by_the_new_timing_once_it_is_answered) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        SCOPED_TRACE(seed);
+        RetimedGroup group(seed, Timing::wan(), Timing::lan());
+        group.retime(Timing::lan());
+        group.run_for(900ms);
+        ASSERT_TRUE(group.answers.empty()) << "former leases may still run";
+        group.run_for(300ms);
+        ASSERT_EQ(group.answers.size(), 1U);
+        group.world().pause(group.leader);
+        group.run_for(700ms);
+        EXPECT_TRUE(group.world().leader());
+    }
+}
+
+TEST(RetimedGroups, never_have_two_leases_whenever_the_leader_stops) {
+    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+        SCOPED_TRACE(seed);
+        const bool slower = seed % 2 == 0;
+        const Timing& other = slower ? Timing::wan() : Timing::lan();
+        RetimedGroup group(seed, slower ? Timing::lan() : Timing::wan(), other);
+        group.retime(other);
+        group.run_for(seed * 100us);
+        group.world().refuse(group.leader, 3s);
+        group.world().pause(group.leader);
+        group.run_for(5s);
+        EXPECT_TRUE(group.world().leader());
+    }
+}
+
+TEST(RetimedGroups, let_in_who_starts_with_the_former_timing) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        SCOPED_TRACE(seed);
+        const bool slower = seed % 2 == 0;
+        const Timing& other = slower ? Timing::wan() : Timing::lan();
+        RetimedGroup group(seed, slower ? Timing::lan() : Timing::wan(), other);
+        group.retime(other);
+        for (Node node = 0; node < 3; ++node) {
+            group.run_for(5s);
+            group.restart(node);
+        }
+        group.run_for(5s);
+        group.expect_whole_with(other);
+    }
+}
+
+TEST(RetimedGroups, take_the_timing_into_the_next_incarnation) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        SCOPED_TRACE(seed);
+        RetimedGroup group(seed, Timing::lan(), Timing::wan());
+        group.retime(Timing::wan());
+        group.run_for(2s);
+        const IncarnationId first = group.status(group.leader).incarnation;
+        group.restart(group.beside_leader(1));
+        group.restart(group.beside_leader(2));
+        group.run_for(25s);
+        EXPECT_NE(group.status(group.leader).incarnation, first);
+        group.expect_whole_with(Timing::wan());
+    }
+}
+
+TEST(RetimedGroups, take_back_who_knows_a_timing_that_the_others_have_lost) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        SCOPED_TRACE(seed);
+        RetimedGroup group(seed, Timing::wan(), Timing::lan());
+        group.retime(Timing::lan());
+        group.run_for(2s);
+        group.world().pause(group.leader);
+        group.restart(group.beside_leader(1));
+        group.restart(group.beside_leader(2));
+        group.run_for(10s);
+        group.world().resume(group.leader);
+        group.run_for(20s);
+        group.expect_whole_with(Timing::wan());
+    }
+}
+
+TEST(RetimedGroups, that_are_durable_wait_out_the_lease_that_they_backed_before_a_start) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        SCOPED_TRACE(seed);
+        RetimedGroup group(seed, Timing::lan(), Timing::wan(), true);
+        group.retime(Timing::wan());
+        group.run_for(seed * seed * 100ms);
+        group.world().pause(group.leader);
+        group.restart(group.beside_leader(1));
+        group.restart(group.beside_leader(2));
+        group.run_for(6s);
+        EXPECT_TRUE(group.world().leader());
+        for (Node node = 0; node < 3; ++node) group.world().power_off(node);
+        for (Node node = 0; node < 3; ++node) group.world().start(node);
+        group.run_for(12s);
+        group.expect_whole_with(Timing::wan());
+    }
+}
+
+}  // namespace
+}  // namespace quorate::sim
