@@ -52,6 +52,19 @@ SocketAddress with_port(SocketAddress address, std::uint16_t port) {
     return address;
 }
 
+bool same_host(const SocketAddress& one, const SocketAddress& other) {
+    const auto as_v6 = [](const SocketAddress& address) {
+        if (address.family() == AF_INET6) return address.v6().sin6_addr;
+        in6_addr mapped{};  // ::ffff:a.b.c.d
+        mapped.s6_addr[10] = mapped.s6_addr[11] = 0xff;
+        std::memcpy(&mapped.s6_addr[12], &address.v4().sin_addr, sizeof(in_addr));
+        return mapped;
+    };
+    const in6_addr first = as_v6(one);
+    const in6_addr second = as_v6(other);
+    return std::memcmp(&first, &second, sizeof first) == 0;
+}
+
 bool is_link_local(const SocketAddress& address) {
     return address.family() == AF_INET6 && IN6_IS_ADDR_LINKLOCAL(&address.v6().sin6_addr) != 0;
 }

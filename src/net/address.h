@@ -44,6 +44,9 @@ std::optional<SocketAddress> fixed_address(const HostPort& where);
 
 SocketAddress with_port(SocketAddress address, std::uint16_t port);
 
+/// Whatever the ports are, and also where one is an IPv4 address as a socket of IPv6 shows it.
+bool same_host(const SocketAddress& one, const SocketAddress& other);
+
 bool is_link_local(const SocketAddress& address);
 bool is_multicast(const SocketAddress& address);
 

@@ -75,6 +75,15 @@ Result<> StreamInbox::open(const std::string& listen, std::size_t frame_bytes, c
     return Done{};
 }
 
+bool StreamInbox::is_reached_at(const SocketAddress& own) const {
+    return std::any_of(connections_.begin(), connections_.end(), [&](const Connection& each) {
+        const auto here = local_address(each.stream.socket());
+        const auto there = remote_address(each.stream.socket());
+        return each.stream.opened() && here && there && same_host(*here, own) &&
+               !same_host(*there, own);
+    });
+}
+
 void StreamInbox::add_to(std::vector<pollfd>& fds, base::Nanos now) {
     first_place_ = fds.size();
     fds.push_back({now >= accept_at_ ? listener() : -1, POLLIN, 0});

@@ -41,6 +41,8 @@ public:
     /// What others have offered.
     std::vector<WayBack> take_offers() { return std::exchange(offers_, {}); }
 
+    /// Whether another host is connected to that address of this one.
+    bool is_reached_at(const SocketAddress& own) const;
     const std::string& bound_endpoint() const { return bound_endpoint_; }
     const io::UnseenDrops& dropped() const { return dropped_; }
 

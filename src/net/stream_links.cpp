@@ -365,13 +365,25 @@ std::size_t StreamLinks::go_on(std::span<const pollfd> polled, base::Nanos now) 
     return ready;
 }
 
+void StreamLinks::dial_anew(Link& link, base::Nanos now) {
+    break_off(link.stream.socket());
+    link.stream.hang_up();
+    link.dial_at = now;
+}
+
+void StreamLinks::break_off_those_from(const SocketAddress& former, base::Nanos now) {
+    for_each([&](Link& link) {
+        const auto from = link.stream.rests() ? std::nullopt : local_address(link.stream.socket());
+        if (!from || !same_host(*from, former)) return;
+        link.search.start_again();  // the key that was being tried may be the one
+        dial_anew(link, now);
+    });
+}
+
 void StreamLinks::break_off_the_cut(base::Nanos now) {
     look_for_cut_at_ = now + between_cut_checks;
     for_each([now](Link& link) {
-        if (!link.stream.is_open() || !is_cut(link.stream.socket())) return;
-        break_off(link.stream.socket());
-        link.stream.hang_up();
-        link.dial_at = now;
+        if (link.stream.is_open() && is_cut(link.stream.socket())) dial_anew(link, now);
     });
 }
 

@@ -51,6 +51,8 @@ public:
     /// one to each of its first few addresses. False: the key is not let in, there were too many
     /// lately, or nobody knows yet where that is.
     bool knock(const std::string& endpoint, const PublicKey& key, const Payload& frame);
+    /// Connections from that address of this host are dialled anew: no answer may come there.
+    void break_off_those_from(const SocketAddress& former, base::Nanos now);
     /// The resolver has news.
     void names_resolved();
 
@@ -115,6 +117,7 @@ private:
     std::size_t share_of_each() const;
     void let_go(Link&& link, base::Nanos until, base::Nanos now);
     void prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now);
+    static void dial_anew(Link& link, base::Nanos now);
     void break_off_the_cut(base::Nanos now);
     bool push(Link& link, io::OutgoingFrame frame) const;
     template <class Each>

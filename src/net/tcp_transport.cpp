@@ -7,6 +7,7 @@
 
 #include "io/monotonic_clock.h"
 #include "io/spare.h"
+#include "net/address_watch.h"
 #include "net/curve.h"
 #include "net/prober.h"
 #include "net/resolver.h"
@@ -56,6 +57,8 @@ public:
     StreamInbox inbox_;
     BeaconLine beacon_;
     std::string advertised_;
+    std::shared_ptr<OwnEndpoint> own_;  ///< null: advertised_ stays as it is
+    std::shared_ptr<AddressWatch> address_watch_;
     base::Nanos slept_{};
 
 private:
@@ -63,6 +66,7 @@ private:
     /// in.
     enum Place : std::size_t { names, datagrams, first_other };
     void gather(std::span<const int> others, base::Nanos now);
+    void follow_address();
     int sleep(base::Nanos duration);
     bool found(Place place) const { return place < fds_.size() && fds_[place].revents != 0; }
 
@@ -107,7 +111,17 @@ bool TcpTransport::Impl::wait(base::Nanos timeout, std::span<const int> others) 
     }
 }
 
+void TcpTransport::Impl::follow_address() {
+    const base::Nanos now = io::read_monotonic();
+    const auto former =
+        own_->follow(now, [this](const SocketAddress& at) { return inbox_.is_reached_at(at); });
+    if (!former) return;
+    advertised_ = own_->get();
+    links_.break_off_those_from(*former, now);
+}
+
 void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
+    if (own_) follow_address();
     if (found(names) && resolver_.collect()) links_.names_resolved();
     if (prober_.next_deadline() != base::never) prober_.collect(io::read_monotonic(), out);
     if (found(datagrams)) beacon_.collect(max_datagrams_per_turn, out);
@@ -154,6 +168,15 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
         choose_advertised(impl->inbox_.bound_endpoint(), options.advertise, options.surroundings);
     if (!advertised) return advertised.error();
     impl->advertised_ = std::move(*advertised);
+    const std::string& told =
+        options.advertise.empty() ? impl->inbox_.bound_endpoint() : options.advertise;
+    const auto where = base::parse_endpoint(told);
+    if (options.addresses != nullptr && where && is_wildcard(where->host)) {
+        impl->own_ = std::make_shared<OwnEndpoint>(told, options.surroundings, impl->advertised_);
+        auto watch = options.addresses->watch(impl->own_);
+        if (!watch) return watch.error();
+        impl->address_watch_ = std::move(*watch);
+    }
     return std::unique_ptr<TcpTransport>(new TcpTransport(std::move(impl)));
 }
 

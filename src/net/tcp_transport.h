@@ -35,6 +35,7 @@
 
 namespace quorate::net {
 
+class SharedAddressWatch;
 class SharedPorts;
 
 struct TcpOptions {
@@ -48,6 +49,8 @@ struct TcpOptions {
     Security security = {};              ///< CURVE on every connection; see docs/security.md
     SharedPorts* ports = nullptr;  ///< where `group` may share its port with others; null: nowhere
     std::string group = {};
+    /// By which endpoint() follows what a wildcard stands for (own_endpoint.h); null: it stays.
+    SharedAddressWatch* addresses = nullptr;
 };
 
 class TcpTransport final : public io::Transport {

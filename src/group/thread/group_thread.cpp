@@ -32,10 +32,11 @@ Result<> check_real_time(const RealTime& wanted) {
     return wanted.lock_memory ? lock_memory() : Result<>(Done{});
 }
 
-net::TcpOptions network_options(const LoopOptions& loop, net::SharedPorts& ports) {
+net::TcpOptions network_options(const LoopOptions& loop, Shared& shared) {
     const MemberOptions& member = loop.member;
     net::TcpOptions options;
-    options.ports = &ports;
+    options.ports = &shared.ports;
+    options.addresses = &shared.addresses;
     options.group = loop.group;
     options.security = member.security;
     options.listen = member.listen;
@@ -72,7 +73,7 @@ public:
         auto key_watch = shared.key_watch.get(options.member.security);
         if (!key_watch) return key_watch.error();
         auto opened =
-            net::TcpTransport::open(network_options(options, shared.ports),
+            net::TcpTransport::open(network_options(options, shared),
                                     shared.beacons.connect(options), std::move(*key_watch));
         if (!opened) return opened.error();
         transport_ = std::move(*opened);

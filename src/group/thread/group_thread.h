@@ -23,6 +23,7 @@
 #include "group/thread/inproc_mailbox.h"
 #include "group/thread/inproc_socket.h"
 #include "group/thread/published.h"
+#include "net/address_watch.h"
 #include "net/beacon_station.h"
 #include "net/key_watch.h"
 #include "net/shared_port.h"
@@ -65,6 +66,7 @@ struct Shared {
     SharedKeyWatch key_watch;
     SharedBeacons beacons;
     net::SharedPorts ports;
+    net::SharedAddressWatch addresses;
 };
 
 class GroupThread {

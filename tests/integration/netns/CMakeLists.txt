@@ -11,6 +11,8 @@ quorate_test(integration_netns_beacon SOURCES beacon_netns_test.cpp LINK test_ne
 add_dependencies(integration_netns_beacon quorate_cli)
 quorate_test(integration_netns_names SOURCES names_netns_test.cpp LINK test_network LABELS netns.slow)
 add_dependencies(integration_netns_names quorate_cli)
+quorate_test(integration_netns_moving SOURCES moving_netns_test.cpp LINK test_network LABELS netns.slow)
+add_dependencies(integration_netns_moving quorate_cli)
 # quorate run under random faults.
 quorate_test(integration_netns_standby SOURCES standby_faults_test.cpp LINK test_network quorate_bench LABELS netns.slow
              TIMEOUT 300)

@@ -1,0 +1,56 @@
+// The endpoint of a member that listens on a wildcard, while the addresses of its host change.
+//
+// It is what a start would choose now (advertised.h), with two exceptions. An address stays while
+// the host has it and another host is connected to it. And the loopback follows no other address:
+// between two leases the host has none, and the next one may be the same.
+//
+//   own.look(interfaces());                                     // on the AddressWatch's thread
+//   if (const auto former = own.follow(now, is_reached_at)) …   // on the worker's, in each turn
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "net/advertised.h"
+#include "net/interfaces.h"
+
+namespace quorate::net {
+
+class OwnEndpoint {
+public:
+    /// `wildcard`: as it was bound; `chosen`: what it stands for at the start.
+    OwnEndpoint(std::string wildcard, Surroundings surroundings, std::string chosen);
+
+    /// Any thread; asks the kernel, and allocates. `all`: what the host has now.
+    void look(const std::vector<Interface>& all);
+
+    // ---- the worker's ----
+    const std::string& get() const { return endpoint_; }
+    /// Whether another host is connected to that address of this one.
+    using IsReachedAt = std::function<bool(const SocketAddress&)>;
+    /// The former address, if get() has just changed. Never waits; allocates only for a change.
+    std::optional<SocketAddress> follow(base::Nanos now, const IsReachedAt& is_reached_at);
+
+private:
+    struct Seen {
+        std::string choice;  ///< empty: only the loopback
+        std::vector<SocketAddress> addresses;
+    };
+
+    const std::string wildcard_;
+    const Surroundings surroundings_;
+    std::mutex mutex_;
+    Seen news_;  ///< under the mutex
+    std::atomic<bool> has_news_{false};
+    Seen seen_;
+    std::string endpoint_;
+    SocketAddress address_;  ///< of the endpoint
+    base::Nanos decide_at_ = base::never;
+};
+
+}  // namespace quorate::net

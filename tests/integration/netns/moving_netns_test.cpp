@@ -1,0 +1,165 @@
+// Hosts get other addresses, as by DHCP, while members run there that listen on a wildcard.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "keys.h"
+#include "network.h"
+#include "watch.h"
+
+namespace quorate::netns {
+namespace {
+
+using blackbox::Arguments;
+using blackbox::Json;
+using blackbox::Member;
+
+class MovingHosts : public testing::Test {
+protected:
+    void SetUp() override {
+        if (const auto why = Network::why_not()) GTEST_SKIP() << *why;
+        network_ = std::make_unique<Network>(3);
+    }
+
+    /// On the next host.
+    Member& start(Arguments options, const Arguments& more = {}) {
+        const std::size_t host = members_.size();
+        options.insert(options.end(), more.begin(), more.end());
+        options.insert(options.end(), {"--log", "info"});
+        members_.push_back(std::make_unique<Member>(
+            "m" + std::to_string(host), blackbox::calm_timing(options), network_->space(host)));
+        watch_.add(*members_.back());
+        return *members_.back();
+    }
+    void ip(std::size_t host, const std::string& command) const {
+        const std::string all = "ip -n " + network_->space(host) + " " + command;
+        ASSERT_EQ(std::system(all.c_str()), 0) << all;
+    }
+    void take_address(std::size_t host) const { ip(host, "-4 address flush dev eth0"); }
+    void give_address(std::size_t host, int last) const {
+        ip(host, "address add " + address(host, last) + "/24 dev eth0");
+        ip(host, "route add default via " + address(host, 254));
+    }
+    static std::string address(std::size_t host, int last) {
+        return "10.99." + std::to_string(host) + "." + std::to_string(last);
+    }
+    static std::string at(const std::string& address) { return "tcp://" + address + ":5600"; }
+
+    /// Each member has all in its roster: under their first ids, and at these addresses.
+    bool all_are_at(const std::vector<std::string>& addresses) {
+        std::map<std::string, std::string> wanted;
+        for (std::size_t i = 0; i < members_.size(); ++i)
+            wanted[members_[i]->id] = at(addresses[i]);
+        return watch_.until([&] {
+            return std::all_of(members_.begin(), members_.end(), [&](const auto& member) {
+                const Json status = watch_.ask(*member, "status");
+                std::map<std::string, std::string> found;
+                for (const Json& each : status["members"]) found[each["id"]] = each["endpoint"];
+                return found == wanted;
+            });
+        });
+    }
+    /// What each one says reaches the others.
+    bool all_hear_each_other(const std::string& command) {
+        const std::string word = "round" + std::to_string(++rounds_);
+        return std::all_of(members_.begin(), members_.end(), [&](const auto& sender) {
+            const std::string text = word + sender->name;
+            std::vector<Member*> others;
+            for (const auto& each : members_) {
+                if (each != sender) others.push_back(each.get());
+            }
+            return watch_.until([&] {
+                return watch_.ask(*sender, command + " " + text)["ok"] == true;
+            }) && watch_.until([&] { return watch_.all_told(others, "message", "data", text); });
+        });
+    }
+
+    std::unique_ptr<Network> network_;
+    blackbox::Keys keys_;
+    std::vector<std::unique_ptr<Member>> members_;
+    blackbox::Watch watch_{{}};
+    int rounds_ = 0;
+};
+
+// One of the three leads when its turn comes, or has led.
+TEST_F(MovingHosts, durable_members_with_keys_move_one_after_the_other) {
+    for (const std::string name : {"m0", "m1", "m2"}) keys_.of(name);
+    for (const std::string name : {"m0", "m1", "m2"}) {
+        start({"--size", "3", "--listen", name == "m1" ? "tcp://[::]:5600" : "tcp://*:5600",
+               "--seed", at(address(0, 1)), "--data-dir", keys_.file(name + ".data")},
+              keys_.of(name));
+    }
+    std::vector<std::string> addresses{address(0, 1), address(1, 1), address(2, 1)};
+    ASSERT_TRUE(all_are_at(addresses));
+    for (std::size_t host = 0; host < 3; ++host) {
+        take_address(host);
+        give_address(host, 77);
+        addresses[host] = address(host, 77);
+        ASSERT_TRUE(all_are_at(addresses)) << "host " << host;
+        ASSERT_TRUE(all_hear_each_other("send-ordered"));
+        EXPECT_TRUE(members_[host]->process.await_error("moves from " + at(address(host, 1)) +
+                                                        " to " + at(addresses[host])));
+    }
+}
+
+TEST_F(MovingHosts, all_move_at_once_and_meet_by_the_beacon) {
+    network_->join_by_cable(0, 1, "cable");
+    int last = 1;
+    for (const std::string kind : {"coordinated", "membership"}) {
+        for (int host = 0; host < 2; ++host) {
+            start({"--size", "2", "--kind", kind, "--listen", "tcp://0.0.0.0:5600", "--beacon",
+                   "239.192.7.7:17670", "--beacon-interface", "cable"});
+        }
+        const auto on_cable = [&](int host) { return "10.98.0." + std::to_string(last + host); };
+        ASSERT_TRUE(all_are_at({on_cable(0), on_cable(1)})) << kind;
+        last += 10;
+        for (int host = 0; host < 2; ++host) ip(host, "-4 address flush dev cable");
+        for (int host = 0; host < 2; ++host) {
+            ip(host, "address add " + on_cable(host) + "/24 dev cable");
+        }
+        ASSERT_TRUE(all_are_at({on_cable(0), on_cable(1)})) << kind;
+        EXPECT_TRUE(all_hear_each_other("send")) << kind;
+        for (const auto& member : members_) watch_.drop(*member);
+        members_.clear();
+    }
+}
+
+// The second host has an address that leads nowhere, as a bridge for containers has.
+TEST_F(MovingHosts, members_start_before_their_hosts_have_an_address) {
+    network_->join_by_cable(1, 2, "cable");
+    for (std::size_t host = 0; host < 2; ++host) {
+        take_address(host);
+        start({"--size", "2", "--listen", "tcp://*:5600", "--seed", at(address(0, 77))});
+    }
+    EXPECT_EQ(members_[0]->endpoint, at("127.0.0.1"));
+    EXPECT_EQ(members_[1]->endpoint, at(network_->cable_address(1)));
+    for (std::size_t host = 0; host < 2; ++host) give_address(host, 77);
+    ASSERT_TRUE(all_are_at({address(0, 77), address(1, 77)}));
+    EXPECT_TRUE(all_hear_each_other("send-ordered"));
+}
+
+TEST_F(MovingHosts, an_address_stays_while_it_serves_and_an_advertised_one_for_good) {
+    const Arguments seed{"--seed", at(address(0, 1))};
+    start({"--size", "2", "--listen", "tcp://*:5600"}, seed);
+    Member& in_company = start({"--size", "2", "--listen", "tcp://*:5600"}, seed);
+    ASSERT_TRUE(all_are_at({address(0, 1), address(1, 1)}));
+    // Nobody is connected to these two: their seed is a host without a member.
+    const auto lonely = [&](Arguments more) {
+        more.insert(more.end(), {"--size", "1", "--log", "info", "--seed", at(address(2, 1))});
+        return Member("alone", more, network_->space(1));
+    };
+    Member alone = lonely({"--listen", "tcp://*:5601"});
+    Member advertising =
+        lonely({"--listen", "tcp://*:5602", "--advertise", "tcp://" + address(1, 1) + ":5602"});
+
+    ip(1, "address add " + address(1, 77) + "/24 dev eth0");
+    ip(1, "route replace default via " + address(1, 254) + " src " + address(1, 77));
+    ASSERT_TRUE(alone.process.await_error("moves from")) << "a start would choose the new one";
+    for (Member* member : {&advertising, &in_company}) {
+        EXPECT_FALSE(member->process.await_error("moves from", blackbox::Duration(300)));
+    }
+    EXPECT_TRUE(all_are_at({address(0, 1), address(1, 1)}));
+}
+
+}  // namespace
+}  // namespace quorate::netns
