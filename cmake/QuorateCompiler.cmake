@@ -28,6 +28,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "^(ar
   # Notes on how g++ 7 and 10 changed the passing of arguments.
   target_compile_options(quorate_flags INTERFACE -Wno-psabi)
 endif()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  # A fused multiply-add rounds otherwise, and a seed of the simulator would tell another story.
+  target_compile_options(quorate_flags INTERFACE -ffp-contract=off)
+endif()
 if(QUORATE_SANITIZE)
   target_compile_options(quorate_flags INTERFACE -fsanitize=${QUORATE_SANITIZE}
                                                  -fno-omit-frame-pointer)
