@@ -49,7 +49,7 @@ public:
     /// What has waited too long for the group.
     void answer_overdue();
     /// When it wants to be looked at though nothing happened.
-    long next_look_ms() const;
+    std::int64_t next_look_ms() const;
 
     /// Out of the group, or for this process alone: a durable member keeps its place.
     void stop();
@@ -133,8 +133,8 @@ private:
     ReadsInTurn reads_;
     std::string name_;  ///< as the others see it
     std::string metrics_url_;
-    long room_deadline_ms_ = never_ms;   ///< then lines are refused
-    long leave_deadline_ms_ = never_ms;  ///< backstop only
+    std::int64_t room_deadline_ms_ = never_ms;   ///< then lines are refused
+    std::int64_t leave_deadline_ms_ = never_ms;  ///< backstop only
     bool left_ = false;
     bool refused_ = false;
     bool disk_failed_ = false;

@@ -3,10 +3,10 @@
 #include <poll.h>
 
 #include <algorithm>
-#include <ctime>
 
 #include "io/monotonic_clock.h"
 #include "io/spare.h"
+#include "io/timespec.h"
 #include "net/address_watch.h"
 #include "net/curve.h"
 #include "net/prober.h"
@@ -25,11 +25,6 @@ constexpr std::size_t max_datagrams_per_turn = 64;
 constexpr std::size_t first_descriptors = 32;
 /// The longest single sleep; a later deadline is waited for in several.
 constexpr base::Nanos longest_sleep = std::chrono::hours(1);
-
-timespec to_timespec(base::Nanos duration) {
-    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(duration);
-    return {.tv_sec = seconds.count(), .tv_nsec = (duration - seconds).count()};
-}
 
 }  // namespace
 
@@ -86,7 +81,7 @@ void TcpTransport::Impl::gather(std::span<const int> others, base::Nanos now) {
 
 /// How many descriptors are ready. ppoll, because poll knows whole milliseconds only.
 int TcpTransport::Impl::sleep(base::Nanos duration) {
-    const timespec limit = to_timespec(std::clamp(duration, base::Nanos(0), longest_sleep));
+    const timespec limit = io::to_timespec(std::clamp(duration, base::Nanos(0), longest_sleep));
     const base::Nanos begun = io::read_monotonic();
     const int ready = ppoll(fds_.data(), fds_.size(), &limit, nullptr);
     slept_ += io::read_monotonic() - begun;
