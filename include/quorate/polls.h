@@ -6,7 +6,8 @@
 //   }
 //
 // Plain values. A record is what one member saw of one poll. `poll` tells which records of two members belong
-// together; they differ in the times, and in what became of an action at each of them.
+// together; they differ in the times, and in what became of an action at each of them. A member that has not seen
+// all of a vote, because it was far behind or started again, has no `ballots`, and perhaps no `number` and `requester`.
 #pragma once
 
 #include <cstdint>

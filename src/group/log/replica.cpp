@@ -175,6 +175,7 @@ bool DiskWatch::take(const io::Written& written) {
         return false;
     }
     if (std::exchange(is_full_, written.full) == written.full) return true;
+    context_.status_changed();
     if (!written.full) {
         tell(DiskState::usable, "its disk can be written to again");
     } else if (written.no_descriptor) {

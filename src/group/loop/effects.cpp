@@ -54,6 +54,7 @@ struct GroupLoop::Impl::Effects {
         const MemberRecord& member = effect.member;
         context.membership_changed();
         loop.inside_->admission.left(member.id);
+        loop.poll_recorder_.left_roster(member);
         loop.detection_.forget(member.id);
         if (effect.reason == Departure::left) loop.peers_.mark_left(member.id);
         if (member.id == context.self) {
@@ -109,6 +110,7 @@ struct GroupLoop::Impl::Effects {
             loop.armed_actions_.opened_before_start(poll->id);
         }
         loop.inside_->polls.opened(*poll);
+        loop.poll_recorder_.opened(*poll);
         loop.proposer_.settled(poll->requester, effect.request, poll->id);
         if (poll->electorate.contains(context.self)) loop.inside_->own_votes.ask(*poll);
         loop.inside_->own_votes.cast_early();
@@ -120,6 +122,7 @@ struct GroupLoop::Impl::Effects {
     }
 
     void operator()(const consensus::VoteCounted& effect) const {
+        loop.poll_recorder_.counted(effect.poll, effect.voter);
         if (effect.voter == context.self) loop.inside_->own_votes.settled(effect.poll);
     }
 
@@ -130,6 +133,7 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(const consensus::PollClosed& effect) const {
         loop.inside_->polls.closed(effect.poll);
+        loop.poll_recorder_.closed(effect);
         loop.inside_->own_votes.closed(effect);
     }
 
@@ -225,6 +229,7 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     OwnVotes& own_votes = inside_->own_votes;
     if (restored.applied() == machine.applied()) return;  // what this member entered with
     const bool was_in = context_.joined;
+    poll_recorder_.will_restore(restored);
     // The component is told what it would have been told of each entry before the state.
     for (const auto& missed : restored.results_since(machine.applied())) {
         own_votes.tell(missed);
@@ -260,6 +265,7 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     } else {
         tell_joined();
     }
+    poll_recorder_.restored();
     own_votes.ask_for_missed(told);
     own_votes.cast_early();
 }

@@ -87,7 +87,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
                         questions_.arrived(from, message);
                     }
                 }),
-      armed_actions_(context_, action_clocks_, alarm),
+      armed_actions_(context_, action_clocks_, alarm, poll_recorder_),
       timekeeper_(context_, group_, group_clock_, mailbox,
                   [this] { armed_actions_.follow(group_clock_); }),
       client_desk_(
@@ -102,7 +102,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
               const auto kept = inside_->client_keeper.asked(ask, inside_->replica.applied_term());
               if (kept) client_desk_.kept(*kept);
           }),
-      inspections_(context_, group_, post_, proposer_, observation_.elections(),
+      inspections_(context_, group_, post_, proposer_, observation_.elections(), poll_recorder_,
                    [this] { return board_.status(); }) {
     context_.self = context_.random.id<MemberId>();
     context_.run = stored.run;

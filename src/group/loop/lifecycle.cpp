@@ -126,6 +126,7 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
     context_.status_changed();
     if (!group_.has(context_.self)) return;
     tell_joined();
+    poll_recorder_.restored();
     inside_->own_votes.ask_for_missed({});
 }
 
@@ -195,6 +196,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
 
 /// What is gone with it is in `inside_`; incarnation.h tells what isn't, and why.
 void GroupLoop::Impl::leave_incarnation() {
+    poll_recorder_.will_give_up();
     inside_.reset();
     group_.leave();
     context_.joined = false;

@@ -152,6 +152,7 @@ private:
     NewsDesk news_{context_, messages_};
     GroupClock group_clock_{context_.options.raw_drift_ppm};
     ActionClocks action_clocks_{context_, group_clock_};
+    PollRecorder poll_recorder_{context_, group_};
     ArmedActions armed_actions_;
     Timekeeper timekeeper_;
     Proposer proposer_{context_, group_, watch_};
@@ -173,7 +174,7 @@ private:
     Observation observation_{context_,   group_,     peers_, post_,
                              transport_, detection_, watch_, mailbox_};
     SeatWatch seats_{context_, group_, peers_, detection_, watch_};
-    StatusBoard board_{context_, group_, transport_, watch_, seats_, leadership_, mailbox_};
+    StatusBoard board_{context_, group_, transport_, watch_, seats_, leadership_, disk_, mailbox_};
     Inspections inspections_;
     Links links_{context_,       group_,    peers_,   post_,       transport_,
                  introductions_, messages_, joining_, inspections_};

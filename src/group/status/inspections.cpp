@@ -65,7 +65,6 @@ void Inspections::on_turn() {
 void Inspections::take_up(const Waiting& next) {
     const auto& [from, question, bytes] = next;
     switch (question.subject) {
-        case wire::Inspect::Subject::polls:
         case wire::Inspect::Subject::status:
             free_at_ += share * (group_.roster().size() * per_node);
             return answer(from.sender, question.reply_to, question.nonce, status_());
@@ -73,6 +72,11 @@ void Inspections::take_up(const Waiting& next) {
             return answer(from.sender, question.reply_to, question.nonce,
                           std::vector<ElectionRecord>(elections_.records().begin(),
                                                       elections_.records().end()));
+        case wire::Inspect::Subject::polls: {
+            std::vector<PollRecord> polls = polls_.records();
+            free_at_ += share * (polls.size() * (1 + group_.roster().size()) * per_node);
+            return answer(from.sender, question.reply_to, question.nonce, std::move(polls));
+        }
         case wire::Inspect::Subject::registry:
             if (const auto why = find_why_not()) {
                 return answer(from.sender, question.reply_to, question.nonce,

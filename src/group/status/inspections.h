@@ -14,18 +14,21 @@
 #include "group/core/post.h"
 #include "group/log/proposer.h"
 #include "group/status/election_recorder.h"
+#include "group/voting/poll_recorder.h"
 
 namespace quorate::group {
 
 class Inspections {
 public:
     Inspections(Context& context, const GroupState& group, Post& post, Proposer& proposer,
-                const ElectionRecorder& elections, std::function<GroupStatus()> status)
+                const ElectionRecorder& elections, const PollRecorder& polls,
+                std::function<GroupStatus()> status)
         : context_(context),
           group_(group),
           post_(post),
           proposer_(proposer),
           elections_(elections),
+          polls_(polls),
           status_(std::move(status)) {}
 
     void asked(const wire::Header& from, const wire::Inspect& question);
@@ -72,6 +75,7 @@ private:
     Post& post_;
     Proposer& proposer_;
     const ElectionRecorder& elections_;
+    const PollRecorder& polls_;
     std::function<GroupStatus()> status_;
     std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;

@@ -46,6 +46,7 @@ void StatusBoard::write(GroupStatus& status) const {
     status.commit_index = raft ? raft->commit_index() : 0;
     status.quorum = raft && watch_.has_quorum();
     status.lease = context_.time.elapsed < leadership_.lease_until();
+    status.disk_full = disk_.is_full();
     status.may_fail = seats_.may_fail();
     status.members.resize(group_.roster().size());
     auto member = status.members.begin();

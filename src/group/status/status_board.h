@@ -11,6 +11,7 @@
 #pragma once
 
 #include "group/core/post.h"
+#include "group/log/replica.h"
 #include "group/membership/leadership.h"
 #include "group/membership/quorum_watch.h"
 #include "group/status/seat_watch.h"
@@ -25,13 +26,14 @@ class StatusBoard {
 public:
     StatusBoard(Context& context, const GroupState& group, const io::Transport& transport,
                 const QuorumWatch& watch, SeatWatch& seats, Leadership& leadership,
-                io::Mailbox& mailbox)
+                const DiskWatch& disk, io::Mailbox& mailbox)
         : context_(context),
           group_(group),
           transport_(transport),
           watch_(watch),
           seats_(seats),
           leadership_(leadership),
+          disk_(disk),
           mailbox_(mailbox) {}
 
     GroupStatus status() const;
@@ -54,6 +56,7 @@ private:
     const QuorumWatch& watch_;
     SeatWatch& seats_;
     Leadership& leadership_;
+    const DiskWatch& disk_;
     io::Mailbox& mailbox_;
     GroupStatus shown_;   ///< the last one
     GroupStatus former_;  ///< the one before; its room is used again

@@ -11,6 +11,7 @@ namespace quorate::group {
 void ArmedActions::arm(const consensus::Action& action) {
     if (!base::is_among(context_.self, action.electorate)) return;
     const consensus::ActionTerms& terms = action.terms;
+    recorder_.became_of(action, ActionFate::armed);
     if (is_by_former_clock(action)) {
         return miss(action, "the machine was started anew, and its clock with it");
     }
@@ -32,7 +33,9 @@ bool ArmedActions::is_by_former_clock(const consensus::Action& action) const {
            opened_before_start_.contains(action.poll);
 }
 
-void ArmedActions::miss(const consensus::Action& action, const std::string& why) {
+void ArmedActions::miss(const consensus::Action& action, const std::string& why,
+                        std::optional<Nanos> lateness) {
+    recorder_.became_of(action, ActionFate::missed, lateness, why);
     context_.story("misses an action: " + why);
     ++context_.measurements.values().actions.missed;
     context_.outbox.post(ActionMissed{action.poll, action.topic.str(), action.terms.at, why});
@@ -42,17 +45,20 @@ void ArmedActions::woke(const io::ActionWoke& woke) {
     const auto armed = armed_.extract(woke.poll);
     if (armed.empty()) return;  // called off in the last moment
     const consensus::Action& action = armed.mapped().action;
+    const Nanos lateness = woke.actual - action.terms.at;
     using Found = io::ActionWoke::Found;
     switch (woke.found) {
         case Found::in_time:
-            context_.measurements.values().actions.lateness.add(woke.actual - action.terms.at);
+            context_.measurements.values().actions.lateness.add(lateness);
+            recorder_.became_of(action, ActionFate::done, lateness);
             context_.outbox.post(
                 ActionDue{action.poll, action.topic.str(), action.terms.at, woke.actual});
             return;
         case Found::late:
-            return miss(action, "this member woke up " +
-                                    std::to_string((woke.actual - action.terms.at).count() / 1000) +
-                                    " us late, which is over the tolerance");
+            return miss(action,
+                        "this member woke up " + std::to_string(lateness.count() / 1000) +
+                            " us late, which is over the tolerance",
+                        lateness);
         case Found::clock_lost:
             return miss(action, "its clock's error was over the tolerance when it came to it");
         case Found::no_thread:
@@ -67,6 +73,7 @@ bool ArmedActions::is_taken_back(const Entry& armed) {
 }
 
 void ArmedActions::call_off(PollId poll) {
+    recorder_.called_off(poll);
     const auto armed = armed_.find(poll);
     if (armed == armed_.end() || !is_taken_back(armed)) return;
     const consensus::Action action = std::move(armed->second.action);
@@ -132,6 +139,7 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
 void ArmedActions::tell_missed(const consensus::PollClosed& closed, const Payload& topic) {
     if (!closed.action || !base::is_among(context_.self, closed.voters)) return;
     if (closed.cancelled) {
+        recorder_.called_off(closed.poll);
         context_.outbox.post(ActionCancelled{closed.poll, topic.str(), closed.action->at});
     } else {
         miss({closed.poll, topic, *closed.action, closed.voters},

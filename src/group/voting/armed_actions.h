@@ -20,6 +20,7 @@
 #include "consensus/state_machine.h"
 #include "group/core/context.h"
 #include "group/voting/action_clocks.h"
+#include "group/voting/poll_recorder.h"
 #include "io/alarm.h"
 #include "io/mailbox.h"
 
@@ -27,8 +28,9 @@ namespace quorate::group {
 
 class ArmedActions {
 public:
-    ArmedActions(Context& context, const ActionClocks& clocks, io::Alarm& alarm)
-        : context_(context), clocks_(clocks), alarm_(alarm) {}
+    ArmedActions(Context& context, const ActionClocks& clocks, io::Alarm& alarm,
+                 PollRecorder& recorder)
+        : context_(context), clocks_(clocks), alarm_(alarm), recorder_(recorder) {}
 
     /// Told as missed at once where this member can't do it, or not any more.
     void arm(const consensus::Action& action);
@@ -61,13 +63,15 @@ private:
     };
     using Entry = base::RecyclingMap<PollId, Armed>::iterator;
 
-    void miss(const consensus::Action& action, const std::string& why);
+    void miss(const consensus::Action& action, const std::string& why,
+              std::optional<Nanos> lateness = {});
     /// False: it has woken up, and that will be told.
     bool is_taken_back(const Entry& armed);
 
     Context& context_;
     const ActionClocks& clocks_;
     io::Alarm& alarm_;
+    PollRecorder& recorder_;
     Nanos acted_before_ = base::long_ago;
     bool clock_is_new_ = false;
     std::set<PollId> opened_before_start_;

@@ -21,8 +21,9 @@ struct Linked : AmongOthers {
     Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
     ElectionRecorder elections{{[](MemberId) { return std::string(); }, [] { return Nanos(0); }}};
     Proposer proposer{context, known, watch};
-    Inspections inspections{context,  known,     post,
-                            proposer, elections, [] { return GroupStatus(); }};
+    PollRecorder polls{context, known};
+    Inspections inspections{
+        context, known, post, proposer, elections, polls, [] { return GroupStatus(); }};
     Links links{context,       known,    peers,   post,       transport,
                 introductions, messages, joining, inspections};
 };

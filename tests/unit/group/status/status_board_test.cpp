@@ -39,7 +39,8 @@ struct ShownBoard : AmongOthers {
     ShownThings shown;
     SeatWatch seats{context, known, peers, detection, watch};
     Leadership leadership{context, known, shown};
-    StatusBoard board{context, known, transport, watch, seats, leadership, shown};
+    DiskWatch disk{context};
+    StatusBoard board{context, known, transport, watch, seats, leadership, disk, shown};
 };
 
 TEST(StatusBoard, ShowsALeaseBehindTheStatusThatHasItsToken) {

@@ -29,7 +29,9 @@ struct Acting : OneMember {
         return by_clock;
     }
     NotingAlarm alarm;
-    ArmedActions armed{context, clocks, alarm};
+    GroupState known;
+    PollRecorder recorder{context, known};
+    ArmedActions armed{context, clocks, alarm, recorder};
 };
 
 TEST(ArmedActions, SetTheAlarmAndTellWhatItFound) {
@@ -41,6 +43,8 @@ TEST(ArmedActions, SetTheAlarmAndTellWhatItFound) {
     const auto due = here.told<ActionDue>();
     ASSERT_EQ(due.size(), 1u);
     EXPECT_EQ(due[0].actual - due[0].scheduled, 30us);
+    EXPECT_EQ(here.recorder.records().at(0).fate, ActionFate::done);
+    EXPECT_EQ(here.recorder.records().at(0).lateness, 30us);
 }
 
 TEST(ArmedActions, AreMissedWhereTheMomentIsPastOrTheClockIsBad) {
@@ -53,6 +57,7 @@ TEST(ArmedActions, AreMissedWhereTheMomentIsPastOrTheClockIsBad) {
     here.armed.arm(here.action());
     EXPECT_EQ(here.told<ActionMissed>().size(), 1u);
     EXPECT_TRUE(here.alarm.set_to.empty());
+    EXPECT_EQ(here.recorder.records().at(0).fate, ActionFate::missed);
 }
 
 TEST(ArmedActions, AreMissedWhereNobodyHoldsTheirTimelineAnyMore) {
