@@ -114,6 +114,19 @@ struct Promised {
         require(status.members.size() <= limits.members, "members are within their limit");
         for (const MemberInfo& member : status.members) {
             require(base::is_name(member.name), "a name is printable");
+            endpoint(member.endpoint, true);
+        }
+    }
+    void answered(const std::vector<PollRecord>& polls) const {
+        require(polls.size() <= kept_polls, "polls are within their limit");
+        for (const PollRecord& poll : polls) {
+            require(poll.topic.size() <= kept_topic_bytes && poll.ballots.size() <= kept_ballots,
+                    "a poll is within its limits");
+            require(base::count_printable(poll.reason).has_value(), "a reason is printable");
+            for (const PollBallot& ballot : poll.ballots) {
+                require(ballot.voter_name.empty() || base::is_name(ballot.voter_name),
+                        "a name is printable");
+            }
         }
     }
     void answered(const std::vector<ElectionRecord>& elections) const {

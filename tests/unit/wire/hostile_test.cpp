@@ -85,6 +85,23 @@ TEST(Inspection, HoldsNothingThatATerminalWouldObey) {
     EXPECT_EQ(drop_of(Inspect{Inspect::Subject::status, 1, "somewhere"}), Drop::garbage);
 }
 
+TEST(Inspection, OfPollsIsBoundedAndPrintable) {
+    const auto drop_with = [](const auto& change) {
+        std::vector<PollRecord> polls = poll_records();
+        change(polls.front());
+        return drop_of(Inspection{1, "relay", polls});
+    };
+    EXPECT_EQ(drop_with([](PollRecord& p) { p.topic.resize(kept_topic_bytes); }), std::nullopt);
+    EXPECT_EQ(drop_with([](PollRecord& p) { p.topic.resize(kept_topic_bytes + 1); }),
+              Drop::garbage);
+    EXPECT_EQ(drop_with([](PollRecord& p) { p.ballots.resize(kept_ballots + 1, p.ballots[0]); }),
+              Drop::garbage);
+    EXPECT_EQ(drop_with([](PollRecord& p) { p.ballots[0].voter_name = "a\nb"; }), Drop::garbage);
+    EXPECT_EQ(drop_with([](PollRecord& p) { p.reason = "\x1b[2J"; }), Drop::garbage);
+    EXPECT_EQ(drop_of(Inspection{1, "relay", std::vector(kept_polls + 1, poll_records().back())}),
+              Drop::garbage);
+}
+
 TEST(Frame, ComesFromSomebody) {
     Frame frame = frame_of(Farewell{1});
     frame.header.sender = {};

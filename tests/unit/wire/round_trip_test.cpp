@@ -285,6 +285,8 @@ TEST(Inspections, ArriveAsTheyWereSent) {
     EXPECT_EQ(known.incarnation, status().incarnation);
     EXPECT_EQ(known.commit_index, 102u);
     EXPECT_EQ(known.may_fail, 2u);
+    EXPECT_EQ(known.loop_lateness, status().loop_lateness);
+    EXPECT_TRUE(known.disk_full);
     EXPECT_EQ(known.members, status().members);
     EXPECT_EQ(known.beacon_problem, status().beacon_problem);
     const auto record = std::get<std::vector<ElectionRecord>>(
@@ -304,6 +306,13 @@ TEST(Inspections, ArriveAsTheyWereSent) {
 }
 
 /// One member listens at one endpoint: who asks there need not know the group's name.
+TEST(Inspections, OfPollsArriveAsTheyWereSent) {
+    EXPECT_EQ(sent_and_received(Inspect{Inspect::Subject::polls, 1, "tcp://10.0.0.9:1"}).subject,
+              Inspect::Subject::polls);
+    const auto told = sent_and_received(Inspection{1, "relay", poll_records()});
+    EXPECT_EQ(std::get<std::vector<PollRecord>>(told.answer), poll_records());
+}
+
 TEST(Inspections, AloneMayNameNoGroup) {
     Frame question = frame_of(Inspect{Inspect::Subject::status, 1, "tcp://10.0.0.9:1"});
     question.header.group.clear();

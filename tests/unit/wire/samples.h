@@ -106,6 +106,36 @@ inline AppMessages one_message(std::string data) {
     return {.messages = {{.data = Payload(std::move(data))}}};
 }
 
+/// A timed action that this member has missed, and a vote that is open.
+inline std::vector<PollRecord> poll_records() {
+    PollRecord action;
+    action.poll = PollId{2, 1};
+    action.number = 17;
+    action.epoch = 1'700'000'000;
+    action.requester = member(2);
+    action.requester_name = "two";
+    action.topic = std::string("any\0\xff bytes", 11);
+    action.topic_bytes = 4000;
+    action.kind = Voting::consensus;
+    action.subject = Subject::action;
+    action.opened_ns = 1'700'000'000'000'000'000;
+    action.took = base::Nanos(400'000);
+    action.outcome = Outcome::yes;
+    action.yes_votes = 2;
+    action.no_votes = 1;
+    action.electorate = 4;
+    action.ballots = {{member(1), "one", PollAnswer::yes}, {member(2), "", PollAnswer::gone}};
+    action.at = base::Nanos(5'000'000'000);
+    action.clock = ActionClock::group;
+    action.tolerance = base::Nanos(1'000'000);
+    action.fate = ActionFate::missed;
+    action.lateness = base::Nanos(2'000'000);
+    action.reason = "it woke up late";
+    PollRecord open;
+    open.poll = PollId{2, 2};
+    return {action, open};
+}
+
 inline GroupStatus status() {
     GroupStatus result;
     result.state = State::outside;
@@ -114,11 +144,13 @@ inline GroupStatus status() {
     result.epoch = 1'700'000'000;
     result.incarnation = IncarnationId{9, 9};
     result.commit_index = 102;
-    result.members = {{member(1), "one", Role::member, true, true},
+    result.members = {{member(1), "one", Role::member, true, true, {}, "tcp://10.0.0.7:5601"},
                       {member(2), "two", Role::witness, true, false}};
     result.endpoint = "tcp://10.0.0.7:5601";
     result.lease = result.quorum = true;
     result.may_fail = 2;
+    result.loop_lateness = {base::Nanos(30), base::Nanos(4000)};
+    result.disk_full = true;
     result.beacon_problem = "nothing can be sent there";
     return result;
 }
@@ -185,6 +217,8 @@ inline std::vector<Body> all_bodies() {
     RequestDone done{0, Error{ErrorCode::no_node, "/b: there is no such node"}, 9, {}};
     done.parts = {{Error{ErrorCode::rolled_back, "another part failed"}, "", 0, 0}, {*done.error}};
     bodies.push_back(Inspection{51, "relay 9", std::move(done)});
+    bodies.push_back(Inspect{Inspect::Subject::polls, 52, "tcp://10.0.0.9:1"});
+    bodies.push_back(Inspection{52, "relay 9", poll_records()});
     return bodies;
 }
 
