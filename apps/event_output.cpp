@@ -24,6 +24,7 @@ Json members_json(const std::vector<MemberInfo>& members, bool with_alive) {
                    {"role", to_string(member.role)},
                    {"voter", member.voter}};
         if (with_alive) entry["alive"] = member.alive;
+        if (with_alive && !member.endpoint.empty()) entry["endpoint"] = member.endpoint;
         if (!member.properties.empty()) {
             entry["properties"] = describe_properties(member.properties);
         }
@@ -353,6 +354,7 @@ void add_status(Json& reply, const GroupStatus& status) {
     reply["members"] = members_json(status.members, true);
     reply["quorum"] = status.quorum;
     reply["may_fail"] = status.may_fail;
+    reply["disk_full"] = status.disk_full;
 }
 
 std::string short_id(const std::string& digits) {

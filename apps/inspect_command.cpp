@@ -1,5 +1,5 @@
-// quorate status, members, watch, elections, registry: what a running member knows, asked from
-// outside.
+// quorate status, members, watch, elections, registry, groups: what running members know, asked
+// from outside.
 #include <iostream>
 
 #include "inspect_options.h"
@@ -15,17 +15,16 @@ namespace quorate::apps {
 
 namespace {
 
-/// Whether who answered is in the group that was asked for, if one was.
-template <class Inspected>
-Result<Inspected> in_group(Result<Inspected> answer, const std::string& group) {
-    if (!answer || group.empty() || answer->group == group) return answer;
-    return Error{ErrorCode::no_answer,
-                 "the member there is in the group " + answer->group + ", not in " + group};
+int end_with(const std::string& name, const Result<>& done) {
+    if (done) return exit_ok;
+    complain(name, done.error().message);
+    return exit_code_of(done.error());
 }
 
-/// Reads the options, opens the inspector, and leaves the rest to `run`.
+/// Reads the options, and leaves the rest to `run`.
 template <class Run>
-int inspect(const std::string& name, Manual (*manual)(), const Arguments& arguments, Run&& run) {
+int with_inspect_options(const std::string& name, Manual (*manual)(), const Arguments& arguments,
+                         Run&& run) {
     const auto parsed = parse_inspect_options(name, arguments);
     if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
         complain(name, bad->sentence);
@@ -36,12 +35,17 @@ int inspect(const std::string& name, Manual (*manual)(), const Arguments& argume
         std::cout << help_text(manual());
         return exit_ok;
     }
-    if (options->copy) return run_copy(*options->copy);
-    auto opened = Inspector::open(options->inspector);
-    const Result<> done = opened ? run(**opened, *options) : Result<>(opened.error());
-    if (done) return exit_ok;
-    complain(name, done.error().message);
-    return exit_code_of(done.error());
+    return run(*options);
+}
+
+/// The same, with an open inspector.
+template <class Run>
+int inspect(const std::string& name, Manual (*manual)(), const Arguments& arguments, Run&& run) {
+    return with_inspect_options(name, manual, arguments, [&](const InspectCommandOptions& options) {
+        if (options.copy) return run_copy(*options.copy);
+        auto opened = Inspector::open(options.inspector);
+        return end_with(name, opened ? run(**opened, options) : Result<>(opened.error()));
+    });
 }
 
 void print(const std::vector<Json>& lines) {
@@ -56,7 +60,7 @@ public:
 
     /// Until the reader of standard output is gone. An error if nobody answers the first time.
     Result<> run() {
-        auto first = in_group(inspector_.status(), options_.group);
+        auto first = inspector_.status();
         if (!first) return first.error();
         tell("watching", describe_status(*first), *first);
         nodes_.look(inspector_, first->status.commit_index);
@@ -66,7 +70,7 @@ public:
 
 private:
     void look() {
-        auto answer = in_group(inspector_.status(), options_.group);
+        auto answer = inspector_.status();
         if (!answer) {
             if (!silent_)
                 write({{"event", "silent"}, {"message", in_options(answer.error().message)}});
@@ -108,7 +112,7 @@ private:
 int status_command(const Arguments& arguments) {
     return inspect("status", status_manual, arguments,
                    [](Inspector& inspector, const auto& options) -> Result<> {
-                       const auto answer = in_group(inspector.status(), options.group);
+                       const auto answer = inspector.status();
                        if (!answer) return answer.error();
                        std::cout << (options.json ? json_line(describe_status(*answer))
                                                   : readable_status(*answer));
@@ -119,7 +123,7 @@ int status_command(const Arguments& arguments) {
 int members_command(const Arguments& arguments) {
     return inspect("members", members_manual, arguments,
                    [](Inspector& inspector, const auto& options) -> Result<> {
-                       const auto answer = in_group(inspector.status(), options.group);
+                       const auto answer = inspector.status();
                        if (!answer) return answer.error();
                        if (options.json) {
                            print(describe_members(*answer));
@@ -133,7 +137,7 @@ int members_command(const Arguments& arguments) {
 int elections_command(const Arguments& arguments) {
     return inspect("elections", elections_manual, arguments,
                    [](Inspector& inspector, const auto& options) -> Result<> {
-                       const auto answer = in_group(inspector.elections(), options.group);
+                       const auto answer = inspector.elections();
                        if (!answer) return answer.error();
                        if (options.json) {
                            print(describe_elections(*answer));
@@ -151,14 +155,20 @@ int watch_command(const Arguments& arguments) {
 }
 
 int registry_command(const Arguments& arguments) {
-    return inspect("registry", registry_manual, arguments,
-                   [](Inspector& inspector, const auto& options) -> Result<> {
-                       if (!options.group.empty()) {
-                           const auto answer = in_group(inspector.status(), options.group);
-                           if (!answer) return answer.error();
-                       }
-                       return use_registry(inspector, options);
-                   });
+    return inspect("registry", registry_manual, arguments, use_registry);
+}
+
+int groups_command(const Arguments& arguments) {
+    return with_inspect_options("groups", groups_manual, arguments, [](const auto& options) {
+        const auto found = find_groups(options.inspector);
+        if (!found) return end_with("groups", found.error());
+        if (options.json) {
+            print(describe_groups(*found));
+        } else {
+            std::cout << readable_groups(*found, options.inspector);
+        }
+        return int{exit_ok};
+    });
 }
 
 }  // namespace quorate::apps

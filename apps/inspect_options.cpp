@@ -25,11 +25,13 @@ OptionGroups inspect_options(const std::string& name) {
     const auto text = [](const char* shown) {
         return po::value<std::string>()->default_value(shown);
     };
+    const bool of_all = name == "groups";
     // clang-format off
     options.add_options()
         ("help,h", "print this")
-        ("connect", po::value<std::string>(), "the member's endpoint, tcp://HOST:PORT (required)")
-        ("group", po::value<std::string>(), "the group that it has to be in, as TYPE.INSTANCE (default: any)")
+        ("connect", po::value<std::string>(), of_all ? "the same as --seed" : "the member's endpoint, tcp://HOST:PORT")
+        ("group", po::value<std::string>(), of_all ? "that group alone, as TYPE.INSTANCE (default: all)" :
+         "the group, as TYPE.INSTANCE; without --connect, a member of it is looked for\n(default: the oldest at the endpoint)")
         ("listen", po::value<std::string>(), "where to hear the answer; the member must reach it\n(default: this machine's address towards the member)")
         ("timeout-ms", text("2000"), "how long to wait for an answer, 1 to 600000")
         ("json", po::bool_switch(), "JSON objects, one a line");
@@ -49,6 +51,13 @@ OptionGroups inspect_options(const std::string& name) {
             ("dry-run", po::bool_switch(), "import, copy, rm --recursive: says what it would do, and changes nothing");
         // clang-format on
     }
+    // clang-format off
+    all.add(of_all ? "Where to look" : "Where to look, without --connect").add_options()
+        ("beacon", text("127.255.255.255:17670"), "the members' beacon: a UDP broadcast or multicast address, or off")
+        ("beacon-interface", po::value<std::string>(), "network interface of the beacon, by name (default: all)")
+        ("seed", po::value<std::vector<std::string>>(), "where a member may be, tcp://HOST:PORT; may be given many times")
+        ("search-ms", text("3500"), "how long to listen to the beacon at most, 1 to 600000");
+    // clang-format on
     add_security_options(all.add("Keys"));
     if (name == "registry") add_copy_options(all.add("Of copy alone"));
     return all;
@@ -168,14 +177,37 @@ void check_registry(const po::variables_map& map, InspectCommandOptions& options
     options.version = version;
 }
 
-InspectCommandOptions check(const po::variables_map& map) {
-    InspectCommandOptions options;
-    if (map.count("connect") == 0) {
-        throw Unusable{"--connect is required: the endpoint of a running member, tcp://HOST:PORT"};
+void take_where_to_look(const po::variables_map& map, InspectorOptions& inspector) {
+    inspector.beacon = map["beacon"].as<std::string>();
+    if (inspector.beacon.empty()) throw Unusable{"--beacon takes HOST:PORT or off"};
+    if (inspector.beacon == "off") inspector.beacon.clear();
+    if (map.count("beacon-interface") > 0) {
+        inspector.beacon_interface = map["beacon-interface"].as<std::string>();
     }
-    options.inspector.endpoint = map["connect"].as<std::string>();
+    if (map.count("seed") > 0) inspector.seeds = map["seed"].as<std::vector<std::string>>();
+    inspector.search_time = milliseconds_in(map, "search-ms", 1);
+}
+
+/// One member is asked: it is named, or looked for.
+void check_whom_to_ask(const po::variables_map& map) {
+    if (map.count("connect") == 0) {
+        if (map.count("group") > 0) return;
+        throw Unusable{
+            "--connect or --group is required: the endpoint of a running member, tcp://HOST:PORT, "
+            "or the group to look for, TYPE.INSTANCE (`quorate groups` lists them)"};
+    }
+    for (const std::string option : {"beacon", "beacon-interface", "seed", "search-ms"}) {
+        if (map[option].empty() || map[option].defaulted()) continue;
+        throw Unusable{"--" + option + " is for finding a member, and --connect names one"};
+    }
+}
+
+InspectCommandOptions check_any(const po::variables_map& map) {
+    InspectCommandOptions options;
+    if (map.count("connect") > 0) options.inspector.endpoint = map["connect"].as<std::string>();
     if (map.count("listen") > 0) options.inspector.listen = map["listen"].as<std::string>();
-    if (map.count("group") > 0) options.group = map["group"].as<std::string>();
+    if (map.count("group") > 0) options.inspector.group = map["group"].as<std::string>();
+    take_where_to_look(map, options.inspector);
     options.inspector.timeout = milliseconds_in(map, "timeout-ms", 1);
     if (map.count("interval-ms") > 0) options.interval = milliseconds_in(map, "interval-ms", 50);
     options.json = map["json"].as<bool>();
@@ -184,11 +216,18 @@ InspectCommandOptions check(const po::variables_map& map) {
     return options;
 }
 
+InspectCommandOptions check(const po::variables_map& map) {
+    check_whom_to_ask(map);
+    return check_any(map);
+}
+
 }  // namespace
 
 std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
     const std::string& name, const Arguments& arguments) {
     const po::options_description described = inspect_options(name).together();
+    if (name == "groups")
+        return parse_options<InspectCommandOptions>(arguments, described, check_any);
     if (name != "registry")
         return parse_options<InspectCommandOptions>(arguments, described, check);
     Arguments options = arguments;
@@ -208,7 +247,8 @@ std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
 namespace {
 
 Manual manual_of_question(const std::string& name) {
-    return {.usage = {name + " --connect tcp://HOST:PORT [OPTION...]"},
+    return {.usage = {name + " --connect tcp://HOST:PORT [OPTION...]",
+                      name + " --group TYPE.INSTANCE [OPTION...]"},
             .about = "Asks a running member, through its ordinary port, what it knows.\n",
             .options = inspect_options(name),
             .ends_with = {exit_ok, exit_usage, exit_no_answer, exit_output}};
@@ -229,8 +269,18 @@ Manual elections_manual() {
     return manual_of_question("elections");
 }
 
+Manual groups_manual() {
+    return {.usage = {"groups [OPTION...]"},
+            .about =
+                "Lists the groups that run here, with their members. It only listens to the\n"
+                "beacon, for which it needs no keys, and asks the seeds if there are any.\n",
+            .options = inspect_options("groups"),
+            .ends_with = {exit_ok, exit_usage, exit_no_answer, exit_output}};
+}
+
 Manual registry_manual() {
     return {.usage = {"registry WHAT [PATH [DATA]] --connect tcp://HOST:PORT [OPTION...]",
+                      "registry WHAT [PATH [DATA]] --group TYPE.INSTANCE [OPTION...]",
                       "registry copy FROM TO [PATH] [OPTION...]"},
             .about =
                 "Does one thing and ends. Behind -- all words are taken as they are.\n"

@@ -1,4 +1,4 @@
-// The options of `quorate status`, `members`, `watch`, `elections` and `registry`.
+// The options of `quorate status`, `members`, `watch`, `elections`, `registry` and `groups`.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,6 @@ inline constexpr std::uint32_t all_levels = 64;
 
 struct InspectCommandOptions {
     InspectorOptions inspector;
-    std::string group;    ///< empty: whichever it is
     Duration interval{};  ///< watch: between two looks
     bool json = false;
     // registry

@@ -1,5 +1,6 @@
 #include "inspect_output.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <ctime>
 #include <sstream>
@@ -81,7 +82,64 @@ std::string_view reason_of(ElectionTrigger trigger) {
     return "";
 }
 
+/// An older member doesn't tell it.
+Json endpoint_or_null(const MemberInfo& member) {
+    return member.endpoint.empty() ? Json() : Json(member.endpoint);
+}
+
+std::string how_it_is(const FoundGroup& group) {
+    if (group.leaderless) return "of kind membership";
+    if (!group.incarnation) return "waiting for others";
+    if (!group.quorum) return "no quorum";
+    if (!group.leader) return "no leader";
+    const std::string name = name_in(group.members, group.leader);
+    return "led by " + (name.empty() ? short_id(group.leader) : name);
+}
+
 }  // namespace
+
+std::vector<Json> describe_groups(const std::vector<FoundGroup>& groups) {
+    std::vector<Json> all;
+    for (const FoundGroup& group : groups) {
+        Json members = Json::array();
+        for (const MemberInfo& member : group.members) {
+            members.push_back({{"id", member.id.hex()},
+                               {"name", member.name},
+                               {"role", to_string(member.role)},
+                               {"endpoint", endpoint_or_null(member)}});
+        }
+        all.push_back({{"group", group.group},
+                       {"incarnation", id_or_null(group.incarnation)},
+                       {"leaderless", group.leaderless},
+                       {"quorum", group.quorum},
+                       {"leader", id_or_null(group.leader)},
+                       {"leader_name", name_in(group.members, group.leader)},
+                       {"members", std::move(members)}});
+    }
+    return all;
+}
+
+std::string readable_groups(const std::vector<FoundGroup>& groups, const InspectorOptions& looked) {
+    if (groups.empty()) {
+        return "none heard on the beacon " + looked.beacon +
+               ": name the members' own with --beacon, or a member with --seed\n";
+    }
+    std::ostringstream text;
+    for (const FoundGroup& group : groups) {
+        const std::size_t count = group.members.size();
+        text << group.group << "  " << count << (count == 1 ? " member, " : " members, ")
+             << how_it_is(group) << '\n';
+        std::size_t width = 0;
+        for (const MemberInfo& member : group.members) width = std::max(width, member.name.size());
+        for (const MemberInfo& member : group.members) {
+            text << "    " << member.name << std::string(width + 2 - member.name.size(), ' ')
+                 << member.endpoint;
+            if (member.role != Role::member) text << "  " << to_string(member.role);
+            text << '\n';
+        }
+    }
+    return text.str();
+}
 
 Json describe_status(const InspectedStatus& inspected) {
     Json json{{"group", inspected.group},
@@ -111,6 +169,7 @@ std::string readable_status(const InspectedStatus& inspected) {
          << "size         " << status.size << '\n'
          << "members      " << status.members.size() << '\n';
     if (!status.beacon_problem.empty()) text << "beacon       " << status.beacon_problem << '\n';
+    if (status.disk_full) text << "disk         full: it takes no part in decisions\n";
     return text.str();
 }
 
@@ -123,7 +182,8 @@ std::vector<Json> describe_members(const InspectedStatus& inspected) {
                        {"role", to_string(member.role)},
                        {"voter", member.voter},
                        {"alive", member.alive},
-                       {"leader", member.id == inspected.status.leader}});
+                       {"leader", member.id == inspected.status.leader},
+                       {"endpoint", endpoint_or_null(member)}});
     }
     return all;
 }
@@ -135,7 +195,8 @@ std::string readable_members(const InspectedStatus& inspected) {
         text << member.id.hex() << "  " << member.name << "  " << to_string(member.role)
              << (member.voter ? ", voter" : "")
              << (member.id == inspected.status.leader ? ", leader" : "")
-             << (member.alive ? "" : ", silent") << '\n';
+             << (member.alive ? "" : ", silent")
+             << (member.endpoint.empty() ? "" : "  " + member.endpoint) << '\n';
     }
     return text.str();
 }

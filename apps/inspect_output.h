@@ -8,6 +8,10 @@
 
 namespace quorate::apps {
 
+/// `groups`: one object each, and a paragraph each. `looked`: where they were looked for.
+std::vector<Json> describe_groups(const std::vector<FoundGroup>& groups);
+std::string readable_groups(const std::vector<FoundGroup>& groups, const InspectorOptions& looked);
+
 /// `status`: everything, as the reply to a member's own `status` has it, and who answered.
 Json describe_status(const InspectedStatus& inspected);
 std::string readable_status(const InspectedStatus& inspected);

@@ -12,6 +12,7 @@ constexpr Subcommand subcommand_table[] = {
      demo_command, demo_manual},
     {"keygen", "make a key pair for a member, or a deployment's token", keygen_command,
      keygen_manual},
+    {"groups", "list the groups that run here, with their members", groups_command, groups_manual},
     {"status", "ask a running member how its group is", status_command, status_manual},
     {"members", "ask a running member who is in its group", members_command, members_manual},
     {"watch", "tell what changes in a running member's group, as it does", watch_command,

@@ -83,6 +83,21 @@ struct InspectedRegistry {
     std::uint64_t changed_at = 0;  ///< grows with each change of the whole registry
 };
 
+/// A group that runs, as far as its members were heard. Two incarnations of one name are two of these.
+struct FoundGroup {
+    std::string group;          ///< TYPE.INSTANCE
+    IncarnationId incarnation;  ///< none: these members still wait for others, or the group is of kind membership
+    bool leaderless = false;    ///< it is of kind membership, and its members have found each other
+    bool quorum = false;
+    MemberId leader;                  ///< none: no leader known
+    std::vector<MemberInfo> members;  ///< those that live, sorted by name: of each its id, name, role and endpoint
+};
+
+/// What runs here, sorted by name. Listens to the beacon for `search_time`, and says nothing there; asks `endpoint` and
+/// `seeds` for their status. With `group`: that one alone. A beacon is in clear, and anybody may have made it up.
+/// Errors: bad_argument; cannot_bind; no_answer: nobody was found, and there is a reason to tell.
+Result<std::vector<FoundGroup>> find_groups(const InspectorOptions& options);
+
 /// One thread at a time.
 class Inspector {
 public:

@@ -43,6 +43,7 @@ WAITING = {
     "Inspector::status",
     "MetricsServer::start",
     "examine",
+    "find_groups",
     "inspect_data",
     "recover_data",
     "repair_data",

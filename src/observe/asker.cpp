@@ -1,0 +1,268 @@
+#include "observe/asker.h"
+
+#include <poll.h>
+#include <sys/random.h>
+
+#include <algorithm>
+
+#include "io/monotonic_clock.h"
+#include "net/interfaces.h"
+#include "net/resolver.h"
+#include "wire/codec.h"
+
+namespace quorate::observe {
+
+namespace {
+
+using base::Nanos;
+
+/// A member drops questions where too many wait, and one that is starting up may not hear yet.
+constexpr Nanos ask_again_after = std::chrono::milliseconds(400);
+/// A probe costs the member a connection: one that has been answering is spared it for so long.
+constexpr Nanos probe_after = std::chrono::milliseconds(20);
+/// An answer that takes longer may be held up by a firewall here.
+constexpr Nanos offer_way_back_after = std::chrono::milliseconds(50);
+/// Only one transport can be slept on: the others are looked at so often.
+constexpr Nanos between_looks = std::chrono::milliseconds(5);
+/// How long a question may still be on its way when the inspector goes.
+constexpr std::chrono::milliseconds no_linger{0};
+
+/// The address of this machine that leads to `where`. May ask a name server.
+std::optional<std::string> own_host_towards(const base::HostPort& where) {
+    for (const net::SocketAddress& there : net::resolve_all_blocking(where)) {
+        if (const auto own = net::own_address_towards(there)) return own->host();
+    }
+    return std::nullopt;
+}
+
+/// Of the question that names no group, and goes with one that does.
+std::uint64_t nonce_beside(std::uint64_t nonce) {
+    return ~nonce;
+}
+
+}  // namespace
+
+/// Where the machine gives no randomness, the time is as good: it is no secret.
+std::uint64_t random_number() {
+    std::uint64_t number = 0;
+    if (getrandom(&number, sizeof number, 0) == sizeof number) return number;
+    return static_cast<std::uint64_t>(io::read_monotonic().count());
+}
+
+std::string in_milliseconds(Duration duration) {
+    return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) +
+           " ms";
+}
+
+Asker::Asker(InspectorOptions options)
+    : options_(std::move(options)), self_{random_number(), random_number()} {}
+
+Asker::~Asker() {
+    for (const auto& [listen, transport] : transports_) transport->close_all(no_linger);
+}
+
+Result<net::TcpTransport*> Asker::reach(const std::string& endpoint) {
+    if (const auto known = ways_.find(endpoint); known != ways_.end()) return known->second;
+    net::TcpOptions network;
+    network.listen = options_.listen;
+    network.security = options_.security;
+    if (network.listen.empty()) {
+        const auto where = base::parse_endpoint(endpoint);
+        const auto host = where ? own_host_towards(*where) : std::nullopt;
+        if (!host) {
+            return Error{ErrorCode::no_answer,
+                         "no way from here to " + endpoint +
+                             ": the name is not known, or no network leads there"};
+        }
+        network.listen = base::HostPort{*host, 0}.endpoint();
+    }
+    if (!transports_.contains(network.listen)) {
+        auto opened = net::TcpTransport::open(network);
+        if (!opened) return opened.error();
+        transports_[network.listen] = std::move(*opened);
+    }
+    return ways_[endpoint] = transports_[network.listen].get();
+}
+
+Result<> Asker::begin(const std::string& endpoint, wire::Inspect question) {
+    const auto transport = reach(endpoint);
+    if (!transport) return transport.error();
+    question.nonce = random_number();
+    question.reply_to = (*transport)->endpoint();
+    const Nanos now = io::read_monotonic();
+    questions_.push_back({.endpoint = endpoint,
+                          .transport = *transport,
+                          .asked = std::move(question),
+                          .ask_at = now,
+                          .probe_at = answering_.contains(endpoint) ? now + probe_after : now,
+                          .offer_at = now + offer_way_back_after,
+                          .deadline = now + options_.timeout});
+    return Done{};
+}
+
+void Asker::send(const Question& question, const std::string& group, const wire::Inspect& asked) {
+    wire::Frame frame;
+    frame.header.group = group;
+    frame.header.sender = self_;
+    frame.body = asked;
+    (void)question.transport->send(question.endpoint, wire::encode(frame));
+}
+
+void Asker::send_what_is_due(Question& question, Nanos now) {
+    if (now >= question.probe_at) {
+        question.transport->probe(question.endpoint);
+        question.probe_at = base::never;
+    }
+    if (now >= question.offer_at) {
+        question.transport->offer_way_back(question.endpoint, options_.group);
+        question.offer_at = now + ask_again_after;
+    }
+    if (now < question.ask_at) return;
+    question.ask_at = now + ask_again_after;
+    send(question, options_.group, question.asked);
+    // A member ignores what names another group, but answers what names none: that tells who is
+    // there instead. It goes second, as the first frame decides which group of a port is reached.
+    const bool is_expected = answering_.erase(question.endpoint) > 0;
+    if (options_.group.empty() || is_expected) return;
+    send(question, {},
+         {.nonce = nonce_beside(question.asked.nonce), .reply_to = question.asked.reply_to});
+}
+
+void Asker::sleep(Nanos longest, std::span<const int> others) {
+    if (transports_.empty()) {
+        std::vector<pollfd> watched;
+        for (const int descriptor : others) watched.push_back({descriptor, POLLIN, 0});
+        const auto pause = std::chrono::ceil<std::chrono::milliseconds>(
+            std::min<Nanos>(longest, std::chrono::seconds(1)));
+        poll(watched.data(), watched.size(), static_cast<int>(pause.count()));
+    }
+    if (transports_.size() > 1) longest = std::min(longest, between_looks);
+    for (const auto& [listen, transport] : transports_) {
+        transport->wait(std::exchange(longest, Nanos{0}), others);
+    }
+}
+
+std::vector<Asker::Outcome> Asker::wait(Nanos until, std::span<const int> others) {
+    Nanos now = io::read_monotonic();
+    for (Question& question : questions_) {
+        send_what_is_due(question, now);
+        until = std::min(
+            {until, question.ask_at, question.probe_at, question.offer_at, question.deadline});
+    }
+    sleep(std::max(until - now, Nanos{0}), others);
+    std::vector<io::TransportEvent> arrived;
+    for (const auto& [listen, transport] : transports_) transport->collect(arrived);
+    for (const io::TransportEvent& event : arrived) take(event);
+
+    now = io::read_monotonic();
+    std::vector<Outcome> outcomes;
+    for (auto next = questions_.begin(); next != questions_.end();) {
+        const auto each = next++;
+        const bool is_known = each->answer || each->refused || !each->other_group.empty();
+        if (!is_known && now < each->deadline) continue;
+        outcomes.push_back({each->endpoint, end(*each)});
+        questions_.erase(each);
+    }
+    return outcomes;
+}
+
+void Asker::take(const io::TransportEvent& event) {
+    if (const auto* arrived = std::get_if<io::FrameArrived>(&event)) {
+        return take_frame(arrived->bytes);
+    }
+    for (Question& question : questions_) {
+        if (const auto* probed = std::get_if<io::ProbeAnswered>(&event)) {
+            question.refused |= probed->endpoint == question.endpoint &&
+                                probed->answer == io::ProbeAnswered::Answer::refused;
+        } else if (const auto* refusal = std::get_if<io::RefusedByPeer>(&event)) {
+            if (refusal->endpoint == question.endpoint) question.of_keys = refusal->reason;
+        } else if (const auto* notice = std::get_if<io::SecurityNotice>(&event)) {
+            // Others tell of strangers who connect, and of files without keys.
+            const bool of_it = notice->sentence.find(question.endpoint) != std::string::npos;
+            if (of_it) question.of_keys = notice->sentence;
+        }
+    }
+}
+
+void Asker::take_frame(const Payload& bytes) {
+    auto decoded = wire::decode(bytes, {});
+    if (const auto* error = std::get_if<wire::DecodeError>(&decoded)) {
+        for (Question& question : questions_) {
+            question.other_version |= error->drop == wire::Drop::other_version;
+        }
+        return;
+    }
+    wire::Frame& frame = std::get<wire::Frame>(decoded);
+    auto* said = std::get_if<wire::Inspection>(&frame.body);
+    if (said == nullptr || frame.header.receiver != self_) return;
+    const std::string group(frame.header.group);
+    for (Question& question : questions_) {
+        if (said->nonce == question.asked.nonce) {
+            question.answer = Answer{std::move(frame.header), std::move(*said)};
+            return;
+        }
+        if (said->nonce == nonce_beside(question.asked.nonce) && group != options_.group) {
+            question.other_group = group;
+        }
+    }
+}
+
+Result<Asker::Answer> Asker::end(Question& question) {
+    if (question.answer) {
+        answering_.insert(question.endpoint);
+        return std::move(*question.answer);
+    }
+    // The link stays with the group that it has reached. The one that is meant may come later.
+    if (!question.other_group.empty()) question.transport->close(question.endpoint);
+    return no_answer(question);
+}
+
+Error Asker::no_answer(const Question& question) const {
+    const std::string& where = question.endpoint;
+    if (question.refused) {
+        return {ErrorCode::no_answer, "nobody listens at " + where +
+                                          ": is the member running, and is that its endpoint?"};
+    }
+    if (!question.other_group.empty()) {
+        return {ErrorCode::no_answer, "the member there is in the group " + question.other_group +
+                                          ", not in " + options_.group +
+                                          ": no group of that name listens at " + where};
+    }
+    if (question.other_version) {
+        return {ErrorCode::no_answer, "who answers at " + where +
+                                          " speaks another version of the protocol: use the "
+                                          "quorate that belongs to it"};
+    }
+    if (!question.of_keys.empty()) return {ErrorCode::no_answer, question.of_keys};
+    const Security& security = options_.security;
+    if (question.transport->no_key_fits(where)) {
+        return {ErrorCode::no_answer,
+                "who listens at " + where + " has none of the keys in " + security.authorized_keys +
+                    " (Security::authorized_keys): put the member's .pub file there"};
+    }
+    return {ErrorCode::no_answer,
+            "no answer from " + where + " within " + in_milliseconds(options_.timeout) +
+                ": it must be a member's endpoint, and the member must be able to connect to " +
+                question.asked.reply_to +
+                (security.enabled() ? ", and have the same token (Security::token)" : "")};
+}
+
+Result<Asker::Answer> Asker::ask(const std::string& endpoint, wire::Inspect question) {
+    questions_.clear();
+    if (auto begun = begin(endpoint, std::move(question)); !begun) return begun.error();
+    for (;;) {
+        std::vector<Outcome> outcomes = wait(base::never);
+        if (!outcomes.empty()) return std::move(outcomes.front().answer);
+    }
+}
+
+void Asker::stay_with(const std::string& endpoint) {
+    questions_.clear();
+    for (const auto& [listen, transport] : transports_) {
+        transport->close_others([&](const std::string& each) { return each == endpoint; });
+    }
+    std::erase_if(ways_, [&](const auto& way) { return way.first != endpoint; });
+    std::erase_if(answering_, [&](const std::string& each) { return each != endpoint; });
+}
+
+}  // namespace quorate::observe

@@ -1,0 +1,146 @@
+// find_groups(): what members say of themselves on the beacon, and what the seeds say of their
+// groups, put together.
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "io/monotonic_clock.h"
+#include "observe/beacon_listener.h"
+#include "observe/search.h"
+
+namespace quorate {
+
+namespace {
+
+/// Beacons may be made up.
+constexpr std::size_t most_sightings = 65536;
+
+/// A member, and how its group is.
+struct Sighting {
+    MemberInfo member;
+    IncarnationId incarnation;
+    bool leaderless = false;
+    bool quorum = false;
+    MemberId leader;
+    base::Nanos at{};
+};
+
+class Sightings {
+public:
+    void add(const observe::BeaconListener::Heard& heard) {
+        const wire::Introduction& self = heard.said.self;
+        const wire::Standing& standing = heard.said.standing;
+        note(heard.group,
+             {{.id = heard.id, .name = self.name, .role = self.role, .endpoint = self.endpoint},
+              standing.incarnation,
+              standing.company,
+              standing.quorum,
+              standing.leader});
+    }
+
+    void add(const observe::Asker::Answer& answer) {
+        const auto* status = std::get_if<GroupStatus>(&answer.said.answer);
+        if (status == nullptr) return;
+        const std::string group(answer.from.group);
+        const bool leaderless = !status->incarnation && status->members.size() > 1;
+        Sighting seen{
+            {.id = answer.from.sender, .name = answer.said.name, .endpoint = status->endpoint},
+            status->incarnation,
+            leaderless,
+            status->quorum,
+            status->leader};
+        note(group, seen);  // it is in no roster while it is outside
+        for (const MemberInfo& member : status->members) {
+            seen.member = {
+                .id = member.id,
+                .name = member.name,
+                .role = member.role,
+                .endpoint = member.id == answer.from.sender ? status->endpoint : member.endpoint};
+            if (member.alive) note(group, seen);
+        }
+    }
+
+    std::vector<FoundGroup> groups(const std::string& wanted) const;
+
+private:
+    void note(const std::string& group, Sighting seen) {
+        if (all_.size() >= most_sightings) return;
+        seen.at = io::read_monotonic();
+        Sighting& known = all_[{group, seen.member.id}];
+        // An older member doesn't tell where the others are.
+        if (seen.member.endpoint.empty()) seen.member.endpoint = known.member.endpoint;
+        known = std::move(seen);
+    }
+
+    std::map<std::pair<std::string, MemberId>, Sighting> all_;
+};
+
+std::vector<FoundGroup> Sightings::groups(const std::string& wanted) const {
+    std::vector<std::pair<std::string, const Sighting*>> newest_first;
+    for (const auto& [key, seen] : all_) {
+        if (wanted.empty() || key.first == wanted) newest_first.emplace_back(key.first, &seen);
+    }
+    std::ranges::sort(newest_first, std::greater{},
+                      [](const auto& each) { return each.second->at; });
+
+    std::set<std::pair<std::string, std::string>> places;
+    std::map<std::tuple<std::string, IncarnationId, bool>, FoundGroup> groups;
+    for (const auto& [name, seen] : newest_first) {
+        // A member that starts again, or gives its incarnation up, has another id at its endpoint.
+        const std::string& endpoint = seen->member.endpoint;
+        if (!endpoint.empty() && !places.emplace(name, endpoint).second) continue;
+        FoundGroup& group = groups[{name, seen->incarnation, seen->leaderless}];
+        group.group = name;
+        group.incarnation = seen->incarnation;
+        group.leaderless = seen->leaderless;
+        group.quorum |= seen->quorum;
+        if (!group.leader && seen->quorum) group.leader = seen->leader;
+        group.members.push_back(seen->member);
+    }
+    std::vector<FoundGroup> found;
+    for (auto& [key, group] : groups) {
+        std::ranges::sort(group.members, {},
+                          [](const MemberInfo& each) { return std::tie(each.name, each.id); });
+        found.push_back(std::move(group));
+    }
+    return found;
+}
+
+}  // namespace
+
+Result<std::vector<FoundGroup>> find_groups(const InspectorOptions& options) {
+    if (auto problem = observe::find_problem_in(options)) return *problem;
+    observe::BeaconListener listener(options.beacon, options.beacon_interface);
+    const base::Nanos end =
+        io::read_monotonic() + (listener.descriptors().empty() ? Duration{0} : options.search_time);
+    std::optional<Error> failure;
+    if (!listener.problem().empty()) failure = Error{ErrorCode::no_answer, listener.problem()};
+
+    observe::Asker asker(options);
+    std::set<std::string> seeds(options.seeds.begin(), options.seeds.end());
+    if (!options.endpoint.empty()) seeds.insert(options.endpoint);
+    for (const std::string& seed : seeds) {
+        const Result<> begun = asker.begin(seed, {.reply_to = {}});
+        if (begun) continue;
+        if (begun.error().code != ErrorCode::no_answer) return begun.error();
+        failure = begun.error();
+    }
+
+    Sightings sightings;
+    while (asker.under_way() > 0 || io::read_monotonic() < end) {
+        const base::Nanos until = asker.under_way() > 0 ? base::never : end;
+        for (const auto& outcome : asker.wait(until, listener.descriptors())) {
+            if (outcome.answer) {
+                sightings.add(*outcome.answer);
+            } else {
+                failure = outcome.answer.error();
+            }
+        }
+        for (const auto& heard : listener.collect()) sightings.add(heard);
+    }
+    std::vector<FoundGroup> found = sightings.groups(options.group);
+    if (found.empty() && failure) return *failure;
+    return found;
+}
+
+}  // namespace quorate

@@ -1,0 +1,203 @@
+#include "observe/search.h"
+
+#include <algorithm>
+#include <deque>
+#include <set>
+
+#include "base/text.h"
+#include "io/monotonic_clock.h"
+#include "observe/beacon_listener.h"
+
+namespace quorate::observe {
+
+namespace {
+
+/// Beacons may be made up: they cause no more connections than these, at a time and in all.
+constexpr std::size_t most_asked_at_once = 16;
+constexpr std::size_t most_candidates = 256;
+constexpr std::size_t most_other_groups = 8;
+/// By then each calm member of a small group has announced itself.
+constexpr base::Nanos one_round = std::chrono::milliseconds(1200);
+
+/// Whether it can tell all that a group knows.
+bool is_well_informed(const GroupStatus& status) {
+    if (status.state == State::outside || status.state == State::witness) return false;
+    const bool leaderless = !status.incarnation;
+    return status.quorum || leaderless;
+}
+
+class Search {
+public:
+    Search(const InspectorOptions& options, Asker& asker)
+        : options_(options), asker_(asker), listener_(options.beacon, options.beacon_interface) {}
+
+    void consider(const std::string& endpoint, std::optional<base::PublicKey> key = {});
+    Result<std::string> run();
+
+private:
+    struct Candidate {
+        std::string endpoint;
+        std::optional<base::PublicKey> key;  ///< as its beacon says; nothing: not heard there
+    };
+
+    void listen();
+    Result<> ask(const Candidate& candidate);
+    /// True: it is the one.
+    bool take(const Asker::Outcome& outcome);
+    void failed(const std::string& endpoint, const Error& error);
+    Error nobody() const;
+
+    const InspectorOptions& options_;
+    Asker& asker_;
+    BeaconListener listener_;
+    std::set<std::string> considered_;
+    std::deque<Candidate> waiting_;
+    std::set<std::string> heard_;  ///< endpoints of the group, on the beacon
+    std::set<std::string> other_groups_;
+    std::string second_best_;
+    std::optional<Error> failure_;
+};
+
+void Search::consider(const std::string& endpoint, std::optional<base::PublicKey> key) {
+    if (considered_.size() >= most_candidates || !base::is_dialable(endpoint)) return;
+    if (key) heard_.insert(endpoint);
+    if (considered_.insert(endpoint).second) waiting_.push_back({endpoint, key});
+}
+
+void Search::listen() {
+    for (const BeaconListener::Heard& heard : listener_.collect()) {
+        if (heard.group == options_.group) {
+            consider(heard.said.self.endpoint, heard.said.key);
+        } else if (other_groups_.size() < most_other_groups) {
+            other_groups_.insert(heard.group);
+        }
+    }
+}
+
+Result<> Search::ask(const Candidate& candidate) {
+    if (candidate.key && options_.security.enabled()) {
+        const auto transport = asker_.reach(candidate.endpoint);
+        if (!transport) return transport.error();
+        // As among members: a beacon causes a connection only if its key is let in.
+        if (!*candidate.key || !(*transport)->lets_in(*candidate.key)) {
+            return Error{ErrorCode::no_answer,
+                         "the member at " + candidate.endpoint + " has none of the keys in " +
+                             options_.security.authorized_keys + " (Security::authorized_keys)"};
+        }
+        (*transport)->learn_key(candidate.endpoint, *candidate.key);
+    }
+    return asker_.begin(candidate.endpoint, {.reply_to = {}});
+}
+
+bool Search::take(const Asker::Outcome& outcome) {
+    if (!outcome.answer) {
+        failed(outcome.endpoint, outcome.answer.error());
+        return false;
+    }
+    const auto* status = std::get_if<GroupStatus>(&outcome.answer->said.answer);
+    if (status == nullptr) return false;
+    if (is_well_informed(*status)) return true;
+    if (second_best_.empty() || status->state != State::outside) second_best_ = outcome.endpoint;
+    for (const MemberInfo& member : status->members) consider(member.endpoint);
+    return false;
+}
+
+/// Why one that surely runs doesn't answer says more than that a seed is down.
+void Search::failed(const std::string& endpoint, const Error& error) {
+    if (!failure_ || heard_.contains(endpoint)) failure_ = error;
+}
+
+Result<std::string> Search::run() {
+    const base::Nanos start = io::read_monotonic();
+    const bool can_hear = !listener_.descriptors().empty();
+    const base::Nanos listen_until = can_hear ? start + options_.search_time : start;
+    const base::Nanos ask_until = start + options_.search_time;
+    for (base::Nanos now = start;; now = io::read_monotonic()) {
+        listen();
+        if (now > ask_until) waiting_.clear();
+        for (; !waiting_.empty() && asker_.under_way() < most_asked_at_once; waiting_.pop_front()) {
+            const Result<> asked = ask(waiting_.front());
+            if (asked) continue;
+            if (asked.error().code != ErrorCode::no_answer) return asked.error();
+            failed(waiting_.front().endpoint, asked.error());
+        }
+        const bool is_idle = asker_.under_way() == 0;
+        if (!second_best_.empty() && (now >= start + one_round || (is_idle && !can_hear))) {
+            return second_best_;
+        }
+        if (is_idle && now >= listen_until) break;
+        const base::Nanos until = !second_best_.empty() ? start + one_round
+                                  : is_idle             ? listen_until
+                                                        : base::never;
+        for (const Asker::Outcome& outcome : asker_.wait(until, listener_.descriptors())) {
+            if (take(outcome)) return outcome.endpoint;
+        }
+    }
+    if (!second_best_.empty()) return second_best_;
+    return nobody();
+}
+
+Error Search::nobody() const {
+    if (!heard_.empty() && failure_) {
+        return {ErrorCode::no_answer,
+                options_.group + " runs, but no member answers: " + failure_->message};
+    }
+    std::string why;
+    if (!listener_.problem().empty()) {
+        why = listener_.problem();
+    } else if (!options_.beacon.empty()) {
+        why = "none was heard on the beacon " + options_.beacon + " within " +
+              in_milliseconds(options_.search_time);
+        const char* before = ", only ";
+        for (const std::string& group : other_groups_) why += std::exchange(before, ", ") + group;
+        why +=
+            ". Name its members' beacon (InspectorOptions::beacon), or a member "
+            "(InspectorOptions::seeds)";
+    }
+    if (failure_) why += (why.empty() ? "" : "; ") + failure_->message;
+    return {ErrorCode::no_answer, "no member of " + options_.group + " was found: " + why};
+}
+
+}  // namespace
+
+std::optional<Error> find_problem_in(const InspectorOptions& options) {
+    const auto bad = [](std::string sentence) {
+        return Error{ErrorCode::bad_argument, std::move(sentence)};
+    };
+    if (!options.endpoint.empty() && !base::is_dialable(options.endpoint)) {
+        return bad(
+            "InspectorOptions::endpoint takes tcp://HOST:PORT with a port other than 0, not \"" +
+            options.endpoint + "\"");
+    }
+    if (!options.group.empty() && !base::is_group_name(options.group)) {
+        return bad("InspectorOptions::group takes TYPE.INSTANCE, not \"" + options.group + "\"");
+    }
+    if (options.endpoint.empty() && options.beacon.empty() && options.seeds.empty()) {
+        return bad("without a beacon nobody is found: name a member (InspectorOptions::seeds)");
+    }
+    if (options.search_time <= Duration{0} || options.search_time > std::chrono::hours(1)) {
+        return bad("InspectorOptions::search_time must be more than 0, and at most an hour");
+    }
+    MemberOptions alike;
+    alike.seeds = options.seeds;
+    alike.beacon = options.beacon;
+    alike.beacon_interface = options.beacon_interface;
+    auto problem = find_problem(alike);
+    constexpr std::string_view theirs = "MemberOptions";
+    if (problem && problem->message.starts_with(theirs)) {
+        problem->message.replace(0, theirs.size(), "InspectorOptions");
+    }
+    return problem;
+}
+
+Result<std::string> find_member(const InspectorOptions& options, Asker& asker,
+                                const std::vector<std::string>& known) {
+    Search search(options, asker);
+    for (const std::string& seed : options.seeds) search.consider(seed);
+    for (const std::string& endpoint : known) search.consider(endpoint);
+    Result<std::string> found = search.run();
+    asker.stay_with(found ? *found : std::string());
+    return found;
+}
+
+}  // namespace quorate::observe
