@@ -61,9 +61,15 @@ std::vector<Command> kinds_of_level_2() {
                            .client = Turn{8, 9, 12}}};
 }
 
+/// What level 3 adds.
+std::vector<Command> kinds_of_level_3() {
+    return {Retime{member(2), 13, {20ms, 100ms, 200ms, 700ms}}, FinishRetime{14}};
+}
+
 std::vector<Command> all_kinds() {
     std::vector<Command> all = kinds_of_level_1();
     for (Command& each : kinds_of_level_2()) all.push_back(std::move(each));
+    for (Command& each : kinds_of_level_3()) all.push_back(std::move(each));
     return all;
 }
 
@@ -89,6 +95,19 @@ TEST(Commands, OfLevel1AreReadAsTheyWereMeant) {
 
 TEST(Commands, OfLevel2AreReadAsTheyWereMeant) {
     expect_read_as_meant("2/commands.txt", kinds_of_level_2());
+}
+
+TEST(Commands, OfLevel3AreReadAsTheyWereMeant) {
+    expect_read_as_meant("3/commands.txt", kinds_of_level_3());
+}
+
+TEST(Commands, AskForNoTimingThatNoGroupCanHave) {
+    EXPECT_EQ(std::get<Retime>(*decode(encode(Retime{member(2), 1, Timing::wan()}))).timing,
+              Timing::wan());
+    EXPECT_TRUE(is_refused(Retime{{}, 1, Timing::wan()}));
+    EXPECT_TRUE(is_refused(Retime{member(2), 1, {0ms, 100ms, 200ms, 700ms}}));
+    EXPECT_TRUE(is_refused(Retime{member(2), 1, {20ms, 200ms, 200ms, 700ms}}));
+    EXPECT_TRUE(is_refused(Retime{member(2), 1, {20ms, 100ms, 200ms, 25h}}));
 }
 
 TEST(Commands, ComeBackFromTheirBytes) {
