@@ -354,6 +354,16 @@ void add_status(Json& reply, const GroupStatus& status) {
     reply["members"] = members_json(status.members, true);
     reply["quorum"] = status.quorum;
     reply["may_fail"] = status.may_fail;
+    if (!status.timing) return;
+    const auto in_ms = [](Duration time) {
+        const std::chrono::duration<double, std::milli> exact = time;
+        const auto whole = std::chrono::duration_cast<std::chrono::milliseconds>(time);
+        return whole == time ? Json(whole.count()) : Json(exact.count());
+    };
+    reply["timing"] = {{"heartbeat_ms", in_ms(status.timing->heartbeat)},
+                       {"election_min_ms", in_ms(status.timing->election_min)},
+                       {"election_max_ms", in_ms(status.timing->election_max)},
+                       {"peer_timeout_ms", in_ms(status.timing->peer_timeout)}};
     reply["disk_full"] = status.disk_full;
 }
 

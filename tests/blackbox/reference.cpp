@@ -298,8 +298,9 @@ TEST(Reference, has_every_command_with_what_its_reply_has) {
         }
         return reply;
     };
-    for (const char* line : {"send x", "send-ordered x", "send-leader x", "send-member m0 x",
-                             "status", "help", "sync", "resize 1", "transfer m0"}) {
+    for (const char* line :
+         {"send x", "send-ordered x", "send-leader x", "send-member m0 x", "status", "help", "sync",
+          "resize 1", "retime 50 200 300 1000", "transfer m0"}) {
         take(line);
     }
     take("request-vote majority 20000 t");

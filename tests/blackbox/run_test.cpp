@@ -95,6 +95,17 @@ TEST_F(RunPair, a_program_that_dies_takes_along_all_that_it_started) {
     EXPECT_EQ(second_->await_exit(), 0);
 }
 
+TEST_F(RunPair, a_program_goes_on_while_the_timing_changes) {
+    start_both(stubborn);
+    ASSERT_TRUE(first_->await_error("alone"));
+    // A lease of the second is shorter than the time that the first gives the program to stop in.
+    ASSERT_EQ(third_.ask("retime 100 4000 4500 9000")["ok"], true);
+    ASSERT_EQ(third_.ask("retime 50 1000 1300 4000")["ok"], true);
+    EXPECT_EQ(kill(program(), 0), 0);
+    first_->send_signal(SIGSTOP);
+    expect_taken_over();
+}
+
 TEST_F(RunPair, the_member_is_killed) {
     expect_taken_over_after(stubborn, [&] { first_->send_signal(SIGKILL); });
 }

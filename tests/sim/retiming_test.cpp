@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 class RetimedGroup : SmallWorld {
 public:
     RetimedGroup(std::uint64_t seed, const Timing& first, const Timing& other, bool durable = false)
-        : SmallWorld(profile_of(first, other, durable), seed) {
+        : SmallWorld(profile_of(seed, first, other, durable), seed) {
         world_.on_exit = [this](Node) { ++ended; };
         world_.on_event = [this](Process&, const Event& event) { notice(event); };
         for (Node node = 0; node < 3; ++node) world_.start(node);
@@ -50,9 +50,12 @@ public:
     std::vector<RequestDone> answers;
 
 private:
-    static Profile profile_of(const Timing& first, const Timing& other, bool durable) {
+    static Profile profile_of(std::uint64_t seed, const Timing& first, const Timing& other,
+                              bool durable) {
         Profile profile = group_of(3, durable);
         profile.anchors = 3;
+        // Such a lease counts to the latest end that was shown, also under a faster timing.
+        profile.member.keeps_lease = seed % 3 == 0;
         profile.spec.timing = first;
         profile.other_timing = other;
         return profile;
