@@ -35,6 +35,7 @@ class StreamLinks {
 public:
     /// `resolver` and `curve` must outlive the links. `curve`: null for everything in clear.
     StreamLinks(const LinkLimits& limits, Resolver& resolver, const Curve* curve = nullptr);
+    void set_redial_after(base::Nanos time) { limits_.redial_after = time; }
 
     /// False: too long, unusable endpoint, or the link's bound or that of links is reached.
     bool send(const std::string& endpoint, io::OutgoingFrame frame);
@@ -134,7 +135,7 @@ private:
     void take_refusal(Link& link, base::Nanos now);
     void take_other_mechanism(Link& link, base::Nanos now);
 
-    const LinkLimits limits_;
+    LinkLimits limits_;
     Resolver& resolver_;
     const Curve* const curve_;
     std::uint64_t generation_ = 0;  ///< of the keys

@@ -243,6 +243,10 @@ base::Nanos TcpTransport::slept() const {
     return impl_->slept_;
 }
 
+void TcpTransport::set_redial_after(base::Nanos time) {
+    impl_->links_.set_redial_after(time);
+}
+
 void TcpTransport::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
     impl_->collect(out, max_frames);
 }

@@ -91,6 +91,8 @@ public:
     bool wait(base::Nanos timeout, std::span<const int> others = {});
     /// In all wait()s so far. The rest of their time went into what was sent.
     base::Nanos slept() const;
+    /// Replaces TcpOptions::redial_after, for the dials from now on.
+    void set_redial_after(base::Nanos time);
     /// Appends what the last wait() found, at most `max_frames` frames (what remains makes the next
     /// wait() return at once, so a flood doesn't keep the caller from its timers). Never blocks.
     void collect(std::vector<io::TransportEvent>& out, std::size_t max_frames = 1024);

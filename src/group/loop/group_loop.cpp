@@ -36,6 +36,9 @@ bool GroupLoop::finished() const {
 MemberId GroupLoop::id() const {
     return impl_->context_.self;
 }
+const Timing& GroupLoop::timing() const {
+    return impl_->context_.timing();
+}
 const raft::Raft* GroupLoop::raft() const {
     return impl_->group_.raft.get();
 }

@@ -48,6 +48,7 @@ public:
 
     // ---- observations, for status and for the simulator's checkers ----
     MemberId id() const;
+    const Timing& timing() const;                    ///< that it goes by now
     const raft::Raft* raft() const;                  ///< null while outside
     const consensus::StateMachine* machine() const;  ///< null while outside
     GroupStatus status() const;

@@ -32,6 +32,12 @@ Result<> check_real_time(const RealTime& wanted) {
     return wanted.lock_memory ? lock_memory() : Result<>(Done{});
 }
 
+/// An answer that takes longer than election_min counts for nothing (rule 1).
+base::Nanos redial_after_by(const Timing& timing) {
+    return std::clamp<base::Nanos>(timing.election_min, std::chrono::milliseconds(50),
+                                   std::chrono::seconds(1));
+}
+
 net::TcpOptions network_options(const LoopOptions& loop, Shared& shared) {
     const MemberOptions& member = loop.member;
     net::TcpOptions options;
@@ -44,9 +50,7 @@ net::TcpOptions network_options(const LoopOptions& loop, Shared& shared) {
     options.surroundings = net::surroundings_of(member);
     options.link_messages = member.link_messages;
     options.link_bytes = member.link_bytes;
-    // An answer that takes longer than election_min counts for nothing (rule 1).
-    options.redial_after = std::clamp<base::Nanos>(
-        loop.spec.timing.election_min, std::chrono::milliseconds(50), options.redial_after);
+    options.redial_after = redial_after_by(loop.spec.timing);
     return options;
 }
 
@@ -149,6 +153,7 @@ private:
             leave_by_ = read_monotonic() + leave_bound + flush_bound;
         }
         loop_->turn(inputs_);
+        transport_->set_redial_after(redial_after_by(loop_->timing()));
         const std::size_t decided = mailbox_.flush();
         if (disk_) write_delay_.told(decided, read_monotonic(), disk_->sync_took());
         if (idle) base::let_go_of_idle_blocks(read_monotonic());
