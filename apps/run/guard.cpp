@@ -248,6 +248,7 @@ private:
                 next_turn_ = order;
                 revoked_ = false;
                 plan_.member = order.member.hex();
+                if (order.endpoint.front() != 0) plan_.endpoint = order.endpoint.data();
                 [[fallthrough]];
             case GuardOrder::Kind::renew:
                 until_ = order.until;

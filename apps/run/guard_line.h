@@ -73,6 +73,8 @@ struct GuardOrder {
     /// With `until`; they replace those of the plan, as the group may change its timing.
     Duration stop_within = {};
     Duration kill_within = {};
+    /// With `begin`: the host may have another address by now. Empty: a long name, which stays.
+    std::array<char, 64> endpoint = {};
 };
 
 struct GuardReport {

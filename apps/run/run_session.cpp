@@ -185,6 +185,9 @@ void RunSession::follow_lease() {
     } else if (turn_ == Turn::ready && !exits_ && status.lease && left > plan_.stop_within) {
         granted_ = {GuardOrder::Kind::begin, now + left,       status.epoch, status.term, status.id,
                     plan_.stop_within,       plan_.kill_within};
+        if (status.endpoint.size() < granted_.endpoint.size()) {
+            status.endpoint.copy(granted_.endpoint.data(), status.endpoint.size());
+        }
         guard_->say(granted_);
         granted_at_ = now;
         turn_ = Turn::granted;

@@ -161,5 +161,15 @@ TEST_F(MovingHosts, an_address_stays_while_it_serves_and_an_advertised_one_for_g
     EXPECT_TRUE(all_are_at({address(0, 1), address(1, 1)}));
 }
 
+TEST_F(MovingHosts, a_program_that_is_started_after_a_move_is_told_the_new_endpoint) {
+    blackbox::Process run({"run", "--group", "test.A", "--size", "1", "--beacon", "off", "--listen",
+                           "tcp://*:5600", "--", "sh", "-c", "echo at $QUORATE_ENDPOINT >&2"},
+                          network_->space(0));
+    ASSERT_TRUE(run.await_error("at " + at(address(0, 1))));
+    take_address(0);
+    give_address(0, 77);
+    EXPECT_TRUE(run.await_error("at " + at(address(0, 77))));
+}
+
 }  // namespace
 }  // namespace quorate::netns
