@@ -26,7 +26,13 @@ OwnEndpoint::OwnEndpoint(std::string wildcard, Surroundings surroundings, std::s
 void OwnEndpoint::look(const std::vector<Interface>& all) {
     Seen seen;
     const auto choice = choose_advertised(wildcard_, "", surroundings_);
-    if (choice && !is_loopback(address_in(*choice).host())) seen.choice = *choice;
+    if (!choice) return;
+    const std::string host = address_in(*choice).host();
+    const bool on_named = std::any_of(all.begin(), all.end(), [&](const Interface& each) {
+        return each.name == surroundings_.interface && each.address == host;
+    });
+    was_on_named_ |= on_named;
+    if (!is_loopback(host) && on_named == was_on_named_) seen.choice = *choice;
     for (const Interface& each : all) {
         if (const auto address = numeric_address({each.address, 0})) {
             seen.addresses.push_back(*address);

@@ -1,8 +1,8 @@
 // The endpoint of a member that listens on a wildcard, while the addresses of its host change.
 //
 // It is what a start would choose now (advertised.h), with two exceptions. An address stays while
-// the host has it and another host is connected to it. And the loopback follows no other address:
-// between two leases the host has none, and the next one may be the same.
+// the host has it and another host is connected to it. And between two leases it stays, too, where
+// the choice would fall on the loopback, or leave the interface that was named.
 //
 //   own.look(interfaces());                                     // on the AddressWatch's thread
 //   if (const auto former = own.follow(now, is_reached_at)) …   // on the worker's, in each turn
@@ -26,7 +26,7 @@ public:
     /// `wildcard`: as it was bound; `chosen`: what it stands for at the start.
     OwnEndpoint(std::string wildcard, Surroundings surroundings, std::string chosen);
 
-    /// Any thread; asks the kernel, and allocates. `all`: what the host has now.
+    /// One thread, any; asks the kernel, and allocates. `all`: what the host has now.
     void look(const std::vector<Interface>& all);
 
     // ---- the worker's ----
@@ -38,12 +38,13 @@ public:
 
 private:
     struct Seen {
-        std::string choice;  ///< empty: only the loopback
+        std::string choice;  ///< empty: nothing to move to
         std::vector<SocketAddress> addresses;
     };
 
     const std::string wildcard_;
     const Surroundings surroundings_;
+    bool was_on_named_ = false;  ///< look()'s: the choice was once on the interface that was named
     std::mutex mutex_;
     Seen news_;  ///< under the mutex
     std::atomic<bool> has_news_{false};

@@ -102,6 +102,7 @@ TEST_F(MovingHosts, durable_members_with_keys_move_one_after_the_other) {
     }
 }
 
+// Between two addresses on the cable they could meet by the router, and must not settle there.
 TEST_F(MovingHosts, all_move_at_once_and_meet_by_the_beacon) {
     network_->join_by_cable(0, 1, "cable");
     int last = 1;
