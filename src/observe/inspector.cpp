@@ -125,8 +125,10 @@ Result<InspectedPolls> Inspector::polls() {
     return told;
 }
 
-Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint32_t levels) {
+Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint32_t levels,
+                                              std::optional<std::uint64_t> enough_bytes) {
     InspectedRegistry all;
+    std::uint64_t bytes = 0;
     wire::Inspect question{.subject = wire::Inspect::Subject::registry,
                            .reply_to = {},
                            .path = path,
@@ -141,11 +143,12 @@ Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint
         if (page == nullptr) return wrong_answer();
         if (all.nodes.empty()) all.changed_at = page->changed_at;
         for (const wire::RegistryNode& node : page->nodes) {
+            bytes += node.path.size() + node.data.size();
             all.nodes.push_back({node.path, std::string(node.data.view()), node.version,
                                  node.ephemeral, node.created_at, node.changed_at, node.created_ms,
                                  node.changed_ms, node.children, node.withheld, node.children_at});
         }
-        more = page->more && !page->nodes.empty();
+        more = page->more && !page->nodes.empty() && (!enough_bytes || bytes < *enough_bytes);
         if (more) question.after = page->nodes.back().path;
     }
     return all;

@@ -115,6 +115,10 @@ std::optional<Error> Inspections::find_why_not() const {
 wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& question) {
     wire::RegistryPage page;
     page.changed_at = group_.machine->registry_changed_at();
+    // Who begins to read anew has given up the rest of what it read before.
+    std::erase_if(views_, [&](const auto& view) {
+        return view.first.first == asker && view.first.second != question.view;
+    });
     const auto known = views_.find({asker, question.view});
     registry::Tree tree =
         known == views_.end() ? group_.machine->registry().tree() : known->second.tree;
