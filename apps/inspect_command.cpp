@@ -1,5 +1,7 @@
 // quorate status, members, watch, elections, registry, groups: what running members know, asked
 // from outside.
+#include <unistd.h>
+
 #include <iostream>
 
 #include "inspect_options.h"
@@ -114,8 +116,9 @@ int status_command(const Arguments& arguments) {
                    [](Inspector& inspector, const auto& options) -> Result<> {
                        const auto answer = inspector.status();
                        if (!answer) return answer.error();
-                       std::cout << (options.json ? json_line(describe_status(*answer))
-                                                  : readable_status(*answer));
+                       std::cout << (options.json
+                                         ? json_line(describe_status(*answer))
+                                         : readable_status(*answer, Screen::of(STDOUT_FILENO)));
                        return Done{};
                    });
 }
@@ -128,7 +131,7 @@ int members_command(const Arguments& arguments) {
                        if (options.json) {
                            print(describe_members(*answer));
                        } else {
-                           std::cout << readable_members(*answer);
+                           std::cout << readable_members(*answer, Screen::of(STDOUT_FILENO));
                        }
                        return Done{};
                    });

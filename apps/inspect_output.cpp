@@ -154,18 +154,26 @@ Json describe_status(const InspectedStatus& inspected) {
     return json;
 }
 
-std::string readable_status(const InspectedStatus& inspected) {
+std::string readable_status(const InspectedStatus& inspected, const Screen& screen) {
     const GroupStatus& status = inspected.status;
+    // A group without a leader by design is in no incarnation, and lacks nothing.
+    const bool is_leaderless = status.state != State::outside && !status.incarnation;
+    const auto judged = [&](bool is_well, const std::string& words) {
+        return is_leaderless ? words : screen.paint(is_well ? Colour::green : Colour::red, words);
+    };
     std::ostringstream text;
-    text << "group        " << inspected.group << '\n'
+    text << "group        " << screen.paint(Colour::bold, inspected.group) << '\n'
          << "member       " << who(inspected.name, status.id) << " at " << status.endpoint << '\n'
          << "state        " << to_string(status.state) << (status.lease ? ", its lease holds" : "")
          << '\n'
-         << "leader       " << who(name_in(status.members, status.leader), status.leader) << '\n'
+         << "leader       "
+         << judged(static_cast<bool>(status.leader),
+                   who(name_in(status.members, status.leader), status.leader))
+         << '\n'
          << "term         " << status.term << ", epoch " << status.epoch << '\n'
          << "incarnation  " << (status.incarnation ? status.incarnation.hex() : "none") << '\n'
          << "committed    up to " << status.commit_index << '\n'
-         << "quorum       " << (status.quorum ? "yes" : "no") << '\n'
+         << "quorum       " << judged(status.quorum, status.quorum ? "yes" : "no") << '\n'
          << "size         " << status.size << '\n'
          << "members      " << status.members.size() << '\n';
     if (!status.beacon_problem.empty()) text << "beacon       " << status.beacon_problem << '\n';
@@ -188,14 +196,15 @@ std::vector<Json> describe_members(const InspectedStatus& inspected) {
     return all;
 }
 
-std::string readable_members(const InspectedStatus& inspected) {
+std::string readable_members(const InspectedStatus& inspected, const Screen& screen) {
     if (inspected.status.members.empty()) return "none: this member is in no incarnation\n";
     std::ostringstream text;
     for (const MemberInfo& member : inspected.status.members) {
         text << member.id.hex() << "  " << member.name << "  " << to_string(member.role)
              << (member.voter ? ", voter" : "")
-             << (member.id == inspected.status.leader ? ", leader" : "")
-             << (member.alive ? "" : ", silent")
+             << (member.id == inspected.status.leader ? ", " + screen.paint(Colour::green, "leader")
+                                                      : "")
+             << (member.alive ? "" : ", " + screen.paint(Colour::red, "silent"))
              << (member.endpoint.empty() ? "" : "  " + member.endpoint) << '\n';
     }
     return text.str();

@@ -5,6 +5,7 @@
 
 #include "event_output.h"
 #include "quorate/inspector.h"
+#include "screen.h"
 
 namespace quorate::apps {
 
@@ -14,11 +15,11 @@ std::string readable_groups(const std::vector<FoundGroup>& groups, const Inspect
 
 /// `status`: everything, as the reply to a member's own `status` has it, and who answered.
 Json describe_status(const InspectedStatus& inspected);
-std::string readable_status(const InspectedStatus& inspected);
+std::string readable_status(const InspectedStatus& inspected, const Screen& screen = {});
 
 /// `members`: one object each, and a table.
 std::vector<Json> describe_members(const InspectedStatus& inspected);
-std::string readable_members(const InspectedStatus& inspected);
+std::string readable_members(const InspectedStatus& inspected, const Screen& screen = {});
 
 /// `elections`: one object each, oldest first, and a paragraph each.
 std::vector<Json> describe_elections(const InspectedElections& inspected);
