@@ -6,8 +6,10 @@ list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
 include(reading.cmake)
 list(REMOVE_ITEM sources ${reading})
 
+add_subdirectory(page)
+
 add_library(quorate_apps STATIC ${sources})
-target_link_libraries(quorate_apps PUBLIC quorate_reading quorate::observe quorate_bench PRIVATE quorate_flags)
+target_link_libraries(quorate_apps PUBLIC quorate_reading quorate_live_page quorate::observe quorate_bench PRIVATE quorate_flags)
 
 add_executable(quorate_cli main.cpp)
 set_target_properties(quorate_cli PROPERTIES OUTPUT_NAME quorate)

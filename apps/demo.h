@@ -7,11 +7,16 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "event_output.h"
 #include "line_io.h"
+#include "page/server.h"
+#include "page/watch.h"
+#include "screen.h"
 
 namespace quorate::apps {
 
@@ -73,12 +78,27 @@ struct NotSeen {
     std::string sentence;
 };
 
+/// The page that a story is told on.
+struct DemoPage {
+    page::Board board;
+    std::unique_ptr<page::Server> server;
+    std::optional<page::Watch> watch;  ///< from when the first member runs
+    Duration pause{};                  ///< after each sentence, for people to read it
+    Json sentences = Json::array();
+};
+
 /// One thread; nothing here waits longer than it says.
 class DemoStage {
 public:
     /// `signals` is a signalfd for what should end the demo. `raw`: instead of the story, every
-    /// member's events go to standard output, as they come.
-    DemoStage(std::size_t size, int signals, bool raw);
+    /// member's events go to standard output, as they come. `page`: null, or it outlives this.
+    DemoStage(std::size_t size, int signals, bool raw, DemoPage* page);
+
+    bool has_page() const { return page_ != nullptr; }
+    /// Says where the page is, if there is one, and waits some time for a browser to show it.
+    void await_audience();
+    /// Lets the page, if there is one, show the group of the member that listens there.
+    void show_group_at(const std::string& endpoint);
 
     /// How many members the group is to have.
     std::size_t size() const { return size_; }
@@ -91,8 +111,9 @@ public:
     /// Begins a step of the story, under this heading; returns who takes part.
     Crowd step(const std::string& heading);
     /// Adds to the story what has happened in this step by now.
-    void tell(std::string text);
-    void write(const std::string& text);
+    void tell(const std::string& text, Colour colour = Colour::cyan);
+    /// A paragraph beside the story; an empty one is an empty line.
+    void say(const std::string& text);
     /// Waits until all was written, for up to 1 s. Returns why it can't be, as errno has it, or 0.
     int finish();
 
@@ -108,13 +129,17 @@ public:
     void await_replies(const Crowd& crowd);
 
 private:
+    void write(const std::string& text);
     void wait();
+    void wait_for(Duration time, const std::function<bool()>& is_over);
+    void show_story(bool has_ended);
     NotSeen not_seen(const std::string& why) const;
 
     const std::size_t size_;
     const int signals_;
     const bool raw_;
-    const std::int64_t begin_ns_ = demo_now_ns();
+    DemoPage* const page_;
+    std::int64_t begin_ns_ = demo_now_ns();
     const std::vector<std::string> group_;  ///< the options that all members share
     LineWriter output_{1};
     std::map<std::string, DemoMember> cast_;

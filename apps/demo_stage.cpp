@@ -9,6 +9,8 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstring>
+#include <iostream>
 #include <random>
 
 namespace quorate::apps {
@@ -17,6 +19,7 @@ namespace {
 
 constexpr std::int64_t longest_step_ns = 15'000'000'000;
 constexpr std::int64_t until_asked_again_ns = 50'000'000;
+constexpr Duration until_played_anyway = std::chrono::seconds(30);
 /// What is awaited may depend on the time as well as on what the members say.
 constexpr int longest_wait_ms = 25;
 
@@ -45,10 +48,11 @@ std::string last_of(const DemoMember& member) {
 }  // namespace
 
 // The group has a name and a port of its own, so that two demos at the same time don't meet.
-DemoStage::DemoStage(std::size_t size, int signals, bool raw)
+DemoStage::DemoStage(std::size_t size, int signals, bool raw, DemoPage* page)
     : size_(size),
       signals_(signals),
       raw_(raw),
+      page_(page),
       group_({"--group", "demo." + std::to_string(std::random_device{}() % 100000), "--beacon",
               "127.255.255.255:" + unused_port(), "--size", std::to_string(size), "--vote", "ask",
               "--clock", "monotonic"}) {}
@@ -124,21 +128,56 @@ NotSeen DemoStage::not_seen(const std::string& why) const {
     return {"the step \"" + step_ + "\" was not seen: " + why};
 }
 
-void DemoStage::tell(std::string text) {
-    constexpr std::size_t columns = 100;
-    char front[32];
-    std::snprintf(front, sizeof front, "%6lld ms  %-10s ",
-                  static_cast<long long>((demo_now_ns() - begin_ns_) / 1'000'000), step_.c_str());
-    std::string entry = front;
-    const std::size_t margin = entry.size();
-    while (margin + text.size() > columns) {
-        std::size_t end = text.rfind(' ', columns - margin);
-        // A number stays with its unit.
-        if (text.compare(end, 3, " ms") == 0) end = text.rfind(' ', end - 1);
-        entry += text.substr(0, end) + '\n' + std::string(margin, ' ');
-        text.erase(0, end + 1);
+void DemoStage::await_audience() {
+    if (!has_page()) return;
+    show_story(false);
+    // With --json the standard output has events alone.
+    if (raw_) std::cerr << page_->server->url() << '\n';
+    write(page_->server->url() + '\n');
+    say("Open this in a browser. The story begins when you do, or in 30 s.");
+    say("");
+    wait_for(until_played_anyway, [this] { return page_->board.was_read(); });
+    begin_ns_ = demo_now_ns();
+}
+
+void DemoStage::show_group_at(const std::string& endpoint) {
+    if (has_page()) page_->watch.emplace(InspectorOptions{.endpoint = endpoint}, page_->board);
+}
+
+void DemoStage::show_story(bool has_ended) {
+    page_->board.show("story",
+                      {{"story", {{"sentences", page_->sentences}, {"ended", has_ended}}}});
+}
+
+void DemoStage::tell(const std::string& text, Colour colour) {
+    const Screen screen = Screen::of(STDOUT_FILENO);  // a window may be resized meanwhile
+    char time[32];
+    std::snprintf(time, sizeof time, "%6lld ms",
+                  static_cast<long long>((demo_now_ns() - begin_ns_) / 1'000'000));
+    constexpr std::size_t step_columns = 11;
+    std::string entry = screen.paint(Colour::faint, time) + "  " + screen.paint(colour, step_);
+    // A narrow terminal has no room for the text beside its heading.
+    if (screen.columns < 60) {
+        entry += "\n  " + screen.wrap(text, 2);
+    } else {
+        entry += std::string(step_columns - step_.size(), ' ') +
+                 screen.wrap(text, std::strlen(time) + 2 + step_columns);
     }
-    write(entry + text + '\n');
+    write(entry);
+    if (!has_page()) return;
+    page_->sentences.push_back({{"step", step_}, {"text", text}});
+    // Once all have left, a page without members is no alarm.
+    show_story(members().empty());
+    wait_for(page_->pause, [] { return false; });
+}
+
+void DemoStage::say(const std::string& text) {
+    write(Screen::of(STDOUT_FILENO).wrap(text));
+}
+
+void DemoStage::wait_for(Duration time, const std::function<bool()>& is_over) {
+    const std::int64_t until_ns = demo_now_ns() + time.count();
+    while (demo_now_ns() < until_ns && !is_over()) wait();
 }
 
 void DemoStage::write(const std::string& text) {

@@ -76,12 +76,15 @@ Leader await_leader(DemoStage& stage) {
 
 void start(DemoStage& stage) {
     const std::string count = std::to_string(stage.size());
-    stage.write("A group of " + count +
-                " members, each a process of its own, forms on this machine. "
-                "There is no server.\nThe first column is the time since the start.\n\n");
+    stage.await_audience();
+    stage.say("A group of " + count +
+              " members, each a process of its own, forms on this machine. There is no server.");
+    stage.say("The first column is the time since the start.");
+    stage.say("");
     stage.step("start");
     // The others are told where the first one is.
-    stage.hear({&stage.start(member_names[0])}, {{"event", "started"}});
+    const Events first = stage.hear({&stage.start(member_names[0])}, {{"event", "started"}});
+    stage.show_group_at(first[0].at("endpoint"));
     for (std::size_t i = 1; i < stage.size(); ++i) stage.start(member_names[i]);
     const Events told = stage.hear(stage.members(), {{"event", "started"}});
     const std::string group = told[0].at("group");
@@ -104,7 +107,8 @@ void found_and_elect(DemoStage& stage) {
     stage.step("election");
     const Leader leader = await_leader(stage);
     stage.tell("They elect " + leader.name + " in term " + leader.term + "; " +
-               milliseconds(leader.known_ns - last(joined)) + " later all know it.");
+                   milliseconds(leader.known_ns - last(joined)) + " later all know it.",
+               Colour::green);
 }
 
 void speak_to_all(DemoStage& stage) {
@@ -152,6 +156,19 @@ void speak_in_order(DemoStage& stage) {
     });
     stage.tell("All speak at once, in ordered messages, and all hear them in the same order: " +
                list_names(heard_by(*members[0])) + ".");
+}
+
+/// Only a page has a tree to show.
+void keep_data(DemoStage& stage) {
+    const Crowd members = stage.step("registry");
+    stage.ask({members[0]}, "create --parents /feeder/setpoint 0.97");
+    stage.ask({members[0]}, "create --parents /feeder/breakers/7 closed");
+    stage.ask({members[0]}, "create /on-duty");
+    for (DemoMember* member : members) member->command("announce /on-duty/" + member->name());
+    stage.await_replies(members);
+    stage.tell(members[0]->name() +
+               " writes a setpoint into the registry, and each keeps a node there for as long as "
+               "it is in.");
 }
 
 /// The first member asks; some vote no, and then others yes. Waits until all know that the outcome
@@ -209,18 +226,19 @@ std::string kill_leader(DemoStage& stage) {
     DemoMember& victim = stage.member(await_leader(stage).name);
     const std::int64_t killed_ns = demo_now_ns();
     victim.kill();
-    stage.tell(victim.name() + ", the leader, is killed with SIGKILL.");
+    stage.tell(victim.name() + ", the leader, is killed with SIGKILL.", Colour::red);
     stage.await({&victim}, "its process ends by signal 9",
                 [](const DemoMember& member) { return member.end() == "signal 9"; });
 
     const Crowd survivors = stage.step("fail-over");
     const Leader next = await_leader(stage);
     stage.tell(next.name + " leads in term " + next.term + "; all survivors know it " +
-               milliseconds(next.known_ns - killed_ns) + " after the kill.");
+                   milliseconds(next.known_ns - killed_ns) + " after the kill.",
+               Colour::green);
 
     stage.step("eviction");
     stage.hear(survivors, {{"event", "member_left"}, {"name", victim.name()}, {"reason", "lost"}});
-    stage.tell(victim.name() + " is struck off the list of members, as lost.");
+    stage.tell(victim.name() + " is struck off the list of members, as lost.", Colour::yellow);
     return victim.name();
 }
 
@@ -240,7 +258,9 @@ void bring_back(DemoStage& stage, const std::string& name) {
     const std::string leader = await_leader(stage).name;
     const std::int64_t joined_ns = last(stage.hear({&back}, {{"event", "joined"}}));
     stage.tell(name + " is started again: a new process, with a new identity under the old name. " +
-               milliseconds(joined_ns - again_ns) + " later it is in and follows " + leader + ".");
+                   milliseconds(joined_ns - again_ns) + " later it is in and follows " + leader +
+                   ".",
+               Colour::green);
 
     const Crowd members = stage.step("order");
     stage.ask({&back}, "send-ordered back again");
@@ -255,7 +275,8 @@ void leave(DemoStage& stage) {
     stage.await(members, "every process ends with exit code 0",
                 [](const DemoMember& member) { return member.end() == "exit code 0"; });
     stage.tell("All leave the group; every process ends with exit code 0.");
-    stage.write("\nEvery step was seen to happen.\n");
+    stage.say("");
+    stage.say("Every step was seen to happen.");
 }
 
 }  // namespace
@@ -266,6 +287,7 @@ void tell_story(DemoStage& stage) {
     speak_to_all(stage);
     speak_to_leader(stage);
     speak_in_order(stage);
+    if (stage.has_page()) keep_data(stage);
     vote_by_majority(stage);
     act_together(stage);
     const std::string killed = kill_leader(stage);

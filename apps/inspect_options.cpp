@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <boost/program_options.hpp>
 #include <charconv>
+#include <utility>
 
 #include "command_line.h"
 #include "encoding.h"
 #include "manual.h"
 #include "option_values.h"
+#include "page/server.h"
 #include "registry_tool.h"
 #include "security_options.h"
 
@@ -32,9 +34,15 @@ OptionGroups inspect_options(const std::string& name) {
         ("connect", po::value<std::string>(), of_all ? "the same as --seed" : "the member's endpoint, tcp://HOST:PORT")
         ("group", po::value<std::string>(), of_all ? "that group alone, as TYPE.INSTANCE (default: all)" :
          "the group, as TYPE.INSTANCE; without --connect, a member of it is looked for\n(default: the oldest at the endpoint)")
-        ("listen", po::value<std::string>(), "where to hear the answer; the member must reach it\n(default: this machine's address towards the member)")
-        ("timeout-ms", text("2000"), "how long to wait for an answer, 1 to 600000")
-        ("json", po::bool_switch(), "JSON objects, one a line");
+        ("timeout-ms", text("2000"), "how long to wait for an answer, 1 to 600000");
+    if (name == "page") {
+        all.add("The page").add_options()
+            ("listen", text(page::default_address), "where it is served, HOST:PORT; port 0 picks one");
+    } else {
+        options.add_options()
+            ("listen", po::value<std::string>(), "where to hear the answer; the member must reach it\n(default: this machine's address towards the member)")
+            ("json", po::bool_switch(), "JSON objects, one a line");
+    }
     // clang-format on
     if (name == "watch" || name == "registry") {
         options.add_options()("interval-ms", text("200"), "between two looks, 50 to 600000");
@@ -210,7 +218,7 @@ InspectCommandOptions check_any(const po::variables_map& map) {
     take_where_to_look(map, options.inspector);
     options.inspector.timeout = milliseconds_in(map, "timeout-ms", 1);
     if (map.count("interval-ms") > 0) options.interval = milliseconds_in(map, "interval-ms", 50);
-    options.json = map["json"].as<bool>();
+    options.json = map.count("json") > 0 && map["json"].as<bool>();
     if (map.count("output") > 0) check_registry(map, options);
     if (auto problem = load_security(map, options.inspector.security)) throw Unusable{*problem};
     return options;
@@ -221,6 +229,13 @@ InspectCommandOptions check(const po::variables_map& map) {
     return check_any(map);
 }
 
+/// Its --listen is for browsers. It asks many members, and hears each at a port of its own.
+InspectCommandOptions check_page(const po::variables_map& map) {
+    InspectCommandOptions options = check(map);
+    options.page_address = std::exchange(options.inspector.listen, "");
+    return options;
+}
+
 }  // namespace
 
 std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
@@ -228,6 +243,8 @@ std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
     const po::options_description described = inspect_options(name).together();
     if (name == "groups")
         return parse_options<InspectCommandOptions>(arguments, described, check_any);
+    if (name == "page")
+        return parse_options<InspectCommandOptions>(arguments, described, check_page);
     if (name != "registry")
         return parse_options<InspectCommandOptions>(arguments, described, check);
     Arguments options = arguments;
@@ -276,6 +293,15 @@ Manual groups_manual() {
                 "beacon, for which it needs no keys, and asks the seeds if there are any.\n",
             .options = inspect_options("groups"),
             .ends_with = {exit_ok, exit_usage, exit_no_answer, exit_output}};
+}
+
+Manual page_manual() {
+    Manual manual = manual_of_question("page");
+    manual.about =
+        "Serves a live page of a group at /, and what it shows as JSON at /data, until\n"
+        "a signal ends it. It says its address on standard output. It only reads, and\n"
+        "goes on with the other members when one dies.\n";
+    return manual;
 }
 
 Manual registry_manual() {

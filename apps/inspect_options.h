@@ -1,4 +1,5 @@
-// The options of `quorate status`, `members`, `watch`, `elections`, `registry` and `groups`.
+// The options of `quorate status`, `members`, `watch`, `elections`, `page`, `registry` and
+// `groups`.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +21,7 @@ struct InspectCommandOptions {
     InspectorOptions inspector;
     Duration interval{};  ///< watch: between two looks
     bool json = false;
+    std::string page_address = {};  ///< page: where it is served
     // registry
     std::vector<std::string> words = {};  ///< what to do, the path, and the data
     std::int64_t version = any_version;

@@ -19,6 +19,7 @@ constexpr Subcommand subcommand_table[] = {
      watch_manual},
     {"elections", "ask a running member for the elections it saw: why, who voted how, how long",
      elections_command, elections_manual},
+    {"page", "serve a live page of a running group, for a browser", page_command, page_manual},
     {"registry", "read and change the named data that a running member's group holds",
      registry_command, registry_manual},
     {"serve", "serve ZooKeeper's clients in place of a server of its own", serve_command,

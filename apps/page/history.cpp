@@ -1,0 +1,243 @@
+#include "history.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "text.h"
+
+namespace quorate::apps::page {
+
+namespace {
+
+/// Of votes, and of actions.
+constexpr std::size_t shown_polls = 16;
+constexpr std::int64_t worrying_ms = 600'000;
+constexpr std::int64_t ns_per_ms = 1'000'000;
+
+std::int64_t in_us(Duration duration) {
+    return duration.count() / 1000;
+}
+
+std::string why_elected(const ElectionRecord& election) {
+    const std::string before =
+        election.previous_leader ? name_of(election.previous_leader_name, election.previous_leader)
+                                 : "the leader";
+    if (election.outcome == ElectionOutcome::given_up) return "the group was given up";
+    switch (election.trigger) {
+        case ElectionTrigger::timeout:
+            return before + " was not heard";
+        case ElectionTrigger::leader_dead:
+            return before + " was gone";
+        case ElectionTrigger::transfer:
+            return before + " handed on";
+        case ElectionTrigger::founding:
+            return "the group was founded";
+        case ElectionTrigger::unknown:
+            break;
+    }
+    return "nobody who is here saw why";
+}
+
+Json describe_election(const ElectionRecord& election) {
+    const MemberId of = election.leader ? election.leader : election.previous_leader;
+    return {{"key", of.hex() + '-' + std::to_string(election.term) + (election.leader ? "" : "-")},
+            {"term", election.term},
+            {"outcome", to_string(election.outcome)},
+            {"leader", id_or_null(election.leader)},
+            {"leader_name", election.leader ? name_of(election.leader_name, election.leader) : ""},
+            {"trigger", to_string(election.trigger)},
+            {"why", why_elected(election)},
+            {"began_ms", election.began_ns / ns_per_ms},
+            {"took_us", in_us(election.took)}};
+}
+
+Json describe_poll(const PollRecord& poll) {
+    std::vector<PollBallot> sorted = poll.ballots;
+    std::ranges::sort(sorted, {}, &PollBallot::voter_name);
+    Json ballots = Json::array();
+    for (const PollBallot& ballot : sorted) {
+        ballots.push_back({{"name", name_of(ballot.voter_name, ballot.voter)},
+                           {"answer", to_string(ballot.answer)}});
+    }
+    return {{"poll", poll.poll.hex()},
+            {"topic", as_text(poll.topic) + (poll.topic_bytes > poll.topic.size() ? "…" : "")},
+            {"requester", name_of(poll.requester_name, poll.requester)},
+            {"kind", to_string(poll.kind)},
+            {"opened_ms", poll.opened_ns / ns_per_ms},
+            {"outcome", poll.outcome ? to_string(*poll.outcome) : "open"},
+            {"yes", poll.yes_votes},
+            {"no", poll.no_votes},
+            {"electorate", poll.electorate},
+            {"ballots", std::move(ballots)}};
+}
+
+/// Of two records of one poll, the greater tells more.
+auto progress_of(const PollRecord& poll) {
+    return std::tuple(poll.outcome && poll.outcome != Outcome::lost, poll.outcome.has_value(),
+                      !poll.topic.empty(), poll.yes_votes + poll.no_votes, poll.ballots.size());
+}
+
+/// An action's moment where its clock is like ours, and else when it was asked for.
+std::int64_t moment_ms(const PollRecord& action) {
+    const bool like_ours =
+        action.clock == ActionClock::realtime || action.clock == ActionClock::tai;
+    return (like_ours ? action.at.count() : action.opened_ns) / ns_per_ms;
+}
+
+}  // namespace
+
+ActionFate History::Poll::fate() const {
+    for (const ActionFate fate :
+         {ActionFate::missed, ActionFate::done, ActionFate::cancelled, ActionFate::armed}) {
+        const auto has_it = [fate](const auto& part) { return part.second.fate == fate; };
+        if (std::ranges::any_of(parts, has_it)) return fate;
+    }
+    return ActionFate::none;
+}
+
+void History::take(const InspectedElections& told) {
+    for (const ElectionRecord& record : told.elections) {
+        if (record.outcome == ElectionOutcome::kept) continue;
+        const int worth =
+            1 + (record.trigger != ElectionTrigger::unknown ? 2 : 0) + (record.leader == told.id);
+        Election& known = elections_[{record.leader ? record.leader : record.previous_leader,
+                                      record.term, record.outcome}];
+        if (worth > known.worth) known = {record, worth};
+    }
+    while (elections_.size() > kept_elections) {
+        elections_.erase(std::ranges::min_element(
+            elections_, {}, [](const auto& each) { return each.second.record.began_ns; }));
+    }
+    ++version_;
+}
+
+void History::take(const InspectedPolls& told, bool is_latest) {
+    std::vector<std::pair<PollId, ActionFate>> agreed;
+    for (const PollRecord& record : told.polls) {
+        const auto [at, is_new] = polls_.try_emplace(record.poll, Poll{record, {}});
+        Poll& known = at->second;
+        if (progress_of(record) > progress_of(known.record) ||
+            (is_latest && !known.record.outcome)) {
+            known.record = record;
+        }
+        if (record.subject != Subject::action) continue;
+        known.parts[told.id] = {name_of(told.name, told.id), !record.outcome, record.fate,
+                                record.lateness, as_text(record.reason)};
+        if (record.outcome == Outcome::yes) agreed.emplace_back(record.poll, record.fate);
+    }
+    if (is_latest) {
+        if (std::exchange(agreed_, agreed) != agreed) ++actions_version_;
+        // What was under way, and is not known to the group any more, has ended with its members.
+        for (auto& [id, known] : polls_) {
+            if (std::ranges::count(told.polls, id, &PollRecord::poll) > 0) continue;
+            if (!known.record.outcome) known.record.outcome = Outcome::lost;
+            std::erase_if(known.parts, [](const auto& part) {
+                return part.second.open || part.second.fate == ActionFate::armed;
+            });
+        }
+    }
+    for (const Subject subject : {Subject::value, Subject::action}) {
+        const std::vector<const Poll*> all = polls_about(subject);
+        for (std::size_t i = shown_polls; i < all.size(); ++i) {
+            polls_.erase(PollId(all[i]->record.poll));
+        }
+    }
+    ++version_;
+}
+
+bool History::awaits(MemberId member) const {
+    return std::ranges::any_of(polls_, [member](const auto& each) {
+        const Poll& poll = each.second;
+        const auto part = poll.parts.find(member);
+        if (part == poll.parts.end()) return false;
+        if (part->second.open) return poll.record.outcome == Outcome::yes;
+        return part->second.fate == ActionFate::armed && poll.fate() != ActionFate::armed;
+    });
+}
+
+std::vector<const History::Poll*> History::polls_about(Subject subject) const {
+    std::vector<const Poll*> all;
+    for (const auto& [id, poll] : polls_) {
+        if (poll.record.subject == subject) all.push_back(&poll);
+    }
+    std::ranges::sort(all, std::greater(), [](const Poll* poll) {
+        // What is still to come stays in sight.
+        const bool under_way = !poll->record.outcome || poll->fate() == ActionFate::armed;
+        return std::tuple(under_way, poll->record.opened_ns, poll->record.number);
+    });
+    return all;
+}
+
+std::vector<const ElectionRecord*> History::elections() const {
+    std::vector<const ElectionRecord*> all;
+    all.reserve(elections_.size());
+    for (const auto& [key, election] : elections_) all.push_back(&election.record);
+    std::ranges::sort(all, std::greater(), [](const ElectionRecord* record) {
+        return std::pair(record->began_ns, record->term);
+    });
+    return all;
+}
+
+Json History::describe() const {
+    Json all{{"elections", Json::array()}, {"votes", Json::array()}, {"actions", Json::array()}};
+    for (const ElectionRecord* election : elections()) {
+        all["elections"].push_back(describe_election(*election));
+    }
+    for (const Poll* vote : polls_about(Subject::value)) {
+        all["votes"].push_back(describe_poll(vote->record));
+    }
+    for (const Poll* poll : polls_about(Subject::action)) {
+        Json action = describe_poll(poll->record);
+        action["state"] = to_string(poll->fate());
+        action["tolerance_us"] = in_us(poll->record.tolerance);
+        action["members"] = Json::array();
+        for (const auto& [id, part] : poll->parts) {
+            if (part.fate == ActionFate::none) continue;
+            action["members"].push_back(
+                {{"id", id.hex()},
+                 {"name", part.name},
+                 {"fate", to_string(part.fate)},
+                 {"lateness_us", part.lateness ? Json(in_us(*part.lateness)) : Json()},
+                 {"reason", part.reason}});
+        }
+        all["actions"].push_back(std::move(action));
+    }
+    return all;
+}
+
+std::vector<std::string> History::worries(std::int64_t now_ms) const {
+    std::vector<std::string> sentences;
+    const auto unheard = std::ranges::count_if(elections_, [now_ms](const auto& each) {
+        const ElectionRecord& election = each.second.record;
+        return election.trigger == ElectionTrigger::timeout &&
+               election.began_ns / ns_per_ms > now_ms - worrying_ms;
+    });
+    if (unheard >= 3) {
+        sentences.push_back("The leader was not heard " + std::to_string(unheard) +
+                            " times in ten minutes: the network or a machine is overloaded.");
+    }
+    // The latest action that has ended tells how things are.
+    for (const Poll* poll : polls_about(Subject::action)) {
+        if (!poll->record.outcome || poll->fate() == ActionFate::armed) continue;
+        if (moment_ms(poll->record) < now_ms - worrying_ms) break;
+        const std::string topic = '"' + as_text(poll->record.topic, 40) + '"';
+        std::vector<std::string> late;
+        for (const auto& [id, part] : poll->parts) {
+            if (part.fate == ActionFate::missed) late.push_back(part.name);
+        }
+        if (!late.empty()) sentences.push_back(some_of(late) + " missed " + topic + '.');
+        std::vector<std::string> off;
+        for (const PollBallot& ballot : poll->record.ballots) {
+            if (ballot.answer != PollAnswer::unsynchronised) continue;
+            off.push_back(name_of(ballot.voter_name, ballot.voter));
+        }
+        if (!off.empty()) {
+            sentences.push_back("The clock is not exact enough for " + topic + " at " +
+                                some_of(off) + '.');
+        }
+        break;
+    }
+    return sentences;
+}
+
+}  // namespace quorate::apps::page

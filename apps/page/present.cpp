@@ -1,0 +1,301 @@
+#include "present.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include "text.h"
+
+namespace quorate::apps::page {
+
+namespace {
+
+/// A lease is short: what its holder said earlier than this tells nothing.
+constexpr Duration lease_is_known = std::chrono::milliseconds(500);
+constexpr std::size_t longest_sentence = 400;
+
+/// What is wrong, the worst first.
+class Findings {
+public:
+    /// The group can't do its work. The first headline stands.
+    void critical(const char* headline, const std::string& sentence) {
+        add("critical", headline, sentence);
+    }
+    /// After all that is critical.
+    void warning(const std::string& sentence) { add("warning", "Needs attention", sentence); }
+    void add(const char* severity, const char* headline, const std::string& sentence) {
+        if (all_.empty()) {
+            health_ = severity;
+            headline_ = headline;
+        }
+        all_.push_back({{"severity", severity}, {"text", sentence}});
+    }
+    void write(Json& now) const {
+        now["health"] = health_;
+        now["headline"] = headline_;
+        now["problems"] = all_;
+    }
+
+private:
+    const char* health_ = "good";
+    const char* headline_ = "All is well";
+    Json all_ = Json::array();
+};
+
+/// The group as its best-informed member sees it, and what the others have answered.
+struct View {
+    const std::vector<Sighting>& sightings;
+    const GroupStatus& status;
+
+    bool is_formed() const { return status.state != State::outside; }
+    bool is_coordinated() const { return !is_formed() || static_cast<bool>(status.incarnation); }
+    const Sighting* answer_of(MemberId id) const {
+        const auto found = std::ranges::find_if(sightings, [id](const Sighting& each) {
+            return each.told && each.told->status.id == id;
+        });
+        return found == sightings.end() ? nullptr : &*found;
+    }
+    /// Empty: it answers, or wasn't asked.
+    std::string why_no_answer(const MemberInfo& member) const {
+        const auto at = std::ranges::find(sightings, member.endpoint, &Sighting::endpoint);
+        return at == sightings.end() || answer_of(member.id) != nullptr ? "" : at->why_not;
+    }
+    /// Before there is a group: those that wait for it.
+    std::vector<MemberInfo> members() const {
+        if (is_formed()) return status.members;
+        std::vector<MemberInfo> waiting;
+        for (const Sighting& each : sightings) {
+            if (!each.told || answer_of(each.told->status.id) != &each) continue;
+            waiting.push_back({.id = each.told->status.id,
+                               .name = each.told->name,
+                               .endpoint = each.told->status.endpoint});
+        }
+        return waiting;
+    }
+    /// Null: the leader hasn't said so just now.
+    Json may_act() const {
+        const Sighting* leader = answer_of(status.leader);
+        if (leader == nullptr || leader->age > lease_is_known) return nullptr;
+        return leader->told->status.lease;
+    }
+};
+
+std::string with_verb(const std::vector<std::string>& names, const char* one, const char* several) {
+    return some_of(names) + ' ' + (names.size() == 1 ? one : several);
+}
+
+void find_what_stops_it(const View& view, std::size_t alive, bool was_formed, Findings& findings) {
+    const GroupStatus& status = view.status;
+    const std::string count = std::to_string(alive) + " of " + std::to_string(status.size);
+    if (!view.is_formed()) {
+        return findings.critical(
+            was_formed ? "No quorum" : "No group yet",
+            "Nothing can be decided until more members have found each other: " + count +
+                " answered this page.");
+    }
+    if (!view.is_coordinated()) return;
+    if (!status.quorum) {
+        findings.critical("No quorum", "Too few voters hear each other: nothing can be decided.");
+    } else if (!status.leader) {
+        findings.critical("No leader", "An election is under way.");
+    }
+    std::vector<std::string> apart;
+    for (const Sighting& each : view.sightings) {
+        if (!each.told || !each.told->status.quorum) continue;
+        if (each.told->status.incarnation == status.incarnation) continue;
+        apart.push_back(as_text(each.told->name));
+    }
+    if (!apart.empty()) {
+        findings.critical("Split in two", with_verb(apart, "is", "are") +
+                                              " in another group of the same name, which decides "
+                                              "by itself.");
+    }
+}
+
+void find_who_is_amiss(const View& view, const std::vector<Present::Gone>& gone,
+                       std::size_t missing, Findings& findings) {
+    std::vector<std::string> names;
+    names.reserve(gone.size());
+    for (const Present::Gone& each : gone) names.push_back(as_text(each.member.name));
+    if (!names.empty()) findings.warning(with_verb(names, "is gone.", "are gone."));
+    if (view.is_formed() && missing > gone.size()) {
+        const std::size_t unnamed = missing - gone.size();
+        findings.warning(std::to_string(unnamed) + (gone.empty() ? "" : " more") + " of " +
+                         std::to_string(view.status.size) + " members " +
+                         (unnamed == 1 ? "is" : "are") + " missing.");
+    }
+    std::vector<std::string> silent;
+    std::vector<std::string> unreachable;
+    std::string why;
+    for (const MemberInfo& member : view.status.members) {
+        if (!member.alive) {
+            silent.push_back(as_text(member.name));
+        } else if (const std::string its = view.why_no_answer(member); !its.empty()) {
+            unreachable.push_back(as_text(member.name));
+            why = as_text(its, longest_sentence);
+        }
+    }
+    if (!silent.empty()) {
+        findings.warning(with_verb(silent, "is", "are") + " not heard by the group.");
+    }
+    if (!unreachable.empty()) {
+        findings.warning(with_verb(unreachable, "doesn't", "don't") + " answer this page (" + why +
+                         ").");
+    }
+}
+
+void find_what_members_say(const View& view, Findings& findings) {
+    std::vector<std::string> outside;
+    std::vector<std::string> full;
+    std::map<std::string, std::vector<std::string>> beacons;
+    std::set<MemberId> seen;
+    for (const Sighting& each : view.sightings) {
+        if (!each.told || !seen.insert(each.told->status.id).second) continue;
+        const GroupStatus& its = each.told->status;
+        if (view.is_formed() && its.state == State::outside) {
+            outside.push_back(as_text(each.told->name));
+        }
+        if (its.disk_full) full.push_back(as_text(each.told->name));
+        if (!its.beacon_problem.empty()) {
+            beacons[its.beacon_problem].push_back(as_text(each.told->name));
+        }
+    }
+    if (!outside.empty()) {
+        findings.warning(with_verb(outside, "runs, but is", "run, but are") + " not in the group.");
+    }
+    if (!full.empty()) {
+        findings.warning(
+            with_verb(full, "has a full disk, and takes", "have full disks, and take") +
+            " no part in decisions.");
+    }
+    for (const auto& [problem, names] : beacons) {
+        findings.warning("The beacon of " + some_of(names) + " doesn't work (" +
+                         as_text(problem, longest_sentence) + ").");
+    }
+}
+
+void find_what_is_at_risk(const View& view, Findings& findings) {
+    const GroupStatus& status = view.status;
+    if (!status.quorum || !status.leader) return;
+    // One or two members never have one to spare.
+    if (status.may_fail == 0 && status.size > 2) {
+        findings.warning("One more failure can stop the group.");
+    }
+    if (view.may_act() == false) findings.warning("The leader has no lease, and may not act.");
+}
+
+Json describe_member(const MemberInfo& member, const char* condition, bool leads) {
+    Json properties = Json::array();
+    for (const Property& each : member.properties) {
+        properties.push_back({{"name", as_text(each.name)}, {"value", as_text(each.value)}});
+    }
+    return {{"id", member.id.hex()},
+            {"name", as_text(member.name)},
+            {"endpoint", as_text(member.endpoint)},
+            {"role", to_string(member.role)},
+            {"voter", member.voter},
+            {"leader", leads},
+            {"condition", condition},
+            {"properties", std::move(properties)}};
+}
+
+}  // namespace
+
+const Sighting* best_of(const std::vector<Sighting>& sightings, bool with_data) {
+    const auto worth = [](const Sighting& each) {
+        const GroupStatus& status = each.told->status;
+        return std::tuple(status.state != State::outside, status.quorum, status.epoch, status.term,
+                          status.state == State::leader, static_cast<bool>(status.leader),
+                          status.members.size());
+    };
+    const Sighting* best = nullptr;
+    for (const Sighting& each : sightings) {
+        if (!each.told || (best != nullptr && worth(each) <= worth(*best))) continue;
+        const GroupStatus& status = each.told->status;
+        const auto self = std::ranges::find(status.members, status.id, &MemberInfo::id);
+        if (!with_data || self == status.members.end() || self->role != Role::witness) best = &each;
+    }
+    return best;
+}
+
+void Present::remember(const std::vector<MemberInfo>& members, std::size_t missing,
+                       std::int64_t now_ms) {
+    for (const MemberInfo& before : members_) {
+        if (before.role == Role::observer) continue;
+        if (std::ranges::count(members, before.id, &MemberInfo::id) > 0) continue;
+        gone_.push_back({before, now_ms});
+    }
+    std::erase_if(gone_, [&members](const Gone& each) {
+        return std::ranges::count(members, each.member.name, &MemberInfo::name) > 0;
+    });
+    while (gone_.size() > missing) gone_.erase(gone_.begin());
+    members_ = members;
+}
+
+Json Present::describe(const std::string& group, const std::vector<Sighting>& sightings,
+                       const std::vector<std::string>& worries, std::int64_t now_ms) {
+    const Sighting* best = best_of(sightings);
+    // In whole seconds, so that a calm group's data change once a second.
+    Json now{{"updated_ms", now_ms / 1000 * 1000},
+             {"group", as_text(group)},
+             {"live", best != nullptr},
+             {"leader", nullptr}};
+    Findings findings;
+    Json members = Json::array();
+    if (best == nullptr) {
+        if (sightings.empty() || (members_.empty() && sightings.front().why_not.empty())) {
+            findings.add("unknown", "Looking for the group", "Nobody has answered yet.");
+        } else {
+            findings.critical("Nobody answers",
+                              "The group is down, or can't be reached from here. The page goes on "
+                              "asking, and what it shows is old.");
+            const std::string& why = sightings.front().why_not;
+            if (!why.empty()) findings.critical("", as_text(why, longest_sentence));
+        }
+        for (const MemberInfo& each : members_) {
+            members.push_back(describe_member(each, "unknown", false));
+        }
+    } else {
+        const View view{sightings, best->told->status};
+        const GroupStatus& status = view.status;
+        const std::vector<MemberInfo> all = view.members();
+        std::size_t in = 0;
+        std::size_t alive = 0;
+        for (const MemberInfo& each : all) {
+            in += each.role != Role::observer;
+            alive += each.role != Role::observer && each.alive;
+            const bool leads = each.id == status.leader;
+            const char* heard = view.why_no_answer(each).empty() ? "well" : "unreachable";
+            const char* formed = each.alive ? heard : "silent";
+            members.push_back(describe_member(each, view.is_formed() ? formed : "waiting", leads));
+            if (!leads) continue;
+            now["leader"] = {
+                {"id", each.id.hex()}, {"name", as_text(each.name)}, {"may_act", view.may_act()}};
+        }
+        was_formed_ |= view.is_formed();
+        coordinated_ = view.is_coordinated();
+        const std::size_t missing = coordinated_ && in < status.size ? status.size - in : 0;
+        remember(all, missing, now_ms);
+        for (const Gone& each : gone_) {
+            members.push_back(describe_member(each.member, "gone", false));
+            members.back()["gone_ms"] = each.since_ms;
+        }
+        find_what_stops_it(view, alive, was_formed_, findings);
+        find_who_is_amiss(view, gone_, missing, findings);
+        find_what_is_at_risk(view, findings);
+        find_what_members_say(view, findings);
+        for (const std::string& sentence : worries) findings.warning(sentence);
+        now.update({{"term", status.term},
+                    {"epoch", status.epoch},
+                    {"quorum", status.quorum},
+                    {"size", status.size},
+                    {"alive", alive},
+                    {"may_fail", status.may_fail}});
+    }
+    now["coordinated"] = coordinated_;
+    findings.write(now);
+    now["members"] = std::move(members);
+    return now;
+}
+
+}  // namespace quorate::apps::page

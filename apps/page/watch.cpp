@@ -1,0 +1,299 @@
+#include "watch.h"
+
+#include <algorithm>
+#include <condition_variable>
+#include <system_error>
+#include <utility>
+
+#include "../option_words.h"
+#include "excerpt.h"
+
+namespace quorate::apps::page {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Voters are near: the next leader is one of them.
+constexpr Duration near_pace = 100ms;
+constexpr Duration far_pace = 1s;
+constexpr Duration composing_pace = 40ms;
+constexpr Duration history_pace = 200ms;
+/// An answer that is overdue by so much counts as none.
+constexpr Duration overdue = 1s;
+/// Members beyond so many are shown as the others see them.
+constexpr std::size_t most_lookouts = 128;
+
+/// False: it is to stop.
+bool rest(const std::stop_token& stop, Duration time) {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
+    return !stop.stop_requested();
+}
+
+Json registry_of(Json nodes, const Json& problem) {
+    return {{"registry", {{"nodes", std::move(nodes)}, {"problem", problem}}}};
+}
+
+}  // namespace
+
+Watch::Watch(InspectorOptions first, Board& board)
+    : first_(std::move(first)), board_(board), group_(first_.group) {
+    board_.show("registry", registry_of(Json::array(), "Not read yet."));
+    {
+        const Lock lock(mutex_);
+        add_lookout(first_.endpoint);
+    }
+    compose();
+    composer_ = std::jthread([this](const std::stop_token& stop) {
+        while (rest(stop, composing_pace)) compose();
+    });
+}
+
+Watch::~Watch() {
+    composer_ = {};  // from now on the lookouts stay the same
+    for (Lookout& lookout : lookouts_) {
+        lookout.thread.request_stop();
+        lookout.reader.request_stop();
+    }
+}
+
+Result<std::unique_ptr<Inspector>> Watch::open(const std::string& endpoint) {
+    InspectorOptions options = first_;
+    options.endpoint = endpoint;
+    {
+        const Lock lock(mutex_);
+        options.group = group_;
+    }
+    return Inspector::open(options);
+}
+
+/// With the mutex held.
+std::jthread Watch::start(Task task, Lookout& lookout) {
+    try {
+        std::jthread thread([this, task, &lookout](const std::stop_token& stop) {
+            (this->*task)(stop, lookout);
+            const Lock lock(mutex_);
+            --lookout.running;
+        });
+        ++lookout.running;
+        return thread;
+    } catch (const std::system_error&) {
+        lookout.last.why_not = "this machine has no thread left to ask with";
+        return {};
+    }
+}
+
+void Watch::add_lookout(const std::string& endpoint) {
+    Lookout& lookout = lookouts_.emplace_back();
+    lookout.endpoint = lookout.last.endpoint = endpoint;
+    lookout.thread = start(&Watch::keep_lookout, lookout);
+}
+
+Result<InspectedStatus> Watch::ask_status(std::unique_ptr<Inspector>& inspector,
+                                          const std::string& endpoint) {
+    if (!inspector) {
+        auto opened = open(endpoint);
+        if (!opened) return opened.error();
+        inspector = std::move(*opened);
+    }
+    auto answer = inspector->status();
+    if (!answer) return answer;
+    const Lock lock(mutex_);
+    if (group_.empty()) group_ = answer->group;
+    if (answer->group == group_) return answer;
+    return Error{ErrorCode::no_answer, "the member at " + inspector->endpoint() +
+                                           " is in the group " + answer->group + ", not in " +
+                                           group_};
+}
+
+void Watch::keep_lookout(const std::stop_token& stop, Lookout& lookout) {
+    std::unique_ptr<Inspector> inspector;
+    Asked asked;
+    Duration pace{};
+    do {
+        auto answer = ask_status(inspector, lookout.endpoint);
+        std::shared_ptr<const InspectedStatus> told;
+        if (answer) told = std::make_shared<const InspectedStatus>(std::move(*answer));
+        {
+            const Lock lock(mutex_);
+            lookout.last.told = told;
+            lookout.last.why_not = told ? "" : in_options(answer.error().message);
+            if (told) lookout.last.endpoint = inspector->endpoint();
+            lookout.heard_at = Clock::now();
+            pace = lookout.is_near ? near_pace : far_pace;
+        }
+        if (told) {
+            ask_history(*inspector, lookout, told->status, asked);
+        } else {
+            inspector.reset();  // this machine may have another address by now
+            pace = std::max(pace, 3 * near_pace);
+        }
+    } while (rest(stop, pace));
+}
+
+/// Asks for what the status says may have changed, and for nothing else.
+void Watch::ask_history(Inspector& inspector, const Lookout& lookout, const GroupStatus& status,
+                        Asked& asked) {
+    if (asked.member != status.id) asked = {};
+    Lock lock(mutex_);
+    const bool is_new = !asked.member;
+    const bool is_teller = lookout.is_teller;
+    const bool has_elected =
+        lookout.is_near && (asked.leader != status.leader || asked.term != status.term);
+    const std::uint64_t actions_version = history_.actions_version();
+    const bool has_news =
+        (is_teller && (asked.commit_index != status.commit_index || asked.has_armed)) ||
+        asked.actions_version != actions_version || history_.awaits(status.id);
+    lock.unlock();
+    if (is_new || has_elected) {
+        const auto answer = inspector.elections();
+        if (!answer) return;
+        asked.member = status.id;
+        asked.leader = status.leader;
+        asked.term = status.term;
+        lock.lock();
+        history_.take(*answer);
+        lock.unlock();
+    }
+    if (has_news && Clock::now() >= asked.polls_at + history_pace) {
+        const auto answer = inspector.polls();
+        if (!answer) return;
+        asked.polls_at = Clock::now();
+        asked.commit_index = is_teller ? status.commit_index : 0;
+        asked.actions_version = actions_version;
+        asked.has_armed = std::ranges::any_of(answer->polls, [](const PollRecord& poll) {
+            return !poll.outcome || poll.fate == ActionFate::armed;
+        });
+        lock.lock();
+        history_.take(*answer, is_teller);
+    }
+}
+
+void Watch::keep_registry(const std::stop_token& stop, Lookout& lookout) {
+    std::unique_ptr<Inspector> inspector;
+    std::optional<std::pair<MemberId, std::uint64_t>> looked_at;  // a member's commit index
+    std::optional<std::pair<IncarnationId, std::uint64_t>> shown;
+    for (Duration pause{}; rest(stop, pause);) {
+        pause = history_pace;
+        Lock lock(mutex_);
+        const Sighting teller = lookout.is_teller ? lookout.last : Sighting{};
+        lock.unlock();
+        if (!teller.told) {
+            inspector.reset();
+            looked_at.reset();
+            shown.reset();
+            continue;
+        }
+        const GroupStatus& status = teller.told->status;
+        if (!status.incarnation) {
+            const bool waits = status.state == State::outside;
+            board_.show("registry",
+                        registry_of(Json::array(), waits ? "There is none until there is a group."
+                                                         : "A group of kind membership has none."));
+            looked_at.reset();
+            shown.reset();
+            continue;
+        }
+        if (looked_at == std::pair(status.id, status.commit_index)) continue;
+        if (!inspector || inspector->endpoint() != teller.endpoint) {
+            auto opened = open(teller.endpoint);
+            if (!opened) continue;
+            inspector = std::move(*opened);
+        }
+        const auto began = Clock::now();
+        const auto root = inspector->registry("/");
+        if (root && shown != std::pair(status.incarnation, root->changed_at)) {
+            auto excerpt = read_excerpt(*inspector, [&stop] { return !stop.stop_requested(); });
+            if (!excerpt) continue;
+            lock.lock();
+            if (!lookout.is_teller) continue;  // another has shown a later one meanwhile
+            lock.unlock();
+            shown = {status.incarnation, excerpt->changed_at};
+            board_.show("registry", registry_of(std::move(excerpt->nodes), nullptr));
+            // A large registry that changes all the time is read less often.
+            pause = std::clamp<Duration>(10 * (Clock::now() - began), history_pace, 3s);
+        }
+        if (root) {
+            looked_at = {status.id, status.commit_index};
+        } else {
+            inspector.reset();
+        }
+    }
+}
+
+std::vector<Sighting> Watch::sightings() const {
+    std::vector<Sighting> all;
+    for (const Lookout& lookout : lookouts_) {
+        Sighting& sighting = all.emplace_back(lookout.last);
+        sighting.age = Clock::now() - lookout.heard_at;
+        if (lookout.is_retired) sighting = {};
+        if (sighting.told && sighting.age > overdue + (lookout.is_near ? near_pace : far_pace)) {
+            sighting.told.reset();
+            sighting.why_not = "no answer from " + sighting.endpoint + " for a second";
+        }
+    }
+    return all;
+}
+
+/// `all` has one sighting for each lookout. While nobody answers, all stay as they are.
+void Watch::assign_lookouts(const std::vector<Sighting>& all) {
+    const Sighting* teller = best_of(all, true);
+    const Sighting* best = best_of(all);
+    if (best == nullptr) return;
+    const GroupStatus& status = best->told->status;
+    // The first lookout may know its member by another name than the group does.
+    const MemberId at_first = all.front().told ? all.front().told->status.id : MemberId{};
+    std::vector<MemberInfo> wanted = status.members;
+    std::erase_if(wanted, [at_first](const MemberInfo& member) {
+        return member.endpoint.empty() || member.id == at_first;
+    });
+
+    auto sighting = all.begin();
+    for (Lookout& lookout : lookouts_) {
+        const Sighting& its = *sighting++;
+        if (lookout.is_retired) continue;
+        lookout.is_teller = &its == teller;
+        if (lookout.is_teller && !lookout.reader.joinable())
+            lookout.reader = start(&Watch::keep_registry, lookout);
+        const auto member = std::ranges::find(wanted, its.endpoint, &MemberInfo::endpoint);
+        const bool is_first = &its == &all.front();
+        const bool is_wanted = member != wanted.end();
+        lookout.is_near =
+            is_first || &its == best || &its == teller || (is_wanted && member->voter);
+        // Who is out of the group and still answers is worth a word.
+        const bool is_of_interest =
+            its.told ? its.told->status.id != at_first : status.state == State::outside;
+        if (!is_first && !is_wanted && !is_of_interest) {
+            lookout.is_retired = true;
+            lookout.thread.request_stop();
+            lookout.reader.request_stop();
+        }
+        std::erase_if(wanted, [&](const MemberInfo& each) {
+            return each.endpoint == its.endpoint && !(is_first && first_.endpoint.empty());
+        });
+    }
+    lookouts_.remove_if([](const Lookout& each) { return each.is_retired && each.running == 0; });
+    std::ranges::stable_partition(wanted, &MemberInfo::voter);
+    for (const MemberInfo& member : wanted) {
+        if (lookouts_.size() < most_lookouts) add_lookout(member.endpoint);
+    }
+}
+
+void Watch::compose() {
+    const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
+    const std::int64_t now_ms = since_1970 / 1ms;
+    Lock lock(mutex_);
+    const std::vector<Sighting> all = sightings();
+    assign_lookouts(all);
+    const std::string group = group_;
+    const std::vector<std::string> worries = history_.worries(now_ms);
+    std::optional<History> changed;
+    if (std::exchange(shown_history_, history_.version()) != history_.version()) changed = history_;
+    lock.unlock();
+    board_.show("group", present_.describe(group, all, worries, now_ms));
+    if (changed) board_.show("history", changed->describe());
+}
+
+}  // namespace quorate::apps::page

@@ -1,0 +1,78 @@
+// What is to be seen from across the room: whether all is well, who leads, how many may fail, and who is in.
+import {el, icon, moment} from "./elements.js";
+
+export function verdict({health, headline, problems}) {
+  return [
+    el("span.sign", icon(health)),
+    el("div",
+       el("h2", {id: "headline"}, headline),
+       problems.length > 0 && el("ul", {id: "problems"}, problems.map((problem) => el("li", problem.text)))),
+  ];
+}
+
+function figure(id, term, value, note, tone = "plain") {
+  return el(`div.${tone}`, el("dt", term),
+            el(value.length > 9 ? "dd.value.long" : "dd.value", {id}, el("bdi", value)), el("dd.note", note));
+}
+
+function leadership({coordinated, leader, term}) {
+  if (!coordinated) return figure("leader", "Leader", "–", "this kind has none");
+  if (!leader) return figure("leader", "Leader", "none", "nobody may act", "critical");
+  const may = leader.may_act === null ? "lease not known" : leader.may_act ? "may act" : "may not act";
+  return figure("leader", "Leader", leader.name, `${may} · term ${term}`, leader.may_act ? "plain" : "warning");
+}
+
+function reserve({coordinated, quorum, may_fail: mayFail, size}) {
+  if (!coordinated) return figure("may-fail", "May fail", "–", "needs no quorum");
+  if (!quorum) return figure("may-fail", "May fail", "–", "no quorum", "critical");
+  if (mayFail > 0) return figure("may-fail", "May fail", mayFail, "to spare");
+  return figure("may-fail", "May fail", 0, "none to spare", size > 2 ? "warning" : "plain");
+}
+
+export function figures(now) {
+  if (!now.live) {
+    return [["leader", "Leader"], ["alive", "Members"], ["may-fail", "May fail"]]
+      .map(([id, term]) => figure(id, term, "?", "not known"));
+  }
+  const short = now.coordinated && now.alive < now.size;
+  const observers = now.members.filter((member) => member.role === "observer" && member.condition !== "silent").length;
+  const note = (now.coordinated && now.alive <= now.size ? `of ${now.size}` : "in all") +
+               (observers > 0 ? `, and ${observers} observing` : "");
+  return [leadership(now), figure("alive", "Members", now.alive, note, short ? "warning" : "plain"), reserve(now)];
+}
+
+/** A member's tone, its icon, and the words for both. */
+function standing(member, leader, coordinated) {
+  const part = member.role !== "member" ? member.role : !coordinated ? "member" : member.voter ? "voter" : "no seat";
+  switch (member.condition) {
+    case "unknown": return ["unknown", "unknown", "not known"];
+    case "waiting": return ["warning", "none", "waits for others"];
+    case "gone": return ["critical", "critical", `gone at ${moment(member.gone_ms)}`];
+    case "silent": return ["critical", "critical", `${part}, silent`];
+    case "unreachable": return ["warning", "warning", `${member.leader ? "leads" : part}, doesn't answer`];
+  }
+  if (member.leader) return ["leads", "leader", leader.may_act ? "leads, may act" : "leads"];
+  return ["good", "good", part];
+}
+
+export function members(all, leader, coordinated) {
+  const crowd = all.length > 16;
+  // In a crowd, those that matter come first.
+  const rank = (member) => (member.leader ? 0 : member.condition !== "well" ? 1 : member.voter ? 2 : 3);
+  const order = (a, b) => (crowd && rank(a) - rank(b)) || a.name.localeCompare(b.name, "en", {numeric: true});
+  return el(crowd ? "ul.crowd" : "ul", all.toSorted(order).map((member) => {
+    const [tone, shape, words] = standing(member, leader, coordinated);
+    const properties = member.properties.map(({name, value}) => `${name}: ${value}`).join(" · ");
+    const title = [member.name, words, member.endpoint, properties].filter(Boolean).join("\n");
+    return el(`li.${tone}`, {"data-key": member.id, title},
+              el("span.sign", icon(shape)),
+              el("bdi.name", member.name),
+              el(crowd && rank(member) === 3 ? "span.unseen" : "span.words", words),
+              !crowd && el("span.where", member.endpoint.replace("tcp://", ""), properties && ` · ${properties}`));
+  }));
+}
+
+export function story(told) {
+  const last = told?.sentences.at(-1);
+  return last && el("p", el("strong", last.step), " ", last.text);
+}

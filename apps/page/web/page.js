@@ -1,0 +1,105 @@
+// Fetches the data again and again, and shows them. It never lets old data look live.
+import {el, moment, show} from "./elements.js";
+import {figures, members, story, verdict} from "./glance.js";
+import {actions, elections, votes} from "./history.js";
+import {registry} from "./registry.js";
+
+const betweenLooks = 80;  // ms
+/** The server's data change every second. So data that stay the same for longer are old, whatever has stopped. */
+const longestSame = 3000;
+/** A screen reader is told of a state that has lasted so long, and not of each step of an election. */
+const untilSpoken = 1500;
+
+let data = {};
+let tag = null;  // by which the server knows that we have its data
+let changedAt = performance.now();
+let failures = 0;
+
+async function look() {
+  try {
+    const headers = tag ? {"If-None-Match": tag} : {};
+    const response = await fetch("data", {headers, cache: "no-store", signal: AbortSignal.timeout(10000)});
+    if (response.status !== 304) {
+      data = await response.json();
+      tag = response.headers.get("ETag");
+      changedAt = performance.now();
+    }
+    failures = 0;
+  } catch {
+    ++failures;
+  }
+  setTimeout(look, failures > 2 || document.hidden ? 1000 : betweenLooks);
+  render();
+}
+
+/** What is known while the server doesn't answer, or after the demo's end. */
+function notLive() {
+  const since = data.updated_ms ? ` What is shown is from ${moment(data.updated_ms)}, and may be wrong by now.` : "";
+  const [headline, text] = data.story?.ended
+    ? ["The demo has ended", "Its members have left. What is shown is how it was."]
+    : ["This page is not live", `Its server, quorate page, doesn't answer.${since}`];
+  return {...data, live: false, health: "unknown", headline, problems: [{severity: "unknown", text}], leader: null,
+          members: data.members?.map((member) => ({...member, leader: false, condition: "unknown"}))};
+}
+
+const shownFrom = new Map();
+/** Shows `view(...facts)`, unless the facts are those of last time. */
+function part(id, view, ...facts) {
+  const text = JSON.stringify(facts);
+  if (shownFrom.get(id) !== text) show(id, view(...facts));
+  shownFrom.set(id, text);
+}
+
+let toSpeak = "";
+let speaking;
+function speak(now) {
+  const leads = now.leader ? ` ${now.leader.name} leads.` : "";
+  const sentence = `${now.headline}.${leads} ${now.problems[0]?.text ?? ""}`;
+  if (sentence === toSpeak) return;
+  toSpeak = sentence;
+  clearTimeout(speaking);
+  speaking = setTimeout(() => show("spoken", sentence), untilSpoken);
+}
+
+let rendered;
+function render() {
+  const served = failures < 2 && performance.now() - changedAt < longestSame;
+  if (rendered === `${served} ${tag}` || (served && !data.headline)) return;
+  rendered = `${served} ${tag}`;
+  const now = served && !data.story?.ended ? data : notLive();
+  document.body.dataset.health = now.health;
+  document.body.dataset.live = now.live;
+  document.title = `${now.headline} · ${now.group || "Quorate"}`;
+  document.getElementById("story").hidden = !now.story;
+  show("group", now.group);
+  show("pulse", el("span.dot"), now.live ? `Live · ${moment(now.updated_ms)}` : "Not live");
+  show("verdict", verdict(now));
+  show("figures", figures(now));
+  part("story", story, now.story);
+  part("members", members, now.members ?? [], now.leader, now.coordinated);
+  part("elections", elections, now.elections ?? [], now.coordinated, now.leader?.id, now.updated_ms);
+  const today = new Date().toDateString();  // at midnight, times get a day
+  part("votes", votes, now.votes ?? [], now.coordinated, today);
+  part("actions", actions, now.actions ?? [], now.coordinated, today);
+  part("registry", registry, now.registry);
+  speak(now);
+}
+
+// Dark or light: as the address says (?theme=dark), else as the system does, until the button is pressed.
+const button = document.getElementById("theme");
+const system = matchMedia("(prefers-color-scheme: dark)");
+function paint() {
+  const chosen = new URLSearchParams(location.search).get("theme");
+  const dark = chosen ? chosen === "dark" : system.matches;
+  document.documentElement.dataset.theme = dark ? "dark" : "light";
+  button.setAttribute("aria-pressed", dark);
+}
+button.addEventListener("click", () => {
+  history.replaceState(null, "", `?theme=${document.documentElement.dataset.theme === "dark" ? "light" : "dark"}`);
+  paint();
+});
+system.addEventListener("change", paint);
+
+paint();
+look();
+setInterval(render, 250);  // also while a request hangs

@@ -1,0 +1,34 @@
+// The registry as a tree. Its branches are <details>, which keyboards and screen readers know.
+import {el, nothing} from "./elements.js";
+
+/** Up to so many nodes, all are unfolded at first. */
+const few = 40;
+
+function label(node) {
+  const more = node.data !== null && node.cut ? ` (${node.bytes} bytes)` : "";
+  return el("span.node", {title: `${node.path}\nversion ${node.version}`},
+            el("bdi.name", node.name),
+            node.children > 0 && el("span.aside", ` (${node.children})`), " ",
+            node.data === null ? el("span.aside", "not for everybody") : el("bdi.data", node.data), more,
+            node.ephemeral && el("span.aside", " ephemeral"));
+}
+
+function branches(parent, open) {
+  const missing = parent.children - parent.below.length;
+  return el("ul", parent.below.map((node) => el(
+    "li", {"data-key": node.path},
+    node.children > 0 ? el("details", {open}, el("summary", label(node)), branches(node, open)) : label(node))),
+    missing > 0 && el("li.aside", `${missing} ${parent.below.length > 0 ? "more " : ""}not shown`));
+}
+
+export function registry(read) {
+  if (!read || read.problem) return nothing(read?.problem ?? "Not read yet.");
+  // Each node comes behind its parent.
+  const line = [];
+  for (const node of read.nodes) {
+    line[node.depth] = {...node, below: []};
+    line[node.depth - 1]?.below.push(line[node.depth]);
+  }
+  if (!line[0]?.children) return nothing("It is empty.");
+  return branches(line[0], read.nodes.length <= few);
+}

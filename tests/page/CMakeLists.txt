@@ -1,0 +1,17 @@
+# What people look at: `quorate page` on real members, by HTTP and in Chromium; and the command on a terminal. What lacks
+# pytest, Selenium or Chromium is skipped.
+find_program(QUORATE_SYSTEM_PYTHON python3 HINTS /usr/bin)
+if(NOT QUORATE_SYSTEM_PYTHON OR NOT QUORATE_BUILD_EXECUTABLE)
+  return()
+endif()
+set(kinds data terminal)
+if(NOT QUORATE_SANITIZE)
+  list(APPEND kinds browser)  # to the server's memory, a browser is no different
+endif()
+foreach(kind IN LISTS kinds)
+  add_test(NAME Page.${kind} COMMAND ${QUORATE_SYSTEM_PYTHON} -B -m pytest -q -s -p no:cacheprovider --tb=short test_${kind}.py
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  # 5 is pytest's status where a whole file is skipped.
+  set_tests_properties(Page.${kind} PROPERTIES TIMEOUT 600 LABELS page SKIP_RETURN_CODE 5
+                       SKIP_REGULAR_EXPRESSION "No module named pytest" ENVIRONMENT QUORATE=$<TARGET_FILE:quorate_cli>)
+endforeach()

@@ -1,0 +1,186 @@
+"""The page in Chromium. QUORATE_PICTURES=FOLDER keeps pictures of it."""
+
+import os
+import shutil
+import signal
+import time
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from plant import Plant, until
+
+webdriver = pytest.importorskip("selenium.webdriver")
+CHROMIUM, DRIVER = shutil.which("chromium"), shutil.which("chromedriver")
+if not CHROMIUM or not DRIVER:
+    pytest.skip("needs chromium and chromium-driver", allow_module_level=True)
+
+SCREENS = {"phone": (360, 740), "desk": (1366, 768), "wall": (3840, 2160)}
+
+
+class Browser:
+    def __init__(self, profile: str) -> None:
+        options = webdriver.ChromeOptions()
+        options.binary_location = CHROMIUM
+        for option in ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
+                       "--disable-background-networking", "--disable-component-update", f"--user-data-dir={profile}",
+                       "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--disable-dev-shm-usage"):
+            options.add_argument(option)
+        if os.geteuid() == 0:
+            options.add_argument("--no-sandbox")
+        options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
+        self.driver = webdriver.Chrome(service=webdriver.chrome.service.Service(DRIVER), options=options)
+
+    def run(self, script: str, *arguments: Any) -> Any:
+        return self.driver.execute_script(script, *arguments)
+
+    def text(self, selector: str) -> str:
+        return str(self.run("return document.querySelector(arguments[0])?.textContent ?? ''", selector))
+
+    def shows(self, selector: str, words: str) -> None:
+        until(lambda: self.text(selector), lambda text: words in text)
+
+    def resize(self, width: int, height: int) -> None:
+        self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
+                                    {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False})
+
+    def press(self, *keys: str) -> None:
+        webdriver.ActionChains(self.driver).send_keys(*keys).perform()
+
+
+@pytest.fixture(scope="module")
+def chromium(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Browser]:
+    browser = Browser(str(tmp_path_factory.mktemp("profile")))
+    yield browser
+    browser.driver.quit()
+
+
+@pytest.fixture
+def browser(chromium: Browser, plant: Plant) -> Iterator[Browser]:
+    """No script fails, and nothing goes against the page's policy."""
+    chromium.resize(*SCREENS["desk"])
+    yield chromium
+    chromium.driver.get("about:blank")
+    assert [line for line in chromium.driver.get_log("browser") if line["source"] != "network"] == []
+
+
+WATCH_FOR_SUCCESSOR = """
+    const leader = document.getElementById("leader"), victim = arguments[0];
+    window.shownAt = null;
+    new MutationObserver((changes, observer) => {
+        if ([victim, "none", "?"].includes(leader.textContent)) return;
+        window.shownAt = Date.now();
+        observer.disconnect();
+    }).observe(leader, {subtree: true, characterData: true});"""
+
+
+def test_shows_the_successor_of_a_killed_leader_within_half_a_second(browser: Browser, plant: Plant) -> None:
+    plant.start(["ada", "bob", "cleo"], timing=())
+    page = plant.page()
+    browser.driver.get(page.url)
+    took: list[float] = []
+    # The best of several, since a busy machine may hold up any one of them.
+    while len(took) < 3 or (min(took) >= 0.5 and len(took) < 10):
+        victim = page.is_well(3)["leader"]["name"]
+        browser.shows("#leader", victim)
+        browser.run(WATCH_FOR_SUCCESSOR, victim)
+        killed_at = time.time()
+        plant.kill(victim)
+        took.append(until(lambda: browser.run("return window.shownAt")) / 1000 - killed_at)
+        assert browser.text("#leader") in [*plant.members, "none"]
+        browser.shows("#elections", f"{victim} was")
+        plant.start([f"new-{len(took)}"], timing=())
+        page.shows(lambda data: {member["name"] for member in data["members"]} == set(plant.members))
+    print("from the kill until the page shows a successor:", ", ".join(f"{each * 1000:.0f} ms" for each in took))
+    assert min(took) < 0.5
+
+
+def test_markup_stays_text(browser: Browser, plant: Plant) -> None:
+    markup = "<b id=x>&amp;\"'<img src=x>"
+    [member] = plant.start([markup], "--size", "1", "--vote", "yes")
+    browser.driver.get(plant.page().url)
+    for command in ("create /a", "request-vote majority 9000", "request-action majority 900 1000", "set-property p"):
+        member.ask(f"{command} {markup}")
+    for part in ("#leader", "#members .where", "#elections", "#votes h3", "#actions h3", "#registry", "#spoken"):
+        browser.shows(part, markup)
+    assert browser.run("return document.querySelectorAll('#x, b, img').length") == 0
+
+
+def test_the_keyboard_folds_the_tree_and_an_update_leaves_it_so(browser: Browser, plant: Plant) -> None:
+    [ada] = plant.start(["ada"], "--size", "1")
+    ada.ask("create --parents /feeder/setpoint 0.97")
+    browser.driver.get(plant.page().url)
+    browser.shows("#registry", "0.97")
+    focus = "const at = document.activeElement; return [at.tagName, at.textContent.split(' ')[0], at.parentNode.open]"
+
+    def tab() -> Any:
+        browser.press(webdriver.Keys.TAB)
+        return browser.run(focus)
+    until(tab, lambda at: at == ["SUMMARY", "feeder", True])
+    browser.press(webdriver.Keys.ENTER)
+    ada.ask("create --parents /before/it 1")
+    ada.ask("set /feeder/setpoint 1.02")
+    browser.shows("#registry", "1.02")
+    assert browser.run(focus) == ["SUMMARY", "feeder", False]
+
+    tree = browser.driver.execute_cdp_cmd("Accessibility.getFullAXTree", {})["nodes"]
+    heard = {(node["role"]["value"], node["name"]["value"].lower()) for node in tree if not node["ignored"]}
+    assert {("main", ""), ("status", ""), ("table", "elections"), ("region", "registry"), ("button", "dark")} <= heard
+
+
+def test_old_data_never_look_live(browser: Browser, plant: Plant) -> None:
+    plant.start(["ada"], "--size", "1")
+    page = plant.page()
+    browser.driver.get(page.url)
+
+    def is_not_live(headline: str) -> None:
+        browser.shows("#headline", headline)
+        assert (browser.text("#pulse"), browser.text("#leader")) == ("Not live", "?")
+        assert "leads" not in browser.text("#members")
+    browser.shows("#headline", "All is well")
+    page.process.send_signal(signal.SIGSTOP)
+    is_not_live("This page is not live")
+    page.process.send_signal(signal.SIGCONT)
+    browser.shows("#headline", "All is well")
+    plant.kill("ada")
+    is_not_live("Nobody answers")
+    page.process.kill()
+    is_not_live("This page is not live")
+
+
+# Texts whose contrast with their background is below 4.5 (WCAG 2, level AA).
+FAINT_TEXTS = """
+    const light = (colour) => colour.match(/[\\d.]+/g).slice(0, 3).map((part) => part / 255)
+        .map((part) => part <= 0.04045 ? part / 12.92 : ((part + 0.055) / 1.055) ** 2.4)
+        .reduce((sum, part, i) => sum + part * [0.2126, 0.7152, 0.0722][i], 0.05);
+    const ground = (at) => getComputedStyle(at).backgroundColor === "rgba(0, 0, 0, 0)"
+        ? ground(at.parentElement) : getComputedStyle(at).backgroundColor;
+    return [...document.querySelectorAll("body *")]
+        .filter((at) => [...at.childNodes].some((node) => node.data?.trim()))
+        .filter((at) => Math.abs(Math.log(light(getComputedStyle(at).color) / light(ground(at)))) < Math.log(4.5))
+        .map((at) => at.outerHTML);"""
+
+
+def test_fits_a_phone_and_a_wall_and_can_be_read_in_dark_and_light(browser: Browser, plant: Plant) -> None:
+    ada, bob, cleo = plant.start(["ada", "bob", "relay-at-the-far-end-of-the-feeder-" + "7" * 29], "--vote", "yes")
+    page = plant.page()
+    page.is_well(3)
+    ada.ask("create --parents /feeder/setpoint " + "9" * 300)
+    ada.ask("request-vote consensus 9000 " + "open" * 100)
+    ada.ask("request-action consensus 900 1000 close breaker 7")
+    browser.driver.get(page.url)
+    browser.shows("#actions", "close breaker 7")
+    for state, victim in {"well": None, "short": bob, "down": cleo}.items():
+        if victim:
+            plant.kill(victim.name)
+            browser.shows("#headline", "Needs attention" if victim is bob else "No quorum")
+        for _ in range(2):
+            browser.run("document.getElementById('theme').click()")
+            theme = browser.run("return document.documentElement.dataset.theme")
+            assert browser.run(FAINT_TEXTS) == [], (state, theme)
+            for screen, (width, height) in SCREENS.items():
+                browser.resize(width, height)
+                assert browser.run("return document.documentElement.scrollWidth") <= width, screen
+                assert screen == "phone" or browser.run("return document.documentElement.scrollHeight") <= height
+                if folder := os.environ.get("QUORATE_PICTURES"):
+                    browser.driver.save_screenshot(f"{folder}/{state}-{theme}-{screen}.png")

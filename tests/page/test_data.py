@@ -1,0 +1,187 @@
+"""What `quorate page` serves, without a browser."""
+
+import base64
+import json
+import re
+import signal
+import subprocess
+
+import pytest
+from plant import PATIENCE, QUORATE, Json, Page, Plant, until
+
+THREE = ["ada", "bob", "cleo"]
+
+
+def conditions(data: Json) -> dict[str, str]:
+    return {member["name"]: member["condition"] for member in data["members"]}
+
+
+def problems(data: Json) -> str:
+    return " ".join(problem["text"] for problem in data["problems"])
+
+
+def nodes(data: Json) -> dict[str, Json]:
+    return {node["path"]: node for node in data["registry"]["nodes"]}
+
+
+def test_tells_who_leads_and_why_another_does_after_a_kill(plant: Plant) -> None:
+    plant.start(THREE)
+    page = plant.page()
+    page.is_well(3)
+    before = page.shows(lambda data: data["elections"] and data["health"] == "good")
+    assert (before["group"], before["may_fail"], before["leader"]["may_act"]) == ("plant.A", 1, True)
+    assert before["elections"][-1]["trigger"] == "founding"
+
+    victim = before["leader"]["name"]
+    plant.kill(victim)
+    after = page.shows(lambda data: conditions(data).get(victim) == "gone" and data["leader"] and data["may_fail"] == 0
+                       and data["elections"][0]["leader"] == data["leader"]["id"])
+    assert after["health"] == "warning"
+    assert f"{victim} is gone." in problems(after) and "One more failure" in problems(after)
+    assert after["elections"][0]["why"] in (f"{victim} was gone", f"{victim} was not heard")
+    assert after["elections"][0]["took_us"] > 0
+
+    plant.kill(after["leader"]["name"])
+    assert page.shows(lambda data: data["headline"] == "No quorum")["health"] == "critical"
+
+
+def test_goes_on_when_all_members_were_replaced_and_says_when_none_is_left(plant: Plant) -> None:
+    plant.start(THREE)
+    page = plant.page()
+    for old, new in zip(THREE, ["dan", "eve", "fay"]):
+        page.is_well(3)
+        plant.kill(old)
+        plant.start([new])
+        page.shows(lambda data: conditions(data) == dict.fromkeys(plant.members, "well"))
+    page.is_well(3)
+
+    endpoint = plant.members["eve"].endpoint
+    for name in list(plant.members):
+        plant.kill(name)
+    dead = page.shows(lambda data: not data["live"])
+    assert (dead["headline"], dead["leader"]) == ("Nobody answers", None)
+    assert set(conditions(dead).values()) == {"unknown"} and "may_fail" not in dead
+
+    plant.start(["gus"], "--size", "1", "--listen", endpoint)
+    assert page.is_well(1)["leader"]["name"] == "gus"
+
+
+def test_a_stopped_member_holds_up_nothing(plant: Plant) -> None:
+    ada, bob, _ = plant.start(THREE)
+    # If the page waited for her, it would wait longer than this test does.
+    page = plant.page("--connect", ada.endpoint, "--timeout-ms", "600000")
+    if page.is_well(3)["leader"]["name"] != "ada":
+        plant.members[page.is_well(3)["leader"]["name"]].ask("transfer ada")
+    page.shows(lambda data: data["leader"] and data["leader"]["name"] == "ada")
+    ada.process.send_signal(signal.SIGSTOP)
+    page.shows(lambda data: conditions(data)["ada"] != "well" and data["leader"] and data["leader"]["name"] != "ada")
+    bob.ask("create /after 1")
+    page.shows(lambda data: "/after" in nodes(data))
+    page.process.terminate()
+    assert page.process.wait(PATIENCE) == 0
+
+
+def test_has_each_answer_of_a_vote_and_each_lateness_of_an_action(plant: Plant) -> None:
+    ada, bob, cleo = plant.start(THREE)
+    page = plant.page()
+    page.is_well(3)
+    poll = ada.ask("request-vote majority 60000 open breaker 7?")["poll"]
+    cleo.vote(poll, "no")
+    page.shows(lambda data: [vote["outcome"] for vote in data["votes"]] == ["open"])
+    ada.vote(poll, "yes")
+    bob.vote(poll, "yes")
+    vote = page.shows(lambda data: data["votes"][0]["outcome"] == "yes")["votes"][0]
+    assert (vote["topic"], vote["requester"]) == ("open breaker 7?", "ada")
+    assert {each["name"]: each["answer"] for each in vote["ballots"]} == {"ada": "yes", "bob": "yes", "cleo": "no"}
+
+    poll = ada.ask("request-action consensus 1500 2000 close breaker 7")["poll"]
+    for member in (ada, bob, cleo):
+        member.vote(poll, "yes")
+    action = page.shows(lambda data: data["actions"] and len(data["actions"][0]["members"]) == 3 and
+                        all(each["fate"] != "armed" for each in data["actions"][0]["members"]))["actions"][0]
+    for each in action["members"]:
+        told = plant.members[each["name"]].told(event="action_due" if each["fate"] == "done" else "action_missed")
+        if each["fate"] == "done":
+            assert each["lateness_us"] == (told["actual_ns"] - told["scheduled_ns"]) // 1000
+
+
+def test_shows_any_bytes_as_text_and_a_large_registry_from_the_top(plant: Plant) -> None:
+    [ada] = plant.start(["ada"], "--size", "1")
+    page = plant.page()
+    page.is_well(1)
+    raw = base64.b64encode(b"\xff\x00\x1b[2J\n\xe2\x80\xae\xc3\xa9").decode()
+    ada.ask(f'create /raw {{"base64": "{raw}"}}')
+    ada.ask("create /long " + "é" * 50000)
+    shown = nodes(page.shows(lambda data: "/long" in nodes(data)))
+    assert shown["/raw"]["data"] == r"\xff\x00\x1b[2J\n\xe2\x80\xaeé"
+    assert (shown["/long"]["data"], shown["/long"]["bytes"]) == ("é" * 60 + "…", 100000)
+
+    ada.ask("create /crowd")
+    for hundred in range(15):
+        ada.ask("transaction " + json.dumps([{"do": "create", "path": f"/crowd/{hundred}-{i}"} for i in range(100)]))
+    ada.ask("create --parents /z/behind/it 1")
+    shown = nodes(page.shows(lambda data: "/z/behind/it" in nodes(data)))
+    assert shown["/crowd"]["children"] == 1500 and len(shown) < 100
+
+
+def test_a_group_without_a_leader_is_well_and_so_are_witnesses_and_observers(plant: Plant) -> None:
+    plant.start(["ada", "bob"], "--kind", "membership")
+    data = plant.page().is_well(2)
+    assert (data["coordinated"], data["leader"]) == (False, None)
+    for name in list(plant.members):
+        plant.kill(name)
+
+    plant.start(["wes"], "--role", "witness")
+    page = plant.page()
+    page.shows(lambda data: data["headline"] == "No group yet")
+    ada, _ = plant.start(["ada", "bob"])
+    plant.start(["oda"], "--role", "observer")
+    ada.ask("create /seen 1")
+    page.shows(lambda data: len(data["members"]) == 4 and "/seen" in nodes(data))
+    assert {each["name"]: each["role"] for each in page.is_well(3)["members"]} == {
+        "ada": "member", "bob": "member", "oda": "observer", "wes": "witness"}
+
+
+def test_finds_a_group_by_its_name_and_shows_no_other(plant: Plant) -> None:
+    [ada] = plant.start(["ada"], "--size", "1")
+    plant.page("--group", "plant.A", "--beacon", "off", "--seed", ada.endpoint).is_well(1)
+    other = plant.page("--group", "plant.B", "--connect", ada.endpoint, "--timeout-ms", "300")
+    assert other.shows(lambda data: data["headline"] == "Nobody answers")["members"] == []
+
+
+def test_only_reads_and_only_for_its_own_name(plant: Plant) -> None:
+    plant.start(["ada"], "--size", "1")
+    page = plant.page()
+    assert re.fullmatch(r"http://127\.0\.0\.1:\d+/", page.url)
+    response, body = page.request("/")
+    assert "default-src 'none'" in response.headers["Content-Security-Policy"] and b"<main>" in body
+    response, nothing = page.request("/", "HEAD")
+    assert (response.status, int(response.headers["Content-Length"]), nothing) == (200, len(body), b"")
+    for method in ("POST", "PUT", "DELETE", "OPTIONS"):
+        assert page.request("/data", method)[0].status == 405, method
+    for path in ("/nothing", "/../CMakeLists.txt", "/data/"):
+        assert page.request(path)[0].status == 404, path
+    for host, status in {"localhost:9": 200, "[::1]:9": 200, "plant.example": 403, "127.0.0.1.example": 403}.items():
+        assert page.request("/data", Host=host)[0].status == status, host
+    until(lambda: page.request("/data", **{"If-None-Match": page.request("/data")[0].headers["ETag"]})[0].status == 304)
+
+
+@pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGTERM])
+def test_says_why_it_cannot_begin_and_a_signal_ends_it_well(plant: Plant, ending: signal.Signals) -> None:
+    [ada] = plant.start(["ada"], "--size", "1")
+    page = plant.page()
+    for options, status, words in [(["--connect", ada.endpoint, "--listen", page.address], 69, "already in use"),
+                                   (["--connect", ada.endpoint, "--listen", "8800"], 64, "--listen takes HOST:PORT"),
+                                   (["--connect", "ada", "--listen", "127.0.0.1:0"], 64, "--connect"),
+                                   ([], 64, "--connect")]:
+        ended = subprocess.run([QUORATE, "page", *options], capture_output=True, text=True, timeout=PATIENCE)
+        assert (ended.returncode, ended.stdout) == (status, "") and words in ended.stderr, ended
+    page.process.send_signal(ending)
+    assert page.process.wait(PATIENCE) == 0
+
+
+def test_the_demo_tells_its_story_there(plant: Plant) -> None:
+    page = Page(plant.run("demo", "--members", "3", "--page", "--listen", "127.0.0.1:0", "--pause-ms", "300"))
+    data = page.shows(lambda data: "fail-over" in [each["step"] for each in data["story"]["sentences"]])
+    assert data["votes"] and data["actions"] and nodes(data)["/feeder/setpoint"]["data"] == "0.97"
+    assert page.process.wait(PATIENCE) == 0

@@ -1,0 +1,103 @@
+// What the page makes of answers that are hard to get from real members on demand.
+#include <gtest/gtest.h>
+
+#include "page/history.h"
+#include "page/present.h"
+
+namespace quorate::apps::page {
+namespace {
+
+using namespace std::chrono_literals;
+
+const std::vector<MemberInfo> three = {{.id = {0, 1}, .name = "ada", .voter = true},
+                                       {.id = {0, 2}, .name = "bob", .voter = true},
+                                       {.id = {0, 3}, .name = "cleo", .voter = true}};
+constexpr std::size_t ada = 0;
+constexpr std::size_t bob = 1;
+constexpr std::size_t cleo = 2;
+
+InspectedStatus status_of(std::size_t member, std::size_t leader, std::uint64_t term) {
+    InspectedStatus told{"plant.A", three[member].name, {}};
+    told.status.id = three[member].id;
+    told.status.state = member == leader ? State::leader : State::follower;
+    told.status.leader = three[leader].id;
+    told.status.term = term;
+    told.status.incarnation = {0, 7};
+    told.status.members = three;
+    told.status.size = 3;
+    told.status.may_fail = 1;
+    told.status.quorum = true;
+    told.status.lease = member == leader;
+    return told;
+}
+
+Sighting sighting_of(const InspectedStatus& told, Duration age = {}) {
+    return {told.name, std::make_shared<const InspectedStatus>(told), age, ""};
+}
+
+Json page_of(const std::vector<Sighting>& sightings) {
+    return Present().describe("plant.A", sightings, {}, 0);
+}
+
+TEST(PagePresent, believes_a_later_term_over_a_leader_that_knows_nothing_of_it) {
+    const Json page =
+        page_of({sighting_of(status_of(ada, ada, 1)), sighting_of(status_of(cleo, bob, 2))});
+    EXPECT_EQ(page["leader"]["name"], "bob");
+    EXPECT_EQ(page["leader"]["may_act"], nullptr) << "bob hasn't said so";
+}
+
+TEST(PagePresent, shows_a_lease_only_while_its_holder_tells_of_it) {
+    EXPECT_EQ(page_of({sighting_of(status_of(ada, ada, 1))})["leader"]["may_act"], true);
+    EXPECT_EQ(page_of({sighting_of(status_of(ada, ada, 1), 600ms)})["leader"]["may_act"], nullptr);
+}
+
+TEST(PagePresent, tells_of_a_split_before_a_full_disk) {
+    InspectedStatus apart = status_of(cleo, cleo, 1);
+    apart.status.incarnation = {0, 8};
+    InspectedStatus full = status_of(bob, ada, 2);
+    full.status.disk_full = true;
+    const Json page =
+        page_of({sighting_of(status_of(ada, ada, 2)), sighting_of(full), sighting_of(apart)});
+    EXPECT_EQ(page["headline"], "Split in two");
+    ASSERT_EQ(page["problems"].size(), 2u);
+    EXPECT_EQ(page["problems"][1]["text"], "bob has a full disk, and takes no part in decisions.");
+}
+
+InspectedPolls action_at(std::size_t member, ActionFate fate) {
+    PollRecord action;
+    action.poll = {0, 9};
+    action.topic = "close";
+    action.subject = Subject::action;
+    action.outcome = Outcome::yes;
+    action.at = 1000s;
+    action.fate = fate;
+    return {"plant.A", three[member].name, three[member].id, {action}};
+}
+
+TEST(PageHistory, asks_on_until_each_has_told_and_worries_about_a_miss_for_ten_minutes) {
+    History history;
+    history.take(action_at(ada, ActionFate::armed), true);
+    history.take(action_at(bob, ActionFate::armed), false);
+    EXPECT_FALSE(history.awaits(three[bob].id)) << "the moment may be hours away";
+    history.take(action_at(ada, ActionFate::done), true);
+    EXPECT_TRUE(history.awaits(three[bob].id));
+    history.take(action_at(bob, ActionFate::missed), false);
+    EXPECT_FALSE(history.awaits(three[bob].id));
+    EXPECT_EQ(history.worries(1'001'000), std::vector<std::string>{"bob missed \"close\"."});
+    EXPECT_TRUE(history.worries(1'601'000).empty());
+}
+
+TEST(PageHistory, leaves_no_vote_open_that_the_group_has_forgotten) {
+    InspectedPolls told = action_at(ada, ActionFate::none);
+    told.polls[0].subject = Subject::value;
+    told.polls[0].outcome.reset();
+    History history;
+    history.take(told, true);
+    EXPECT_EQ(history.describe()["votes"][0]["outcome"], "open");
+    told.polls.clear();
+    history.take(told, true);
+    EXPECT_EQ(history.describe()["votes"][0]["outcome"], "lost");
+}
+
+}  // namespace
+}  // namespace quorate::apps::page
