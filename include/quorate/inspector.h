@@ -123,7 +123,7 @@ public:
     /// bad_argument (it is a witness). With `enough_bytes`, it stops at the first answer by which it has read that many
     /// bytes of paths and data, and leaves the rest out. An answer has up to 1024 nodes, and about 256 KiB.
     Result<InspectedRegistry> registry(const std::string& path, std::uint32_t levels = 0,
-                                       std::optional<std::uint64_t> enough_bytes = std::nullopt);
+                                       std::optional<std::uint64_t> enough_bytes = {});
     /// Changes the registry, as Registry::commit() does. The nodes that it makes stay: an inspector has no session, and
     /// ephemeral nodes are refused with session_lost. If the group refuses the change, RequestDone::error says why. After
     /// no_answer the change may have been made all the same. Further errors, for a transaction over its bounds:

@@ -5,6 +5,7 @@ import json
 import re
 import signal
 import subprocess
+from pathlib import Path
 
 import pytest
 from plant import PATIENCE, QUORATE, Json, Page, Plant, until
@@ -147,6 +148,20 @@ def test_finds_a_group_by_its_name_and_shows_no_other(plant: Plant) -> None:
     plant.page("--group", "plant.A", "--beacon", "off", "--seed", ada.endpoint).is_well(1)
     other = plant.page("--group", "plant.B", "--connect", ada.endpoint, "--timeout-ms", "300")
     assert other.shows(lambda data: data["headline"] == "Nobody answers")["members"] == []
+
+
+def test_shows_a_group_with_keys_only_if_it_has_one(plant: Plant, tmp_path: Path) -> None:
+    def keys_of(name: str) -> tuple[str, ...]:
+        return ("--key", str(tmp_path / name), "--authorized-keys", str(tmp_path))
+    for name in (*THREE, "page"):
+        subprocess.run([QUORATE, "keygen", tmp_path / name], check=True, capture_output=True)
+    ada, _, _ = [plant.start([name], *keys_of(name))[0] for name in THREE]
+    page = plant.page("--connect", ada.endpoint, *keys_of("page"))
+    page.is_well(3)
+    without = plant.page("--connect", ada.endpoint, "--timeout-ms", "300")
+    assert without.shows(lambda data: data["headline"] == "Nobody answers")["members"] == []
+    plant.kill("ada")
+    page.shows(lambda data: conditions(data) == {"ada": "gone", "bob": "well", "cleo": "well"})
 
 
 def test_only_reads_and_only_for_its_own_name(plant: Plant) -> None:
