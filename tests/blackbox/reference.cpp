@@ -124,6 +124,10 @@ TEST(Reference, has_every_option_and_its_default) {
     EXPECT_EQ(documented_options("quorate status, members, watch, elections"), asking);
     asking.erase("--interval-ms");
     for (const char* name : {"status", "members", "elections"}) EXPECT_EQ(options_of(name), asking);
+    Options page = asking;
+    page.erase("--json");
+    page["--listen"] = documented_options("quorate page").at("--listen");
+    EXPECT_EQ(options_of("page"), page);
     Options registry = options_of("registry");
     registry.erase("--interval-ms");
     for (const auto& [option, value] : asking) EXPECT_EQ(registry.erase(option), 1u) << option;
