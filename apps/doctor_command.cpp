@@ -1,6 +1,8 @@
 // quorate doctor: the options of `quorate member`, and whether this machine lets a member live by
 // them.
+#include <algorithm>
 #include <iostream>
+#include <tuple>
 
 #include "inspect_output.h"
 #include "manual.h"
@@ -29,6 +31,29 @@ void print_text(const Finding& finding) {
     if (!finding.advice.empty()) std::cout << "        " << finding.advice << '\n';
 }
 
+/// What an examination goes by.
+auto examined_of(const MemberOptions& member) {
+    return std::tie(member.listen, member.advertise, member.seeds, member.beacon,
+                    member.beacon_interface, member.beacon_hops, member.security, member.clock,
+                    member.clock_error, member.real_time);
+}
+
+/// Groups that share their port and all else are examined once: a doctor on another host is there
+/// only once, too.
+class Examinations {
+public:
+    std::vector<Finding> findings_of(const ExaminationOptions& options) {
+        const auto same = std::find_if(done_.begin(), done_.end(), [&](const auto& each) {
+            return examined_of(each.first) == examined_of(options.member);
+        });
+        if (same != done_.end()) return same->second;
+        return done_.emplace_back(options.member, examine(options)).second;
+    }
+
+private:
+    std::vector<std::pair<MemberOptions, std::vector<Finding>>> done_;
+};
+
 }  // namespace
 
 int doctor_command(const Arguments& arguments) {
@@ -43,10 +68,11 @@ int doctor_command(const Arguments& arguments) {
         return exit_ok;
     }
     bool well = true;
+    Examinations examinations;
     const bool several = options->groups.size() > 1;
     for (const auto& [group, examination] : options->groups) {
         if (several && !options->json) std::cout << group << ":\n";
-        for (Finding& finding : examine(examination)) {
+        for (Finding& finding : examinations.findings_of(examination)) {
             for (std::string* text : {&finding.what, &finding.why, &finding.advice}) {
                 *text = in_options(std::move(*text));
             }

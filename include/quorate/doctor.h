@@ -24,8 +24,8 @@ enum class Verdict : std::uint8_t {
 
 /// The result of one check. `check` is for programs, the sentences are for people.
 struct Finding {
-    std::string check;  ///< stable: listen, advertise, beacon, beacon_interface, beacon_others, seed, clock,
-                        ///< suspension, descriptors, real_time, memory, keys
+    std::string check;  ///< stable: listen, advertise, beacon, beacon_interface, beacon_others, seed, tcp_out,
+                        ///< tcp_in, long_packets, clock, suspension, descriptors, real_time, memory, keys
     Verdict verdict = Verdict::ok;
     std::string what;    ///< what was found
     std::string why;     ///< why it matters; empty when ok
@@ -35,12 +35,14 @@ struct Finding {
 struct ExaminationOptions {
     MemberOptions member = {};
     /// How many other processes must be heard on the beacon within 5 s: members, or examinations
-    /// that run on other hosts at the same time.
+    /// that run on other hosts at the same time. Without a beacon they must be met by TCP, as
+    /// seeds or as those whose seed this one is.
     std::size_t expect_others = 0;
 };
 
-/// Blocks for up to 6 s; any thread. Binds the address to listen on for a moment, sends beacon
-/// datagrams, dials the seeds, and tries what `real_time` asks for on threads of its own. It
+/// Blocks for about 2 s, and up to 11 s where something is blocked; any thread. Meanwhile it holds
+/// the address to listen on, sends beacon datagrams, and tries TCP in both directions with the seeds
+/// and with everybody that it hears. It tries what `real_time` asks for on threads of its own. It
 /// doesn't lock memory, but checks whether it could. `options.member` must be usable:
 /// find_problem() has found nothing.
 std::vector<Finding> examine(const ExaminationOptions& options);

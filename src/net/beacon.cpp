@@ -152,6 +152,7 @@ void Beacon::choose_ways() {
     };
     if (routed && (usable.empty() || std::none_of(all.begin(), all.end(), is_unplugged))) return;
     lacks_network_ = usable.empty();
+    spans_networks_ = usable.size() > 1 && !v6;
     ways_ = lacks_network_ ? std::vector{loopback} : usable;
 }
 
@@ -244,20 +245,31 @@ void Beacon::announce(std::string_view datagram) {
     }
 }
 
-void Beacon::collect(std::size_t max, std::vector<io::TransportEvent>& out) {
-    if (!socket_) return;
+std::vector<Beacon::Datagram> Beacon::receive(std::size_t max) {
+    std::vector<Datagram> datagrams;
     char buffer[max_datagram];
-    for (std::size_t count = 0; count < max; ++count) {
-        const auto size = recv(socket_.get(), buffer, sizeof buffer, MSG_TRUNC);
+    for (std::size_t count = 0; socket_ && count < max; ++count) {
+        SocketAddress from;
+        from.length = sizeof from.storage;
+        const auto size = recvfrom(socket_.get(), buffer, sizeof buffer, MSG_TRUNC,
+                                   reinterpret_cast<sockaddr*>(&from.storage), &from.length);
         if (size < 0) {
             // Errors of earlier sendings come up here too; they are read away.
-            if (errno == EAGAIN) return;
+            if (errno == EAGAIN) break;
             continue;
         }
         const auto length = static_cast<std::size_t>(size);
         if (length == 0 || length > sizeof buffer) continue;
-        out.push_back(io::BeaconHeard{Payload(std::string(buffer, length))});
+        const auto own = spans_networks_ ? own_address_towards(from) : std::nullopt;
+        const bool from_elsewhere = own && own->host() != from.host() && !is_loopback(own->host());
+        datagrams.push_back(
+            {Payload(std::string(buffer, length)), from_elsewhere ? own->host() : ""});
     }
+    return datagrams;
+}
+
+void Beacon::collect(std::size_t max, std::vector<io::TransportEvent>& out) {
+    for (Datagram& each : receive(max)) out.push_back(io::BeaconHeard{std::move(each.bytes)});
 }
 
 }  // namespace quorate::net

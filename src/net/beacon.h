@@ -40,7 +40,14 @@ public:
     explicit Beacon(const BeaconPlace& place);
 
     void announce(std::string_view datagram);
+    struct Datagram {
+        Payload bytes;
+        /// Where spans_networks(), and another host sent it: this host's address on the way there.
+        std::string heard_at;
+    };
     /// Takes up to `max` datagrams.
+    std::vector<Datagram> receive(std::size_t max);
+    /// Likewise, as events.
     void collect(std::size_t max, std::vector<io::TransportEvent>& out);
     /// -1 when off or not usable.
     int fd() const { return socket_.get(); }
@@ -48,6 +55,8 @@ public:
     std::string interface() const;
     /// It needs a network, and no interface is on one: it is heard on this host alone.
     bool lacks_network() const { return lacks_network_; }
+    /// It is on several networks of IPv4, because nothing says on which one the others are.
+    bool spans_networks() const { return spans_networks_; }
     /// Why the beacon doesn't work, as a sentence; empty while it does.
     const std::string& problem() const { return problem_; }
 
@@ -74,6 +83,7 @@ private:
     SocketAddress address_;
     std::vector<Way> ways_;  ///< one at least while there is a socket
     bool lacks_network_ = false;
+    bool spans_networks_ = false;
     Fd socket_;
     std::string problem_;
 };

@@ -1,20 +1,41 @@
-// Listening and seeds; the beacon has a file of its own.
+// The course of an examination, and what it says of keys and of listening.
 #include "net/examination.h"
 
-#include <algorithm>
+#include <sys/random.h>
+#include <unistd.h>
 
+#include <algorithm>
+#include <functional>
+
+#include "io/monotonic_clock.h"
 #include "net/curve.h"
+#include "net/hearing.h"
 #include "net/interfaces.h"
 #include "net/tcp_transport.h"
+#include "net/tcp_trials.h"
 
 namespace quorate::net {
-
-namespace {
 
 bool is_of_this_host(const std::string& host) {
     const auto all = interfaces();
     return is_loopback(host) || std::any_of(all.begin(), all.end(),
                                             [&](const Interface& each) { return each.is(host); });
+}
+
+namespace {
+
+/// A member in a group that has settled announces itself once a second, in a large one every three.
+constexpr base::Nanos listen_for = std::chrono::milliseconds(1500);
+constexpr base::Nanos listen_for_expected = std::chrono::seconds(5);
+/// For an examination elsewhere that began later, and has to hear this one.
+constexpr base::Nanos go_on_for = std::chrono::milliseconds(500);
+/// Whoever is heard last has time for each step of its trial.
+constexpr base::Nanos longest_examination = std::chrono::seconds(11);
+
+MemberId draw_id() {
+    MemberId id;
+    if (getrandom(&id, sizeof id, 0) != sizeof id) id = {1, static_cast<std::uint64_t>(getpid())};
+    return id;
 }
 
 /// A seed on another host; empty: none is, as far as digits tell.
@@ -101,23 +122,24 @@ Finding judge_refusal(const Error& error) {
             "-ltnp` shows who that is."};
 }
 
-}  // namespace
-
-void examine_listening(const MemberOptions& member, std::vector<Finding>& findings) {
+/// Null: the address can't be bound.
+std::unique_ptr<TcpTransport> examine_listening(const MemberOptions& member,
+                                                std::vector<Finding>& findings) {
     TcpOptions options;
     options.listen = member.listen;
     options.advertise = member.advertise;
     options.surroundings = surroundings_of(member);
     options.security = member.security;
-    const auto opened = TcpTransport::open(options);
+    auto opened = TcpTransport::open(options);
     if (!opened) {
         findings.push_back(judge_refusal(opened.error()));
-        return;
+        return nullptr;
     }
     findings.push_back({"listen", Verdict::ok, "can listen on " + member.listen, "", ""});
-    findings.push_back(judge_advertised(member, (*opened)->endpoint()));
+    return std::move(*opened);
 }
 
+/// Whose keys are let in. False: they can't be read, so no member could listen.
 bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings) {
     const Security& security = member.security;
     if (!security.enabled()) {
@@ -156,40 +178,70 @@ bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings) {
     return true;
 }
 
-void examine_seeds(const MemberOptions& member, std::vector<Finding>& findings) {
-    if (member.seeds.empty()) return;
-    TcpOptions options;
-    options.security = member.security;
-    const auto opened = TcpTransport::open(options);
-    if (!opened) return;  // examine_listening() has told that there are no sockets
-    TcpTransport& transport = **opened;
-    for (const std::string& seed : member.seeds) transport.probe(seed);
-    std::vector<io::TransportEvent> events;
-    while (events.size() < member.seeds.size()) {
-        transport.wait(std::chrono::seconds(1));
-        transport.collect(events);
+/// Whether a member would tell its address on the network where it hears others (own_endpoint.h).
+bool goes_by_hearing(const MemberOptions& member, const Hearing& hearing) {
+    const auto told =
+        base::parse_endpoint(member.advertise.empty() ? member.listen : member.advertise);
+    return hearing.spans_networks() && member.seeds.empty() && told && is_wildcard(told->host);
+}
+
+/// Has both tell the member's endpoint, and says whether others can make use of it.
+Finding tell_endpoint(const MemberOptions& member, const TcpTransport& transport, Hearing& hearing,
+                      TcpTrials& trials) {
+    std::string endpoint = transport.endpoint();
+    const bool heard = goes_by_hearing(member, hearing) && !hearing.heard_at().empty();
+    if (heard)
+        endpoint = HostPort{hearing.heard_at(), base::parse_endpoint(endpoint)->port}.endpoint();
+    trials.tell(endpoint);
+    if (heard || !goes_by_hearing(member, hearing)) hearing.tell(endpoint, transport.key());
+    if (!heard) return judge_advertised(member, endpoint);
+    return {"advertise", Verdict::ok,
+            "the others will be told to connect to " + endpoint + ", where they are heard", "", ""};
+}
+
+/// `found_network`: called once, if the beacon spans networks and another host is heard on one.
+void meet_others(const ExaminationOptions& options, Hearing& hearing, TcpTrials& trials,
+                 const std::function<void()>& found_network) {
+    const std::size_t expected = options.expect_others;
+    const bool beacon = !options.member.beacon.empty();
+    const base::Nanos start = io::read_monotonic();
+    for (const std::string& seed : options.member.seeds) trials.add_seed(seed, start);
+    base::Nanos hear_until = start;
+    if (beacon ? hearing.problem().empty() : expected > 0) {
+        hear_until += expected > 0 ? listen_for_expected : listen_for;
     }
-    for (const io::TransportEvent& event : events) {
-        const auto* answer = std::get_if<io::ProbeAnswered>(&event);
-        if (answer == nullptr) continue;
-        using Answer = io::ProbeAnswered::Answer;
-        if (answer->answer == Answer::connected) {
-            findings.push_back(
-                {"seed", Verdict::ok, "somebody listens at " + answer->endpoint, "", ""});
-        } else if (answer->answer == Answer::refused) {
-            findings.push_back({"seed", Verdict::warning,
-                                "nobody listens at " + answer->endpoint + " now",
-                                "A seed need not be up yet, but one of them has to be some time.",
-                                "Start a member there, or correct the seed."});
-        } else {
-            findings.push_back({"seed", Verdict::warning,
-                                "no answer from " + answer->endpoint + " within 1 s",
-                                "The host is down, its name can't be resolved, or a firewall "
-                                "swallows what is sent to it.",
-                                "Try to ping the host, and see that TCP to that port is let "
-                                "through."});
-        }
+    for (base::Nanos now = start; now < start + longest_examination; now = io::read_monotonic()) {
+        const bool hears = now < hear_until;
+        const bool knew_network = !hearing.heard_at().empty();
+        // Another examination counts on this one, however late it comes.
+        for (const Heard& who : hearing.go_on(now)) trials.hear(who, hears || who.examination, now);
+        if (!knew_network && !hearing.heard_at().empty()) found_network();
+        if (!hears && trials.are_over(now)) return;
+        trials.go_on(hears && expected > 0);
+        const bool enough = beacon ? hearing.heard_itself() && hearing.count() >= expected
+                                   : trials.met() >= expected;
+        if (expected > 0 && enough) hear_until = std::min(hear_until, now + go_on_for);
     }
+}
+
+}  // namespace
+
+std::vector<Finding> examine_network(const ExaminationOptions& options) {
+    const MemberOptions& member = options.member;
+    std::vector<Finding> findings;
+    std::unique_ptr<TcpTransport> transport;
+    if (examine_keys(member, findings)) transport = examine_listening(member, findings);
+    const MemberId id = draw_id();
+    Hearing hearing(beacon_place(member), id);
+    TcpTrials trials(transport.get(), id);
+    if (transport) findings.push_back(tell_endpoint(member, *transport, hearing, trials));
+    meet_others(options, hearing, trials, [&] {
+        if (transport) findings.back() = tell_endpoint(member, *transport, hearing, trials);
+    });
+    if (transport) transport->close_all(std::chrono::milliseconds(0));
+    judge_beacon(hearing, options, findings);
+    judge_trials(trials, options, findings);
+    return findings;
 }
 
 }  // namespace quorate::net

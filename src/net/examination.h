@@ -1,26 +1,32 @@
-// The network's part of an examination (quorate/doctor.h): each function looks at one thing, and
-// says what it found. Blocks as doctor.h says; any thread.
+// The network's part of an examination (quorate/doctor.h). Blocks as doctor.h says; any thread.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "quorate/doctor.h"
 
 namespace quorate::net {
 
-/// Whose keys are let in. False: they can't be read, and nothing else that listens or dials can be
-/// looked at.
-bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings);
+class Hearing;
+class TcpTrials;
 
-/// Whether the address can be bound, and whether others can make use of what they will be told.
-void examine_listening(const MemberOptions& member, std::vector<Finding>& findings);
+/// Looks at the keys and the address to listen on. Then it hears the beacon for a while, and
+/// meanwhile tries TCP with whom it hears, and with the seeds.
+std::vector<Finding> examine_network(const ExaminationOptions& options);
+
+// Its parts:
 
 /// Whether the beacon opens on its interface, what is sent on it is heard by a second socket, and
 /// who else is heard.
-void examine_beacon(const MemberOptions& member, std::size_t expect_others,
-                    std::vector<Finding>& findings);
+void judge_beacon(const Hearing& hearing, const ExaminationOptions& options,
+                  std::vector<Finding>& findings);
 
-/// Whether anybody listens where the seeds point.
-void examine_seeds(const MemberOptions& member, std::vector<Finding>& findings);
+/// Whether TCP gets out and in, also with long packets.
+void judge_trials(const TcpTrials& trials, const ExaminationOptions& options,
+                  std::vector<Finding>& findings);
+
+/// `host`: in digits, or an interface's name.
+bool is_of_this_host(const std::string& host);
 
 }  // namespace quorate::net

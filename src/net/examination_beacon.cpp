@@ -1,124 +1,14 @@
-// Whether the beacon does what it is for: two sockets, what one says the other hears; and who else
-// is to be heard.
-#include <poll.h>
-#include <sys/random.h>
-#include <unistd.h>
-
+// What an examination has heard on the beacon, in words.
 #include <algorithm>
-#include <climits>
-#include <set>
 
-#include "base/time.h"
-#include "io/monotonic_clock.h"
-#include "net/beacon.h"
 #include "net/examination.h"
+#include "net/hearing.h"
 #include "net/interfaces.h"
 #include "net/resolver.h"
-#include "wire/bundle.h"
-#include "wire/codec.h"
 
 namespace quorate::net {
 
 namespace {
-
-/// No group is called so by anybody else; members hand it on to nobody.
-constexpr const char* doctors_group = "quorate.doctor";
-/// A member in a group that has settled announces itself once a second, in a large one every three.
-constexpr base::Nanos listen_for = std::chrono::milliseconds(1500);
-constexpr base::Nanos listen_for_expected = std::chrono::seconds(5);
-/// For an examination elsewhere that began later, and has to hear this one.
-constexpr base::Nanos go_on_for = std::chrono::milliseconds(500);
-constexpr base::Nanos say_every = std::chrono::milliseconds(100);
-
-MemberId draw_id() {
-    MemberId id;
-    if (getrandom(&id, sizeof id, 0) != sizeof id) id = {1, static_cast<std::uint64_t>(getpid())};
-    return id;
-}
-
-std::string host_name() {
-    char host[HOST_NAME_MAX + 1] = {};
-    if (gethostname(host, sizeof host - 1) != 0 || host[0] == '\0') return "a host";
-    return std::string(host).substr(0, 64);
-}
-
-/// What two sockets on one beacon say and hear for a while.
-class Hearing {
-public:
-    explicit Hearing(const BeaconPlace& place) : mouth_(place), ear_(place), id_(draw_id()) {
-        wire::Frame frame;
-        frame.header.group = doctors_group;
-        frame.header.sender = id_;
-        frame.body = wire::Beacon{{host_name(), "tcp://127.0.0.1:1", Role::observer}, {}};
-        frame_ = wire::encode(frame).str();
-    }
-
-    void listen(std::size_t expected);
-    bool heard_itself() const { return heard_itself_; }
-    const std::set<std::string>& others() const { return names_; }
-    std::size_t count() const { return others_.size(); }
-    std::string interface() const { return mouth_.interface(); }
-    const std::string& problem() const {
-        return mouth_.problem().empty() ? ear_.problem() : mouth_.problem();
-    }
-
-private:
-    void take(std::string_view frame);
-
-    Beacon mouth_;
-    Beacon ear_;
-    MemberId id_;
-    std::string frame_;
-    bool heard_itself_ = false;
-    std::set<MemberId> others_;
-    std::set<std::string> names_;
-};
-
-void Hearing::take(std::string_view bytes) {
-    const auto group = wire::group_of(bytes);
-    if (!group) return;
-    const Payload payload{std::string(bytes)};
-    const auto decoded = wire::decode(payload, *group);
-    const auto* frame = std::get_if<wire::Frame>(&decoded);
-    if (frame == nullptr) return;
-    const auto* beacon = std::get_if<wire::Beacon>(&frame->body);
-    if (beacon == nullptr) return;
-    if (frame->header.sender == id_) {
-        heard_itself_ = true;
-        return;
-    }
-    const bool doctor = *group == doctors_group;
-    others_.insert(frame->header.sender);
-    names_.insert(doctor ? "another examination on " + beacon->self.name
-                         : beacon->self.name + " of " + *group);
-}
-
-void Hearing::listen(std::size_t expected) {
-    const base::Nanos start = io::read_monotonic();
-    base::Nanos end = start + (expected > 0 ? listen_for_expected : listen_for);
-    bool satisfied = false;
-    base::Nanos say_at = start;
-    for (base::Nanos now = start; now < end; now = io::read_monotonic()) {
-        if (now >= say_at) {
-            mouth_.announce(frame_);
-            say_at = now + say_every;
-        }
-        pollfd fd{ear_.fd(), POLLIN, 0};
-        const auto pause =
-            std::chrono::ceil<std::chrono::milliseconds>(std::min(say_at, end) - now);
-        poll(&fd, 1, static_cast<int>(pause.count()));
-        std::vector<io::TransportEvent> heard;
-        ear_.collect(64, heard);
-        for (const io::TransportEvent& event : heard) {
-            const Payload& datagram = std::get<io::BeaconHeard>(event).bytes;
-            for (const std::string_view frame : wire::unbundle(datagram.view())) take(frame);
-        }
-        if (!satisfied && expected > 0 && heard_itself_ && others_.size() >= expected) {
-            satisfied = true;
-            end = std::min(end, io::read_monotonic() + go_on_for);
-        }
-    }
-}
 
 /// How the beacon goes.
 struct Path {
@@ -189,8 +79,10 @@ Finding judge_others(const Hearing& hearing, std::size_t expected) {
 
 }  // namespace
 
-void examine_beacon(const MemberOptions& member, std::size_t expect_others,
-                    std::vector<Finding>& findings) {
+void judge_beacon(const Hearing& hearing, const ExaminationOptions& options,
+                  std::vector<Finding>& findings) {
+    const MemberOptions& member = options.member;
+    const std::size_t expect_others = options.expect_others;
     if (member.beacon.empty()) {
         const bool alone = member.seeds.empty();
         findings.push_back(
@@ -199,13 +91,16 @@ void examine_beacon(const MemberOptions& member, std::size_t expect_others,
              alone ? "Name a seed, or turn the beacon on." : ""});
         return;
     }
-    Hearing hearing(beacon_place(member));
     const auto digits = numeric_address(base::parse_host_port(member.beacon).value_or(HostPort{}));
     const bool multicast = digits && is_multicast(*digits);
-    if (hearing.problem().empty()) hearing.listen(expect_others);
-    const std::string& interface = hearing.interface();
+    const std::string interface = hearing.interface();
     const std::string place = member.beacon + (interface.empty() ? "" : " on " + interface);
-    if (!hearing.problem().empty()) {
+    if (hearing.lacks_network()) {
+        findings.push_back({"beacon", Verdict::failed, hearing.problem(),
+                            "Members of other hosts don't find this one.",
+                            "Plug the cable in, and give the interface an address (`ip address` "
+                            "shows what there is). A member that runs takes it up by itself."});
+    } else if (!hearing.problem().empty()) {
         findings.push_back({"beacon", Verdict::failed, hearing.problem(),
                             "Members that have no seeds don't find each other.",
                             "Correct MemberOptions::beacon or MemberOptions::beacon_interface (`ip "

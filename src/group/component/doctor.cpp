@@ -188,11 +188,7 @@ Finding examine_memory(const RealTime& wanted) {
 namespace quorate {
 
 std::vector<Finding> examine(const ExaminationOptions& options) {
-    std::vector<Finding> findings;
-    const bool keys_are_read = net::examine_keys(options.member, findings);
-    if (keys_are_read) net::examine_listening(options.member, findings);
-    net::examine_beacon(options.member, options.expect_others, findings);
-    if (keys_are_read) net::examine_seeds(options.member, findings);
+    std::vector<Finding> findings = net::examine_network(options);
     findings.push_back(group::examine_clock(options.member, group::ask_kernel()));
     const base::Moment now = group::SystemClock().now();
     findings.push_back(group::examine_suspension("/sys", now.elapsed - now.raw));
