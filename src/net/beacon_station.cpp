@@ -20,6 +20,7 @@ namespace {
 /// What the first byte of a packet from the station says of the rest.
 constexpr char heard_kind = 'H';
 constexpr char problem_kind = 'P';
+constexpr char heard_at_kind = 'A';
 
 constexpr base::Nanos reopen_every = std::chrono::seconds(1);
 /// Changes of the network come in bursts.
@@ -57,6 +58,8 @@ void BeaconLine::collect(std::size_t max, std::vector<io::TransportEvent>& out) 
         const std::string_view rest(packet + 1, static_cast<std::size_t>(size) - 1);
         if (packet[0] == problem_kind) {
             problem_ = rest;
+        } else if (packet[0] == heard_at_kind) {
+            heard_at_ = rest;
         } else {
             out.push_back(io::BeaconHeard{Payload(std::string(rest))});
         }
@@ -216,16 +219,19 @@ void BeaconStation::say_what_is_due(base::Nanos now) {
 
 /// To each group what is said to it.
 void BeaconStation::hear_network() {
-    std::vector<io::TransportEvent> heard;
-    beacon_.collect(datagrams_a_turn, heard);
-    for (const io::TransportEvent& event : heard) {
-        const Payload& datagram = std::get<io::BeaconHeard>(event).bytes;
+    for (const auto& [datagram, heard_at] : beacon_.receive(datagrams_a_turn)) {
         for (const std::string_view frame : wire::unbundle(datagram.view())) {
             const auto group = wire::group_of(frame);
             if (!group) continue;
-            for (const Peer& peer : peers_) {
+            for (Peer& peer : peers_) {
                 const bool its_own = peer.frame == frame;
-                if (peer.group == *group && !its_own) tell(peer, heard_kind, frame);
+                if (peer.group != *group || its_own) continue;
+                const bool tells_where = !heard_at.empty() || !beacon_.spans_networks();
+                if (tells_where && heard_at != peer.heard_at &&
+                    tell(peer, heard_at_kind, heard_at)) {
+                    peer.heard_at = heard_at;
+                }
+                tell(peer, heard_kind, frame);
             }
         }
     }

@@ -41,12 +41,16 @@ public:
     /// Why the beacon doesn't work, as a sentence, as far as collect() has heard; empty while it
     /// does.
     const std::string& problem() const { return problem_; }
+    /// Where the beacon spans networks: this host's address on the one where the group was last
+    /// heard from another host, as far as collect() has heard. Else empty.
+    const std::string& heard_at() const { return heard_at_; }
 
 private:
     friend class BeaconStation;
     std::shared_ptr<BeaconStation> station_;  // outlives the socket
     Fd socket_;
     std::string problem_;
+    std::string heard_at_;
 };
 
 class BeaconStation {
@@ -69,6 +73,7 @@ private:
         std::string group;
         Fd socket;
         std::string frame;
+        std::string heard_at;  ///< as its line was told
         base::Nanos announced = base::long_ago;
         base::Nanos interval{};  ///< between its last two announcements
         base::Nanos sent = base::long_ago;

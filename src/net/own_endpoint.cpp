@@ -43,6 +43,13 @@ void OwnEndpoint::look(const std::vector<Interface>& all) {
     has_news_ = true;
 }
 
+void OwnEndpoint::hear_at(const std::string& host) {
+    const bool has_seeds = surroundings_.places.size() > 1;  // the last one is the beacon
+    if (has_seeds || host == heard_at_) return;
+    heard_at_ = host;
+    decide_at_ = base::long_ago;
+}
+
 std::optional<SocketAddress> OwnEndpoint::follow(base::Nanos now,
                                                  const IsReachedAt& is_reached_at) {
     if (has_news_.load(std::memory_order_relaxed)) {
@@ -54,15 +61,20 @@ std::optional<SocketAddress> OwnEndpoint::follow(base::Nanos now,
     }
     if (now < decide_at_) return std::nullopt;
     decide_at_ = base::never;
-    if (seen_.choice.empty() || seen_.choice == endpoint_) return std::nullopt;
-    const bool has_it =
-        std::any_of(seen_.addresses.begin(), seen_.addresses.end(),
-                    [&](const SocketAddress& each) { return same_host(each, address_); });
-    if (has_it && is_reached_at(address_)) {
+    const auto has = [this](const SocketAddress& address) {
+        return std::any_of(seen_.addresses.begin(), seen_.addresses.end(),
+                           [&](const SocketAddress& each) { return same_host(each, address); });
+    };
+    const HostPort heard{heard_at_, address_.port()};
+    const auto heard_address = heard_at_.empty() ? std::nullopt : numeric_address(heard);
+    const std::string choice =
+        heard_address && has(*heard_address) ? heard.endpoint() : seen_.choice;
+    if (choice.empty() || choice == endpoint_) return std::nullopt;
+    if (has(address_) && is_reached_at(address_)) {
         decide_at_ = now + decide_again_after;
         return std::nullopt;
     }
-    endpoint_ = seen_.choice;
+    endpoint_ = choice;
     return std::exchange(address_, address_in(endpoint_));
 }
 

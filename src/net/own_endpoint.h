@@ -4,6 +4,9 @@
 // the host has it and another host is connected to it. And between two leases it stays, too, where
 // the choice would fall on the loopback, or leave the interface that was named.
 //
+// Where neither a seed nor a route says on which of several networks the others are, the beacon is
+// on all of them, and the choice is the one on which the group is heard.
+//
 //   own.look(interfaces());                                     // on the AddressWatch's thread
 //   if (const auto former = own.follow(now, is_reached_at)) …   // on the worker's, in each turn
 #pragma once
@@ -31,6 +34,8 @@ public:
 
     // ---- the worker's ----
     const std::string& get() const { return endpoint_; }
+    /// `host`: BeaconLine::heard_at(). Only a hint: it counts if this host has that address.
+    void hear_at(const std::string& host);
     /// Whether another host is connected to that address of this one.
     using IsReachedAt = std::function<bool(const SocketAddress&)>;
     /// The former address, if get() has just changed. Never waits; allocates only for a change.
@@ -49,6 +54,7 @@ private:
     Seen news_;  ///< under the mutex
     std::atomic<bool> has_news_{false};
     Seen seen_;
+    std::string heard_at_;
     std::string endpoint_;
     SocketAddress address_;  ///< of the endpoint
     base::Nanos decide_at_ = base::never;

@@ -108,6 +108,7 @@ bool TcpTransport::Impl::wait(base::Nanos timeout, std::span<const int> others) 
 
 void TcpTransport::Impl::follow_address() {
     const base::Nanos now = io::read_monotonic();
+    own_->hear_at(beacon_.heard_at());
     const auto former =
         own_->follow(now, [this](const SocketAddress& at) { return inbox_.is_reached_at(at); });
     if (!former) return;

@@ -239,6 +239,34 @@ INSTANTIATE_TEST_SUITE_P(Each, WithoutADefaultRoute,
                                          "255.255.255.255:17670", "10.98.0.255:17670"),
                          kind_of);
 
+/// Each host's first address is on a network of its own.
+struct OnTwoNetworks : WithoutADefaultRoute {
+    void SetUp() override {
+        WithoutADefaultRoute::SetUp();
+        if (IsSkipped()) return;
+        for (const std::size_t host : {0u, 1u}) add_interface(host);
+    }
+};
+
+TEST_P(OnTwoNetworks, members_tell_their_address_where_they_hear_each_other) {
+    const auto one = member(0);
+    ASSERT_EQ(one->await_event("started")["endpoint"], "tcp://192.168.0.1:5600");
+    expect_to_meet(*one, *member(1));
+}
+
+TEST_P(OnTwoNetworks, doctors_do_as_members_would) {
+    const auto one = start(0, {"doctor", "--expect", "1"});
+    const auto other = start(1, {"doctor", "--expect", "1"});
+    for (Process* each : {one.get(), other.get()}) {
+        const Json way_in = finding(*each, "tcp_in");
+        EXPECT_NE(way_in.dump().find("gets in to tcp://10.98.0."), std::string::npos) << way_in;
+        EXPECT_EQ(each->await_exit(), 0);
+    }
+}
+
+INSTANTIATE_TEST_SUITE_P(Each, OnTwoNetworks,
+                         testing::Values("239.192.7.7:17670", "255.255.255.255:17670"), kind_of);
+
 struct AnotherAddress : WithoutADefaultRoute {};
 
 /// The member tells the address that its host is going to get: it is the beacon that is looked at.
