@@ -9,6 +9,8 @@ add_dependencies(integration_netns_refused quorate_cli)
 # The beacon between hosts: most of these wait, for as long as a doctor listens.
 quorate_test(integration_netns_beacon SOURCES beacon_netns_test.cpp LINK test_network LABELS netns.slow)
 add_dependencies(integration_netns_beacon quorate_cli)
+quorate_test(integration_netns_doctor SOURCES doctor_netns_test.cpp LINK test_network LABELS netns.slow)
+add_dependencies(integration_netns_doctor quorate_cli)
 quorate_test(integration_netns_names SOURCES names_netns_test.cpp LINK test_network LABELS netns.slow)
 add_dependencies(integration_netns_names quorate_cli)
 quorate_test(integration_netns_moving SOURCES moving_netns_test.cpp LINK test_network LABELS netns.slow)
