@@ -47,6 +47,7 @@ constexpr Name names[] = {
     {"InspectorOptions::listen", "--listen"},
     {"InspectorOptions::group", "--group"},
     {"InspectorOptions::seeds", "--seed"},
+    {"InspectorOptions::search_time", "--search-ms"},
     {"InspectorOptions::beacon_interface", "--beacon-interface"},
     {"InspectorOptions::beacon", "--beacon"},
     {"CopyOptions::identities", "--map"},

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <functional>
 #include <system_error>
 #include <utility>
 
@@ -275,7 +276,7 @@ void Watch::assign_lookouts(const std::vector<Sighting>& all) {
         });
     }
     lookouts_.remove_if([](const Lookout& each) { return each.is_retired && each.running == 0; });
-    std::ranges::stable_partition(wanted, &MemberInfo::voter);
+    std::stable_partition(wanted.begin(), wanted.end(), std::mem_fn(&MemberInfo::voter));
     for (const MemberInfo& member : wanted) {
         if (lookouts_.size() < most_lookouts) add_lookout(member.endpoint);
     }
