@@ -78,9 +78,16 @@ protected:
                std::system(("ip netns exec " + network_->space(1) + " " + wall).c_str()) == 0;
     }
 
+    /// `condition`: in Python, of what the page's /data has.
+    void await_on_the_page(const std::string& condition) {
+        run("python3 - <<'END'\nimport json, time, urllib.request\n"
+            "ask = urllib.request.build_opener(urllib.request.ProxyHandler({})).open\n"
+            "while not (lambda page: page['live'] and " +
+            condition + ")(json.load(ask('http://127.0.0.1:8800/data'))): time.sleep(0.05)\nEND");
+    }
+
     std::unique_ptr<Network> network_;
 
-private:
     std::vector<Block> blocks_in(int step) const {
         if (in_python_ && step == 1) return blocks_of(TUTORIAL_PAGE, "### The same in Python");
         return blocks_of(TUTORIAL_PAGE, "## " + std::to_string(step) + ". ");
@@ -185,6 +192,7 @@ private:
         return match[1].str();
     }
 
+private:
     bool in_python_ = false;
     std::filesystem::path home_;
     std::map<std::string, std::unique_ptr<Process>> terminals_;
@@ -225,6 +233,31 @@ TEST_F(TutorialOnTwoHosts, gives_them_keys_in_python) {
 
 TEST_F(TutorialOnTwoHosts, makes_services_of_them) {
     follow(4);
+}
+
+TEST_F(TutorialOnTwoHosts, shows_three_groups_of_one_port_on_the_page) {
+    follow(5);
+    // Bert's host can't dial the page's, but for the members' port.
+    await_on_the_page(
+        "page['health'] == 'good' and [m['condition'] for m in page['members']] == ['well'] * 2 "
+        "and ('/setpoint', '0.8') in [(n['path'], n['data']) for n in page['registry']['nodes']]");
+    for (const std::string group : {"line.7", "feeder.A", "plant.A"}) {
+        run("until quorate status --json --connect tcp://10.98.0.2:5600 --group " + group +
+            " | grep -q '\"quorum\":true'; do sleep 0.1; done");
+    }
+    end("bert");
+    await_on_the_page("page['headline'] == 'No quorum'");
+}
+
+TEST_F(Tutorial, opens_the_ports_where_no_rules_are_loaded) {
+    if (!network_) GTEST_SKIP() << *Network::why_not();
+    int commands = 0;
+    for (const Block& block : blocks_of(TUTORIAL_PAGE, "## 2. ")) {
+        if (!block.runs_to_its_end()) continue;
+        take(block);
+        ++commands;
+    }
+    EXPECT_GT(commands, 0);
 }
 
 }  // namespace
