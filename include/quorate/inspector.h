@@ -8,8 +8,8 @@
 //
 //   auto found = quorate::Inspector::open({.group = "plant.A"});   // finds a member by itself
 //
-// Links between members are one-way, so the member dials back: it must be able to reach the address
-// in `listen`. A member answers questions in their turn, beside its other work.
+// Links between members are one-way, so the member dials back to `listen`; where a firewall stops that,
+// the inspector opens the connection for it. A member answers in its turn, beside its other work.
 #pragma once
 
 #include <memory>

@@ -123,7 +123,8 @@ TEST(Reference, has_every_option_and_its_default) {
     Options asking = options_of("watch");
     EXPECT_EQ(documented_options("quorate status, members, watch, elections"), asking);
     asking.erase("--interval-ms");
-    for (const char* name : {"status", "members", "elections"}) EXPECT_EQ(options_of(name), asking);
+    for (const char* name : {"status", "members", "elections", "groups"})
+        EXPECT_EQ(options_of(name), asking);
     Options page = asking;
     page.erase("--json");
     page["--listen"] = documented_options("quorate page").at("--listen");
