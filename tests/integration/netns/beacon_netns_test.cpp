@@ -222,7 +222,9 @@ TEST_P(WithoutADefaultRoute, a_member_says_that_it_has_no_network_until_it_has_o
     EXPECT_NE(beacon_problem(0).find("no interface"), std::string::npos) << beacon_problem(0);
     ip(0, "link set cable up");
     expect_to_meet(*one, *other);
-    EXPECT_EQ(beacon_problem(0), "");
+    // It may hear before it can send: a new IPv6 address is tried out first.
+    const auto deadline = std::chrono::steady_clock::now() + blackbox::patience;
+    while (!beacon_problem(0).empty()) ASSERT_LT(std::chrono::steady_clock::now(), deadline);
 }
 
 TEST_P(WithoutADefaultRoute, the_beacon_takes_an_interface_that_is_plugged_in_later) {
