@@ -50,6 +50,7 @@ constexpr Name names[] = {
     {"InspectorOptions::search_time", "--search-ms"},
     {"InspectorOptions::beacon_interface", "--beacon-interface"},
     {"InspectorOptions::beacon", "--beacon"},
+    {"ExaminationOptions::expect_others", "--expect"},
     {"CopyOptions::identities", "--map"},
     {"CopyOptions::most_steps", "--most-steps"},
     {"CopyOptions::trim", "--trim"},

@@ -270,7 +270,7 @@ void judge_trials(const TcpTrials& trials, const ExaminationOptions& options,
         findings.push_back({"tcp_out", Verdict::warning, "TCP was not tried: nobody else was met",
                             "One host alone can't tell whether a firewall is in the way.",
                             "Run the doctor while a member runs on another host, or on two hosts "
-                            "at once with --expect 1."});
+                            "at once with ExaminationOptions::expect_others 1."});
     }
     if (tried && endpoint.empty()) {
         findings.push_back({"tcp_in", Verdict::warning,
