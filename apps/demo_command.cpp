@@ -45,8 +45,8 @@ DemoOptions take_demo_options(const po::variables_map& map) {
     for (const std::string option : {"listen", "pause-ms"}) {
         if (!page && !map[option].defaulted()) throw Unusable{"--" + option + " is for --page"};
     }
-    return {number_in({map}, "members", 3, 25), map["json"].as<bool>(), page,
-            map["listen"].as<std::string>(),
+    const auto members = static_cast<std::size_t>(number_in({map}, "members", 3, 25));
+    return {members, map["json"].as<bool>(), page, map["listen"].as<std::string>(),
             std::chrono::milliseconds(number_in({map}, "pause-ms", 0, 600'000))};
 }
 

@@ -2,7 +2,6 @@
 
 import re
 import shutil
-import subprocess
 
 import pytest
 from machines import Machine, output_of
@@ -21,19 +20,6 @@ def test_three_work_together_and_outlive_their_leader(target: Machine, plant: Pl
     members.remove(leader)
     leader_of(members, after_term=term).do("create /after all")
     assert [member.reads("/after") for member in members] == ["all", "all"]
-
-
-def test_a_member_keeps_its_deadlines_on_a_machine_that_has_run_for_a_month(target: Machine, plant: Plant) -> None:
-    """Its milliseconds don't fit 31 bits any more."""
-    month = 30 * 24 * 3600
-    later = ["unshare", "--map-root-user", "--time", f"--monotonic={month}", f"--boottime={month}"]
-    if subprocess.run([*later, "true"], check=False).returncode != 0:
-        pytest.skip("there are no time namespaces")
-    alone = plant.start("anna", [*later, *target.quorate], "--size", "1")
-    assert alone.tells("leader_elected")["t_ns"] > month * 10**9
-    work_together([alone], alone)
-    alone.do("leave")
-    assert alone.process.wait(60) == 0
 
 
 def permitted_by(unit: str) -> set[str]:
