@@ -85,6 +85,31 @@ TEST(RetimedGroups, keep_their_leader_its_lease_and_all_members) {
     }
 }
 
+TEST(RetimedGroups, let_no_holder_of_a_lock_doubt_it) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        SCOPED_TRACE(seed);
+        const Timing slower = seed % 2 == 0 ? Timing::wan() : Timing::riaps();
+        RetimedGroup group(seed, Timing::lan(), slower);
+        for (Node node = 0; node < 3; ++node) {
+            const registry::Create lock{.path = "/disk" + std::to_string(node) + "/holder",
+                                        .lifetime = registry::Lifetime::lock,
+                                        .make_parents = true};
+            group.world().submit(*group.world().process(node), io::SendTransaction{0, {lock}});
+        }
+        group.run_for(1s + seed * 11ms);
+        for (const Timing& timing : {slower, Timing::lan()}) {
+            group.retime(timing);
+            for (int look = 0; look < 800; ++look) {
+                group.run_for(5ms);
+                for (Node node = 0; node < 3; ++node) {
+                    const Process& holder = *group.world().process(node);
+                    ASSERT_GT(holder.mailbox.session_until(), holder.clock.now().elapsed) << look;
+                }
+            }
+        }
+    }
+}
+
 TEST(RetimedGroups, replace_a_silent_leader_by_the_new_timing_once_it_is_answered) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);

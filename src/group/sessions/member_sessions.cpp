@@ -26,7 +26,13 @@ void SessionLease::on_turn() {
     const Timing& timing = context_.timing();
     const Nanos least =
         std::max<Nanos>(timing.election_min - timing.heartbeat, timing.heartbeat / 4);
-    ask_at_ = context_.now() + std::min<Nanos>(timing.heartbeat, least / 3);
+    Nanos pause = std::min<Nanos>(timing.heartbeat, least / 3);
+    // Just after a change to a slower timing, answers still rest on the short promises.
+    if (until_ != base::long_ago && context_.now() < context_.retimed.at + timing.election_min) {
+        const Nanos left = until_ - context_.time.elapsed;
+        pause = std::min(pause, std::max<Nanos>(left / 3, std::chrono::milliseconds(1)));
+    }
+    ask_at_ = context_.now() + pause;
     ask_leader_({context_.time.elapsed});
 }
 
