@@ -168,7 +168,10 @@ bool ConfigFile::says_the_same(const ConfigFile& other) const {
     const auto options_in = [](const ConfigFile& file) {
         std::multiset<std::pair<std::string, std::string>> options;
         for (const Line& line : file.lines_) {
-            if (!is_of_process(line.name)) options.emplace(line.name, line.value);
+            const bool of_timing = line.name == "profile" || line.name == "heartbeat-ms" ||
+                                   line.name.starts_with("election-") ||
+                                   line.name == "peer-timeout-ms";
+            if (!is_of_process(line.name) && !of_timing) options.emplace(line.name, line.value);
         }
         return options;
     };

@@ -22,7 +22,7 @@ public:
     std::vector<std::string> groups() const;
     /// What holds for one of them: its section, and of what stands above all sections the rest.
     ConfigFile part_for(const std::string& group) const;
-    /// The same options, but for those of the whole process.
+    /// The same options, but for the timing and those of the whole process.
     bool says_the_same(const ConfigFile& other) const;
 
     /// Puts in what `map` doesn't have from the command line. Throws Unusable.

@@ -62,9 +62,13 @@ void MemberGroups::change_to(const MemberCommandOptions& wanted) {
     waiting_.clear();
     failure_ = exit_ok;
     for (const auto& session : sessions_) {
-        const bool stays = std::any_of(
-            wanted.groups.begin(), wanted.groups.end(),
-            [&](const GroupOptions& group) { return group.says_the_same(session->options()); });
+        const bool stays = std::ranges::any_of(wanted.groups, [&](const GroupOptions& group) {
+            // A file that follows a retime asks for nothing new.
+            const Timing& timing = group.spec.timing;
+            return group.says_the_same(session->options()) &&
+                   (timing == session->options().spec.timing ||
+                    timing == session->group().spec().timing);
+        });
         if (!stays) session->stop();
     }
     for (const GroupOptions& group : wanted.groups) {

@@ -30,7 +30,7 @@ struct GroupOptions {
     std::string locate(const std::string& sentence) const {
         return config ? config->locate(sentence) : sentence;
     }
-    /// Read at another time, they are as they were.
+    /// Read at another time, they are as they were, but perhaps for the timing.
     bool says_the_same(const GroupOptions& other) const {
         return name() == other.name() && member.security == other.member.security &&
                (!config || (other.config && config->says_the_same(*other.config)));

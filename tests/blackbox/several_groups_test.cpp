@@ -101,6 +101,17 @@ TEST_F(SeveralGroups, share_the_port_of_the_file_also_when_it_is_read_again) {
     }
 }
 
+TEST_F(SeveralGroups, stay_where_the_file_only_follows_a_retime) {
+    Process relay({"member", "--config", save("relay", "size = 1\n[same.A]\n[other.A]\n")});
+    one_of_each(relay, "leader_elected", 2);
+    ASSERT_EQ(ask(relay, "@same.A retime 250 1000 2000 5000")["ok"], true);
+    const Json before = ask(relay, "@same.A status");
+    save("relay", "size = 1\nprofile = wan\n[same.A]\n[other.A]\n");
+    relay.send_signal(SIGUSR1);
+    EXPECT_FALSE(await_in(relay, "other.A", "started").is_null()) << "its timing is another";
+    EXPECT_EQ(ask(relay, "@same.A status")["id"], before["id"]);
+}
+
 TEST_F(SeveralGroups, may_refuse_a_member_each_for_itself) {
     Process left({"member", "--config", save("left", "size = 1\n[feeder.A]\n[plant.A]\n")});
     auto at = endpoints_of(left, 2);
