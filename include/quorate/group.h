@@ -262,12 +262,12 @@ public:
     ///
     /// A member that starts with another timing takes that of a group that was retimed. But one that
     /// meets nobody who knows it goes by its own. So keep the longer election_min in the
-    /// configurations of a volatile group: write a slower timing there first, and call retime() at
-    /// once; write a faster one there when retime() is done. A durable group has it on its disks.
+    /// configurations: write a slower timing there first, and call retime() at once; write a faster one
+    /// there when retime() is done. A timing too fast for network or disks leaves nobody to take it back.
     ///
-    /// Further errors: bad_argument if the times are not in their order, or election_max is above
-    /// GroupSpec::refound_after; refused while the group has members of an older version, or has not
-    /// been complete since they were updated; too_late if another timing was asked for meanwhile.
+    /// Further errors: bad_argument if the times are not in their order, election_min is below 10 ms, or
+    /// election_max above GroupSpec::refound_after; refused while the group has members of an older version,
+    /// or has not been complete since they were updated; too_late if another timing was asked for meanwhile.
     ///
     ///   if (auto done = feeder.await(feeder.retime(Timing::wan())); !done) log(done.error().message);
     Request retime(const Timing& timing, Completion done = {});

@@ -75,6 +75,11 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
         consensus::epoch_after(founding.epoch, std::chrono::system_clock::now().time_since_epoch());
     founding.incarnation = random.id<IncarnationId>();
     founding.spec.size = machine.coming_size();
+    // The way out of a timing that was changed to one too fast to elect by.
+    if (founding.retimings > 0 && founding.spec.timing.election_min < Timing{}.election_min) {
+        founding.spec.timing = {};
+        ++founding.retimings;
+    }
     founding.roster = {*record};
     founding.roster[0].id = random.id<MemberId>();
     founding.roster[0].run = 0;

@@ -102,6 +102,16 @@ TEST_F(DataDirectory, repaired_ones_found_no_group_without_the_others) {
     EXPECT_GT(say(first, "without it"), 0u);
 }
 
+TEST_F(DataDirectory, that_is_recovered_gives_up_a_timing_that_was_made_faster) {
+    start_whole_group();
+    ASSERT_EQ(members_[0]->ask("retime 40 140 900 5000")["ok"], true);
+    kill_all();
+    mend("recover", 0, {"--yes"});
+    Member& left = start(0);
+    EXPECT_FALSE(left.process.await_event("leader_elected").is_null());
+    EXPECT_EQ(left.status()["timing"]["election_min_ms"], 150);
+}
+
 TEST_F(DataDirectory, recovers_nothing_without_being_told_to) {
     start_whole_group();
     say(*members_[0], "before");

@@ -258,6 +258,11 @@ Request Group::retime(const Timing& timing, Completion done) {
     GroupSpec wanted = spec();
     wanted.timing = timing;
     if (auto problem = find_problem(wanted)) return *problem;
+    // A group that can't elect can't take its timing back. Mostly seconds were meant.
+    if (timing.election_min < std::chrono::milliseconds(10)) {
+        return Error{ErrorCode::bad_argument,
+                     "a living group takes no Timing::election_min below 10 ms"};
+    }
     return impl().issue(io::AskForTiming{0, timing}, std::move(done));
 }
 
