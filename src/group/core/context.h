@@ -53,7 +53,7 @@ struct Context {
 
     /// Kept by Timings (membership/timings.h).
     struct Retimed {
-        Nanos configured_lease{};   ///< election_min as this member was started with it
+        Nanos configured_lease{};   ///< the longest election_min of its start and of others' Hellos
         std::uint32_t count = 0;    ///< consensus::Founding::retimings of timing()
         bool ever = false;          ///< this member has known a timing that a group changed to
         Nanos at = base::long_ago;  ///< when timing() changed last

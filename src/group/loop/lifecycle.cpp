@@ -297,7 +297,7 @@ void GroupLoop::Impl::say_farewell() {
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
         if (told && !configuration.is_voter(member.id)) continue;
-        post_.send(member.id, member.endpoint, farewell);
+        post_.send(member.id, post_.endpoint_of(member), farewell);
     }
     for (const MemberId& id : configuration.distinct_voters()) {
         // One that said nothing lately is gone: a link to it would only hold up the end.

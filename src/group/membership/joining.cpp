@@ -133,9 +133,9 @@ void Joining::note_size(const wire::HelloReply& reply) {
     wanted_size_ = std::max(reply.spec.size, reply.standing.other_size);
 }
 
-/// The size may have changed since it was noted: the next answer to a Hello tells.
-/// So does the leader's answer, where it decides by a timing from before the one that this member
-/// has heard of.
+/// The size may have changed since it was noted, and the leader may go by another timing than this
+/// member has heard of: the next answer to a Hello tells both. A refusal for the timing is known by
+/// the sentence of find_difference(), which names it as `Timing::`.
 bool Joining::waits_after(const std::string& refusal) {
     const bool of_timing =
         refusal.find(std::string(other_specification) + "Timing::") != std::string::npos;

@@ -40,12 +40,12 @@ private:
     Peers& peers_;
     Post& post_;
     Detection& detection_;
-    /// Endpoints of members that fell silent, unproven dead, and since when: the way back together
-    /// after a long cut.
     struct Missed {
         MemberId id;
         Nanos since{};
     };
+    /// Endpoints of members that fell silent, unproven dead, and since when: the way back together
+    /// after a long cut.
     std::map<std::string, Missed> out_of_touch_;
 };
 

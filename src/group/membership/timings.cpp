@@ -123,6 +123,9 @@ void Timings::consider(MemberId from, const wire::HelloReply& reply, bool is_joi
     const bool later = lateness_of(standing.retimings, reply.spec.timing) >
                        lateness_of(context_.retimed.count, context_.timing());
     withhold_for(reply.spec.timing.election_min);
+    // A founding by all ends that wait, but observers' locks may last as long.
+    Nanos& lease = context_.retimed.configured_lease;
+    lease = std::max<Nanos>(lease, reply.spec.timing.election_min);
     if (decides || (later && (standing.quorum || !is_joining))) {
         take(reply.spec.timing, standing.retimings);
     }
