@@ -85,7 +85,7 @@ private:
 class CurveListener final : public zmtp::Mechanism {
 public:
     using LetsIn = std::function<bool(const PublicKey&)>;
-    /// `own` must outlive it.
+    /// `own` and `lets_in` are used until both sides have come to terms, and no longer.
     CurveListener(const Curve& own, LetsIn lets_in,
                   FrameCipher::Names ciphers = FrameCipher::names())
         : own_(own), lets_in_(std::move(lets_in)), ciphers_(ciphers) {}

@@ -37,11 +37,17 @@ public:
         std::size_t passed_bytes = 0;
     };
 
-    /// Of a group that is present; with an empty name, of the first one. Null: there is none.
+    /// With an empty name, the first group's. Null: that group isn't present.
     Place* find(const std::string& group) {
         const auto found = std::find_if(places.begin(), places.end(), [&](const Place& each) {
-            return each.bell >= 0 && (group.empty() || each.group == group);
+            return group.empty() || each.group == group;
         });
+        return found == places.end() || found->bell < 0 ? nullptr : &*found;
+    }
+    /// Null: no group is present.
+    const Place* any() const {
+        const auto found = std::find_if(places.begin(), places.end(),
+                                        [](const Place& each) { return each.bell >= 0; });
         return found == places.end() ? nullptr : &*found;
     }
 
@@ -63,7 +69,9 @@ PortShare::PortShare(std::shared_ptr<SharedPort> port, std::string group, Fd bel
 PortShare::~PortShare() {
     const std::lock_guard lock(port_->mutex);
     *port_->find(group_) = {group_};
-    if (port_->find({}) == nullptr) port_->listener = {};
+    if (port_->any() != nullptr) return;
+    port_->listener = {};
+    port_->places.clear();
 }
 
 // Without the lock: it doesn't change while there is a share.
@@ -75,7 +83,8 @@ PortShare::Whose PortShare::whose(const std::string& named) const {
     if (named == group_) return Whose::own;
     const std::lock_guard lock(port_->mutex);
     const SharedPort::Place* place = port_->find(named);
-    if (place == nullptr) return Whose::nobodys;
+    // No other group answers in the first one's place: it would take a change that isn't for it.
+    if (place == nullptr) return named.empty() ? Whose::other : Whose::nobodys;
     return place->group == group_ ? Whose::own : Whose::other;
 }
 
@@ -120,7 +129,7 @@ Result<std::unique_ptr<PortShare>> SharedPorts::share(const std::string& listen,
     // Both sides prove their keys before a frame says which group is meant.
     if (security.secret_key != port->security.secret_key ||
         (security.enabled() && security.authorized_keys != port->security.authorized_keys)) {
-        const std::string why = port->find({})->group +
+        const std::string why = port->any()->group +
                                 " listens there with other keys, and the groups of one port need "
                                 "the same Security::secret_key and Security::authorized_keys";
         return cannot_bind({listen}, why.c_str());

@@ -52,7 +52,7 @@ public:
     /// Of a connection whose frames name that group. Empty: they name none, and are for the group
     /// that was the first to listen here.
     Whose whose(const std::string& named) const;
-    /// It is closed where that group has just left, or too much waits for it: its sender dials
+    /// It is closed where that group isn't present, or too much waits for it: its sender dials
     /// again.
     void pass_on(const std::string& named, PassedConnection connection);
     std::vector<PassedConnection> take_passed();

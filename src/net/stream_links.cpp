@@ -107,10 +107,7 @@ void StreamLinks::take_way_back(WayBack offered) {
     const auto from = remote_address(offered.socket.get());
     if (found == links_.end() || !from) return;
     Link& link = found->second;
-    const auto is_from = [&](const SocketAddress& address) {
-        // A socket for all of IPv6 names hosts of IPv4 in its own way.
-        return from->host() == address.host() || from->host() == "::ffff:" + address.host();
-    };
+    const auto is_from = [&](const SocketAddress& address) { return same_host(*from, address); };
     if (link.stream.is_connected() || link.stream.waiting() == 0 ||
         std::none_of(link.addresses.begin(), link.addresses.end(), is_from)) {
         return;

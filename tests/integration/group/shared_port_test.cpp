@@ -61,10 +61,9 @@ protected:
         ASSERT_TRUE(until([&] { return north_.left[type] > before; }));
     }
     /// The group that answers at north's port to who names none.
-    std::string answering() {
-        auto inspector = Inspector::open({.endpoint = north_.options.listen,
-                                          .timeout = std::chrono::seconds(15),
-                                          .security = security_});
+    std::string answering(Duration patience = std::chrono::seconds(15)) {
+        auto inspector = Inspector::open(
+            {.endpoint = north_.options.listen, .timeout = patience, .security = security_});
         const auto answer = (*inspector)->status();
         return answer ? answer->group : answer.error().message;
     }
@@ -124,7 +123,8 @@ TEST_P(OnePort, answers_for_its_first_group_where_none_is_named) {
     north_.join("fleet");
     for (int i = 0; i < 10; ++i) EXPECT_EQ(answering(), "plant.A") << "whoever accepts";
     leave(first, "plant");
-    EXPECT_EQ(answering(), "feeder.A");
+    EXPECT_TRUE(answering(std::chrono::milliseconds(500)).starts_with("no answer"))
+        << "no other takes its place";
     north_.join("plant");
     EXPECT_EQ(answering(), "plant.A");
 }
