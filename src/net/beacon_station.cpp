@@ -219,6 +219,9 @@ void BeaconStation::say_what_is_due(base::Nanos now) {
 
 /// To each group what is said to it.
 void BeaconStation::hear_network() {
+    // A group that is heard on two networks stays with the first, while it is heard there.
+    constexpr base::Nanos network_silent_after = std::chrono::seconds(3);
+    const base::Nanos now = io::read_monotonic();
     for (const auto& [datagram, heard_at] : beacon_.receive(datagrams_a_turn)) {
         for (const std::string_view frame : wire::unbundle(datagram.view())) {
             const auto group = wire::group_of(frame);
@@ -227,10 +230,12 @@ void BeaconStation::hear_network() {
                 const bool its_own = peer.frame == frame;
                 if (peer.group != *group || its_own) continue;
                 const bool tells_where = !heard_at.empty() || !beacon_.spans_networks();
-                if (tells_where && heard_at != peer.heard_at &&
+                const bool may_change = peer.heard_there + network_silent_after <= now;
+                if (tells_where && may_change && heard_at != peer.heard_at &&
                     tell(peer, heard_at_kind, heard_at)) {
                     peer.heard_at = heard_at;
                 }
+                if (tells_where && heard_at == peer.heard_at) peer.heard_there = now;
                 tell(peer, heard_kind, frame);
             }
         }

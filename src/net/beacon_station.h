@@ -73,7 +73,8 @@ private:
         std::string group;
         Fd socket;
         std::string frame;
-        std::string heard_at;  ///< as its line was told
+        std::string heard_at;                      ///< as its line was told
+        base::Nanos heard_there = base::long_ago;  ///< last
         base::Nanos announced = base::long_ago;
         base::Nanos interval{};  ///< between its last two announcements
         base::Nanos sent = base::long_ago;
