@@ -42,7 +42,7 @@ public:
         const auto* status = std::get_if<GroupStatus>(&answer.said.answer);
         if (status == nullptr) return;
         const std::string group(answer.from.group);
-        const bool leaderless = !status->incarnation && status->members.size() > 1;
+        const bool leaderless = status->state != State::outside && !status->incarnation;
         Sighting seen{
             {.id = answer.from.sender, .name = answer.said.name, .endpoint = status->endpoint},
             status->incarnation,

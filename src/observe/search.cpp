@@ -50,7 +50,8 @@ private:
     const InspectorOptions& options_;
     Asker& asker_;
     BeaconListener listener_;
-    std::set<std::string> considered_;
+    std::set<std::string> considered_;  ///< but for those that failed: a beacon brings them back
+    std::size_t tries_ = 0;
     std::deque<Candidate> waiting_;
     std::set<std::string> heard_;  ///< endpoints of the group, on the beacon
     std::set<std::string> other_groups_;
@@ -59,9 +60,11 @@ private:
 };
 
 void Search::consider(const std::string& endpoint, std::optional<base::PublicKey> key) {
-    if (considered_.size() >= most_candidates || !base::is_dialable(endpoint)) return;
+    if (tries_ >= most_candidates || !base::is_dialable(endpoint)) return;
     if (key) heard_.insert(endpoint);
-    if (considered_.insert(endpoint).second) waiting_.push_back({endpoint, key});
+    if (!considered_.insert(endpoint).second) return;
+    ++tries_;
+    waiting_.push_back({endpoint, key});
 }
 
 void Search::listen() {
@@ -105,6 +108,7 @@ bool Search::take(const Asker::Outcome& outcome) {
 /// Why one that surely runs doesn't answer says more than that a seed is down.
 void Search::failed(const std::string& endpoint, const Error& error) {
     if (!failure_ || heard_.contains(endpoint)) failure_ = error;
+    considered_.erase(endpoint);
 }
 
 Result<std::string> Search::run() {
