@@ -141,7 +141,9 @@ void DemoStage::await_audience() {
 }
 
 void DemoStage::show_group_at(const std::string& endpoint) {
-    if (has_page()) page_->watch.emplace(InspectorOptions{.endpoint = endpoint}, page_->board);
+    // The demo's end waits for a question that is under way.
+    const InspectorOptions options{.endpoint = endpoint, .timeout = std::chrono::milliseconds(500)};
+    if (has_page()) page_->watch.emplace(options, page_->board);
 }
 
 void DemoStage::show_story(bool has_ended) {

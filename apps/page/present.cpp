@@ -84,14 +84,13 @@ std::string with_verb(const std::vector<std::string>& names, const char* one, co
     return some_of(names) + ' ' + (names.size() == 1 ? one : several);
 }
 
-void find_what_stops_it(const View& view, std::size_t alive, bool was_formed, Findings& findings) {
+void find_what_stops_it(const View& view, bool was_formed, Findings& findings) {
     const GroupStatus& status = view.status;
-    const std::string count = std::to_string(alive) + " of " + std::to_string(status.size);
     if (!view.is_formed()) {
-        return findings.critical(
-            was_formed ? "No quorum" : "No group yet",
-            "Nothing can be decided until more members have found each other: " + count +
-                " answered this page.");
+        return findings.critical(was_formed ? "No quorum" : "No group yet",
+                                 "Nothing can be decided until more of its " +
+                                     std::to_string(status.size) +
+                                     " members have found each other.");
     }
     if (!view.is_coordinated()) return;
     if (!status.quorum) {
@@ -280,7 +279,7 @@ Json Present::describe(const std::string& group, const std::vector<Sighting>& si
             members.push_back(describe_member(each.member, "gone", false));
             members.back()["gone_ms"] = each.since_ms;
         }
-        find_what_stops_it(view, alive, was_formed_, findings);
+        find_what_stops_it(view, was_formed_, findings);
         find_who_is_amiss(view, gone_, missing, findings);
         find_what_is_at_risk(view, findings);
         find_what_members_say(view, findings);

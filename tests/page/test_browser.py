@@ -79,8 +79,8 @@ def test_shows_the_successor_of_a_killed_leader_within_half_a_second(browser: Br
     page = plant.page()
     browser.driver.get(page.url)
     took: list[float] = []
-    # The best of several, since a busy machine may hold up any one of them.
-    while len(took) < 3 or (min(took) >= 0.5 and len(took) < 10):
+    # Four in a row: a busy machine may hold up any one of them, and luck may speed one up.
+    while len(took) < 4 or (max(took[-4:]) >= 0.5 and len(took) < 16):
         victim = page.is_well(3)["leader"]["name"]
         browser.shows("#leader", victim)
         browser.run(WATCH_FOR_SUCCESSOR, victim)
@@ -92,7 +92,7 @@ def test_shows_the_successor_of_a_killed_leader_within_half_a_second(browser: Br
         plant.start([f"new-{len(took)}"], timing=())
         page.shows(lambda data: {member["name"] for member in data["members"]} == set(plant.members))
     print("from the kill until the page shows a successor:", ", ".join(f"{each * 1000:.0f} ms" for each in took))
-    assert min(took) < 0.5
+    assert max(took[-4:]) < 0.5
 
 
 def test_markup_stays_text(browser: Browser, plant: Plant) -> None:
