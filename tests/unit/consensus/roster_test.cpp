@@ -125,7 +125,7 @@ constexpr std::uint16_t level_after_next = newest_level + 2;
 
 TEST(Levels, AGroupBeginsWithWhatAllItsFoundersUnderstand) {
     Founding founding = founded_by(3, {.size = 3});
-    EXPECT_EQ(StateMachine(founding).level(), 2);
+    EXPECT_EQ(StateMachine(founding).level(), newest_level);
     founding.roster[1].level = 1;
     EXPECT_EQ(StateMachine(founding).level(), 1);
 }

@@ -277,18 +277,18 @@ TEST(Inspections, ArriveAsTheyWereSent) {
     EXPECT_EQ(question.subject, Inspect::Subject::elections);
     EXPECT_EQ(question.nonce, 46u);
     EXPECT_EQ(question.reply_to, "tcp://10.0.0.9:1");
-    const auto told = sent_and_received(Inspection{47, "relay 7", status()});
+    const auto told = sent_and_received(Inspection{47, "relay 7", whole_status()});
     EXPECT_EQ(told.name, "relay 7");
     const auto& known = std::get<GroupStatus>(told.answer);
     EXPECT_EQ(known.state, State::outside);
-    EXPECT_EQ(known.leader, status().leader);
-    EXPECT_EQ(known.incarnation, status().incarnation);
+    EXPECT_EQ(known.leader, whole_status().leader);
+    EXPECT_EQ(known.incarnation, whole_status().incarnation);
     EXPECT_EQ(known.commit_index, 102u);
     EXPECT_EQ(known.may_fail, 2u);
-    EXPECT_EQ(known.loop_lateness, status().loop_lateness);
+    EXPECT_EQ(known.loop_lateness, whole_status().loop_lateness);
     EXPECT_TRUE(known.disk_full);
-    EXPECT_EQ(known.members, status().members);
-    EXPECT_EQ(known.beacon_problem, status().beacon_problem);
+    EXPECT_EQ(known.members, whole_status().members);
+    EXPECT_EQ(known.beacon_problem, whole_status().beacon_problem);
     const auto record = std::get<std::vector<ElectionRecord>>(
                             sent_and_received(Inspection{48, "relay 8", elections()}).answer)
                             .front();
@@ -305,7 +305,6 @@ TEST(Inspections, ArriveAsTheyWereSent) {
     EXPECT_EQ(record.votes[1].voter_name, "");
 }
 
-/// One member listens at one endpoint: who asks there need not know the group's name.
 TEST(Inspections, OfPollsArriveAsTheyWereSent) {
     EXPECT_EQ(sent_and_received(Inspect{Inspect::Subject::polls, 1, "tcp://10.0.0.9:1"}).subject,
               Inspect::Subject::polls);
@@ -313,6 +312,7 @@ TEST(Inspections, OfPollsArriveAsTheyWereSent) {
     EXPECT_EQ(std::get<std::vector<PollRecord>>(told.answer), poll_records());
 }
 
+/// Who asks at an endpoint need not know the group's name.
 TEST(Inspections, AloneMayNameNoGroup) {
     Frame question = frame_of(Inspect{Inspect::Subject::status, 1, "tcp://10.0.0.9:1"});
     question.header.group.clear();

@@ -144,14 +144,22 @@ inline GroupStatus status() {
     result.epoch = 1'700'000'000;
     result.incarnation = IncarnationId{9, 9};
     result.commit_index = 102;
-    result.members = {{member(1), "one", Role::member, true, true, {}, "tcp://10.0.0.7:5601"},
+    result.members = {{member(1), "one", Role::member, true, true},
                       {member(2), "two", Role::witness, true, false}};
     result.endpoint = "tcp://10.0.0.7:5601";
     result.lease = result.quorum = true;
     result.may_fail = 2;
+    result.beacon_problem = "nothing can be sent there";
+    return result;
+}
+
+/// With the fields that level 1 doesn't have.
+inline GroupStatus whole_status() {
+    GroupStatus result = status();
+    result.members[0].endpoint = "tcp://10.0.0.7:5601";
     result.loop_lateness = {base::Nanos(30), base::Nanos(4000)};
     result.disk_full = true;
-    result.beacon_problem = "nothing can be sent there";
+    result.timing = Timing::wan();
     return result;
 }
 
@@ -219,6 +227,7 @@ inline std::vector<Body> all_bodies() {
     bodies.push_back(Inspection{51, "relay 9", std::move(done)});
     bodies.push_back(Inspect{Inspect::Subject::polls, 52, "tcp://10.0.0.9:1"});
     bodies.push_back(Inspection{52, "relay 9", poll_records()});
+    bodies.push_back(Inspection{53, "relay 9", whole_status()});
     return bodies;
 }
 
