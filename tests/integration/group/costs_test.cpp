@@ -128,9 +128,11 @@ TEST(Costs, of_a_durable_members_disk) {
     // A sanitizer takes the first for the time to start a thread of its own.
     (void)cost_of("first", "");
     const Cost without = cost_of("A", "");
-    const Cost with = cost_of("B", folder.path() / "data");
-    EXPECT_EQ(with.threads, without.threads + 1);
-    EXPECT_EQ(with.descriptors, without.descriptors + 3);
+    const std::size_t before = descriptors_of_this_process().size();
+    EXPECT_EQ(cost_of("B", folder.path() / "data").threads, without.threads + 1);
+    // The disk's thread has one more while it writes a state, or prepares a file.
+    EXPECT_TRUE(eventually(
+        [&] { return descriptors_of_this_process().size() - before == without.descriptors + 3; }));
 }
 
 /// The error that names the limit, however few or many descriptors there are; and what was joined

@@ -28,7 +28,7 @@ struct HostOfGroups {
 
     Group& join(const std::string& type, const std::string& token = {}) {
         MemberOptions member = options.member();
-        member.security.token = token;
+        if (member.security.enabled()) member.security.token = token;
         Group& group = coordinator.join_group(type, "A", spec_of(2), member);
         group.on_message([this, type](const Message& message) {
             heard[type].emplace_back(message.data.view());
