@@ -192,7 +192,6 @@ protected:
         return match[1].str();
     }
 
-private:
     bool in_python_ = false;
     std::filesystem::path home_;
     std::map<std::string, std::unique_ptr<Process>> terminals_;
@@ -236,14 +235,25 @@ TEST_F(TutorialOnTwoHosts, makes_services_of_them) {
 }
 
 TEST_F(TutorialOnTwoHosts, shows_three_groups_of_one_port_on_the_page) {
-    follow(5);
+    for (const Block& block : blocks_in(5)) {
+        if (block.words.at(0) == "desk" && block.language == "sh") {
+            // A reader sees bert join before he turns to another terminal.
+            int groups = 0;
+            terminals_.at("bert")->await_line(
+                [&](const std::string& line) {
+                    return line.find(" leader_elected ") != std::string::npos && ++groups == 3;
+                },
+                readers_patience);
+        }
+        ASSERT_NO_FATAL_FAILURE(take(block));
+    }
     // Bert's host can't dial the page's, but for the members' port.
-    await_on_the_page(
+    ASSERT_NO_FATAL_FAILURE(await_on_the_page(
         "page['health'] == 'good' and [m['condition'] for m in page['members']] == ['well'] * 2 "
-        "and ('/setpoint', '0.8') in [(n['path'], n['data']) for n in page['registry']['nodes']]");
+        "and ('/setpoint', '0.8') in [(n['path'], n['data']) for n in page['registry']['nodes']]"));
     for (const std::string group : {"line.7", "feeder.A", "plant.A"}) {
-        run("until quorate status --json --connect tcp://10.98.0.2:5600 --group " + group +
-            " | grep -q '\"quorum\":true'; do sleep 0.1; done");
+        run("quorate members --timeout-ms 20000 --connect tcp://10.98.0.2:5600 --group " + group +
+            " | grep anna");
     }
     end("bert");
     await_on_the_page("page['headline'] == 'No quorum'");
