@@ -136,7 +136,11 @@ int GroupSession::exit_code() const {
 
 void GroupSession::write(const Json& described) {
     const bool named = output_.style() == Style::readable;
-    output_.write(group_.name(), described, named ? group_.members() : std::vector<MemberInfo>());
+    if (!named) return output_.write(group_.name(), described);
+    // JSON names the group anyway; people need it where there are several.
+    Json line = options_.only_one ? Json::object() : Json{{"group", group_.name()}};
+    line.update(described);
+    output_.write(group_.name(), line, group_.members());
 }
 
 void GroupSession::complain(const std::string& sentence) {

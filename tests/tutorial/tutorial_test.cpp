@@ -44,13 +44,17 @@ protected:
         if (!home_.empty()) std::filesystem::remove_all(home_);
     }
 
-    /// Does what the page says in that step; of those before it only what this one needs.
-    void follow(int step) {
+    /// Of the steps before that one, only what it needs.
+    void prepare(int step) {
         for (int before = 1; before < step; ++before) {
             for (const Block& block : blocks_in(before)) {
                 if (block.is_file() || block.runs_to_its_end()) take(block);
             }
         }
+    }
+    /// Does what the page says in that step.
+    void follow(int step) {
+        prepare(step);
         const std::vector<Block> blocks = blocks_in(step);
         EXPECT_TRUE(std::any_of(blocks.begin(), blocks.end(),
                                 [](const Block& block) { return block.language == "text"; }))
@@ -235,13 +239,15 @@ TEST_F(TutorialOnTwoHosts, makes_services_of_them) {
 }
 
 TEST_F(TutorialOnTwoHosts, shows_three_groups_of_one_port_on_the_page) {
+    prepare(5);
     for (const Block& block : blocks_in(5)) {
         if (block.words.at(0) == "desk" && block.language == "sh") {
             // A reader sees bert join before he turns to another terminal.
             int groups = 0;
             terminals_.at("bert")->await_line(
                 [&](const std::string& line) {
-                    return line.find(" leader_elected ") != std::string::npos && ++groups == 3;
+                    return line.find(" leader_elected  group ") != std::string::npos &&
+                           ++groups == 3;
                 },
                 readers_patience);
         }
