@@ -100,7 +100,11 @@ TEST_F(RunPair, a_program_goes_on_while_the_timing_changes) {
     ASSERT_TRUE(first_->await_error("alone"));
     // A lease of the second is shorter than the time that the first gives the program to stop in.
     ASSERT_EQ(third_.ask("retime 100 4000 4500 9000")["ok"], true);
-    ASSERT_EQ(third_.ask("retime 50 1000 1300 4000")["ok"], true);
+    // The former lease takes four of the five seconds that a request has: it may need asking again.
+    Json faster = third_.ask("retime 50 1000 1300 4000");
+    if (faster.value("error", "") == "unknown_outcome")
+        faster = third_.ask("retime 50 1000 1300 4000");
+    ASSERT_EQ(faster["ok"], true) << faster;
     EXPECT_EQ(kill(program(), 0), 0);
     first_->send_signal(SIGSTOP);
     expect_taken_over();
