@@ -10,7 +10,8 @@ if(QUORATE_ARCHITECTURE STREQUAL "armhf")
   list(APPEND names mixed_group)  # it has members of all kinds: once is enough
 endif()
 foreach(name IN LISTS names)
-  add_test(NAME Arm.${name} COMMAND Python3::Interpreter -m pytest -q -p no:cacheprovider --tb=short test_${name}.py
+  # By its path: a target would be run under the emulator.
+  add_test(NAME Arm.${name} COMMAND ${Python3_EXECUTABLE} -m pytest -q -p no:cacheprovider --tb=short test_${name}.py
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(Arm.${name} PROPERTIES TIMEOUT 1800 LABELS arm ENVIRONMENT "${environment}")
 endforeach()
