@@ -198,12 +198,13 @@ void RunSession::follow_lease() {
     }
 }
 
-/// A program that acts gets more time to stop only once the lease has grown to leave room for that:
-/// else it would be stopped at once.
+/// A program that acts gets more time to stop only once the lease has grown to leave room for that,
+/// and for a renewal that is late: else it would be stopped at once.
 void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
     const StopTimes times = stop_times_by(timing, stop_within_);
     const bool needs_room = turn_ == Turn::granted && times.stop_within > plan_.stop_within;
-    if (needs_room && lease_left <= times.stop_within + timing.heartbeat) return;
+    const Duration usual_room = timing.election_min - timing.heartbeat - times.stop_within;
+    if (needs_room && lease_left - times.stop_within < usual_room / 2) return;
     if (stop_within_ && times.stop_within < std::min(*stop_within_, plan_.stop_within)) {
         output_.complain("--stop-within is shortened: the group's timing now leaves " +
                          std::to_string(times.stop_within.count() / 1'000'000) + " ms");
