@@ -8,6 +8,7 @@
 
 #include "../option_words.h"
 #include "excerpt.h"
+#include "text.h"
 
 namespace quorate::apps::page {
 
@@ -33,17 +34,21 @@ bool rest(const std::stop_token& stop, Duration time) {
     return !stop.stop_requested();
 }
 
-Json registry_of(Json nodes, const Json& problem) {
-    return {{"registry", {{"nodes", std::move(nodes)}, {"problem", problem}}}};
+/// Null: there is one to read.
+const char* find_why_no_registry(const Sighting* teller) {
+    if (teller == nullptr) return "Only a witness answers, and it keeps no data.";
+    const GroupStatus& status = teller->told->status;
+    if (status.state == State::outside) return "There is none until there is a group.";
+    return status.incarnation ? nullptr : "A group of kind membership has none.";
 }
 
 }  // namespace
 
 Watch::Watch(InspectorOptions first, Board& board)
     : first_(std::move(first)), board_(board), group_(first_.group) {
-    board_.show("registry", registry_of(Json::array(), "Not read yet."));
     {
         const Lock lock(mutex_);
+        show_no_registry("Not read yet.");
         add_lookout(first_.endpoint);
     }
     compose();
@@ -172,56 +177,68 @@ void Watch::ask_history(Inspector& inspector, const Lookout& lookout, const Grou
     }
 }
 
+/// With the mutex held.
+void Watch::show_no_registry(const std::string& why) {
+    shown_registry_.reset();
+    board_.show("registry", {{"registry", {{"nodes", Json::array()}, {"problem", why}}}});
+}
+
 void Watch::keep_registry(const std::stop_token& stop, Lookout& lookout) {
     std::unique_ptr<Inspector> inspector;
-    std::optional<std::pair<MemberId, std::uint64_t>> looked_at;  // a member's commit index
-    std::optional<std::pair<IncarnationId, std::uint64_t>> shown;
+    std::pair<MemberId, std::uint64_t> looked_at;  // a member's commit index
+    bool has_failed = false;
     for (Duration pause{}; rest(stop, pause);) {
         pause = history_pace;
         Lock lock(mutex_);
         const Sighting teller = lookout.is_teller ? lookout.last : Sighting{};
+        const bool is_shown = shown_registry_.has_value();
         lock.unlock();
-        if (!teller.told) {
+        if (!teller.told || !teller.told->status.incarnation) {
             inspector.reset();
-            looked_at.reset();
-            shown.reset();
+            looked_at = {};
+            has_failed = false;
             continue;
         }
         const GroupStatus& status = teller.told->status;
-        if (!status.incarnation) {
-            const bool waits = status.state == State::outside;
-            board_.show("registry",
-                        registry_of(Json::array(), waits ? "There is none until there is a group."
-                                                         : "A group of kind membership has none."));
-            looked_at.reset();
-            shown.reset();
-            continue;
-        }
-        if (looked_at == std::pair(status.id, status.commit_index)) continue;
-        if (!inspector || inspector->endpoint() != teller.endpoint) {
-            auto opened = open(teller.endpoint);
-            if (!opened) continue;
-            inspector = std::move(*opened);
-        }
+        if (is_shown && looked_at == std::pair(status.id, status.commit_index)) continue;
         const auto began = Clock::now();
-        const auto root = inspector->registry("/");
-        if (root && shown != std::pair(status.incarnation, root->changed_at)) {
-            auto excerpt = read_excerpt(*inspector, [&stop] { return !stop.stop_requested(); });
-            if (!excerpt) continue;
-            lock.lock();
-            if (!lookout.is_teller) continue;  // another has shown a later one meanwhile
-            lock.unlock();
-            shown = {status.incarnation, excerpt->changed_at};
-            board_.show("registry", registry_of(std::move(excerpt->nodes), nullptr));
+        if (const Result<> read = read_registry(stop, lookout, teller, inspector)) {
+            looked_at = {status.id, status.commit_index};
+            has_failed = false;
             // A large registry that changes all the time is read less often.
             pause = std::clamp<Duration>(10 * (Clock::now() - began), history_pace, 3s);
-        }
-        if (root) {
-            looked_at = {status.id, status.commit_index};
         } else {
             inspector.reset();
+            lock.lock();
+            // The first failure may be the member's death, and then the next one is about to tell.
+            if (!std::exchange(has_failed, true) || !lookout.is_teller) continue;
+            show_no_registry("It can't be read: " + as_text(in_options(read.error().message), 400));
         }
     }
+}
+
+/// Shows the teller's registry, unless that is the one shown.
+Result<> Watch::read_registry(const std::stop_token& stop, const Lookout& lookout,
+                              const Sighting& teller, std::unique_ptr<Inspector>& inspector) {
+    if (!inspector || inspector->endpoint() != teller.endpoint) {
+        auto opened = open(teller.endpoint);
+        if (!opened) return opened.error();
+        inspector = std::move(*opened);
+    }
+    const auto root = inspector->registry("/");
+    if (!root) return root.error();
+    const IncarnationId incarnation = teller.told->status.incarnation;
+    Lock lock(mutex_);
+    if (shown_registry_ == std::pair(incarnation, root->changed_at)) return Done{};
+    lock.unlock();
+    auto excerpt = read_excerpt(*inspector, [&stop] { return !stop.stop_requested(); });
+    if (!excerpt) return excerpt.error();
+    lock.lock();
+    if (!lookout.is_teller) return Done{};  // another may have shown a later one meanwhile
+    shown_registry_ = {incarnation, excerpt->changed_at};
+    board_.show("registry",
+                {{"registry", {{"nodes", std::move(excerpt->nodes)}, {"problem", nullptr}}}});
+    return Done{};
 }
 
 std::vector<Sighting> Watch::sightings() const {
@@ -243,6 +260,7 @@ void Watch::assign_lookouts(const std::vector<Sighting>& all) {
     const Sighting* teller = best_of(all, true);
     const Sighting* best = best_of(all);
     if (best == nullptr) return;
+    if (const char* why = find_why_no_registry(teller)) show_no_registry(why);
     const GroupStatus& status = best->told->status;
     // The first lookout may know its member by another name than the group does.
     const MemberId at_first = all.front().told ? all.front().told->status.id : MemberId{};

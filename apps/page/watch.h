@@ -11,6 +11,7 @@
 #include <chrono>
 #include <list>
 #include <mutex>
+#include <optional>
 #include <thread>
 
 #include "board.h"
@@ -66,6 +67,9 @@ private:
     void ask_history(Inspector& inspector, const Lookout& lookout, const GroupStatus& status,
                      Asked& asked);
     void keep_registry(const std::stop_token& stop, Lookout& lookout);
+    Result<> read_registry(const std::stop_token& stop, const Lookout& lookout,
+                           const Sighting& teller, std::unique_ptr<Inspector>& inspector);
+    void show_no_registry(const std::string& why);
     void compose();
     std::vector<Sighting> sightings() const;
     void assign_lookouts(const std::vector<Sighting>& all);
@@ -80,6 +84,8 @@ private:
     std::mutex mutex_;   ///< guards what follows, and is never held while a member is asked
     std::string group_;  ///< the first to answer, from then on
     History history_;
+    /// With its `changed_at`. Nothing: the board says why there is none.
+    std::optional<std::pair<IncarnationId, std::uint64_t>> shown_registry_;
     std::list<Lookout> lookouts_;  ///< the first one asks where `first_` says, and stays
     std::jthread composer_;
 };

@@ -143,6 +143,21 @@ def test_a_group_without_a_leader_is_well_and_so_are_witnesses_and_observers(pla
         "ada": "member", "bob": "member", "oda": "observer", "wes": "witness"}
 
 
+def test_shows_no_old_registry_while_only_a_witness_answers(plant: Plant) -> None:
+    members = plant.start(["ada", "bob"], "--refound-after-ms", "600000")
+    [wes] = plant.start(["wes"], "--role", "witness", "--refound-after-ms", "600000")
+    page = plant.page("--connect", wes.endpoint)
+    page.is_well(3)
+    members[0].ask("create /setpoint 1")
+    page.shows(lambda data: "/setpoint" in nodes(data))
+    for member in members:
+        member.process.send_signal(signal.SIGSTOP)
+    assert nodes(page.shows(lambda data: "witness" in (data["registry"]["problem"] or ""))) == {}
+    for member in members:
+        member.process.send_signal(signal.SIGCONT)
+    page.shows(lambda data: "/setpoint" in nodes(data))
+
+
 def test_finds_a_group_by_its_name_and_shows_no_other(plant: Plant) -> None:
     [ada] = plant.start(["ada"], "--size", "1")
     plant.page("--group", "plant.A", "--beacon", "off", "--seed", ada.endpoint).is_well(1)
