@@ -87,6 +87,11 @@ Json endpoint_or_null(const MemberInfo& member) {
     return member.endpoint.empty() ? Json() : Json(member.endpoint);
 }
 
+std::size_t characters_in(std::string_view utf8) {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(utf8, [](char byte) { return (byte & 0xc0) != 0x80; }));
+}
+
 std::string how_it_is(const FoundGroup& group) {
     if (group.leaderless) return "of kind membership";
     if (!group.incarnation) return "waiting for others";
@@ -130,10 +135,11 @@ std::string readable_groups(const std::vector<FoundGroup>& groups, const Inspect
         text << group.group << "  " << count << (count == 1 ? " member, " : " members, ")
              << how_it_is(group) << '\n';
         std::size_t width = 0;
-        for (const MemberInfo& member : group.members) width = std::max(width, member.name.size());
+        for (const MemberInfo& member : group.members)
+            width = std::max(width, characters_in(member.name));
         for (const MemberInfo& member : group.members) {
-            text << "    " << member.name << std::string(width + 2 - member.name.size(), ' ')
-                 << member.endpoint;
+            text << "    " << member.name
+                 << std::string(width + 2 - characters_in(member.name), ' ') << member.endpoint;
             if (member.role != Role::member) text << "  " << to_string(member.role);
             text << '\n';
         }

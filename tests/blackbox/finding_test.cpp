@@ -150,6 +150,15 @@ TEST(Groups, lists_what_runs_here) {
     EXPECT_EQ(groups["test.B"]["members"].size(), 1u);
 }
 
+TEST(Groups, lines_up_names_that_are_not_ascii) {
+    Member one("Süd", {"--size", "2"});
+    Member other("Ost", {"--size", "2", "--seed", one.endpoint});
+    ASSERT_FALSE(one.process.await_event("joined").is_null());
+    const std::string listed = run({"groups", "--beacon", "off", "--seed", one.endpoint}).output;
+    EXPECT_TRUE(has_words(listed, "Süd  tcp")) << listed;
+    EXPECT_TRUE(has_words(listed, "Ost  tcp")) << listed;
+}
+
 TEST(Groups, asks_the_seeds_where_the_beacon_is_off) {
     GroupOfMembers group(3, calm_timing());
     const Arguments question{"groups", "--beacon", "off", "--seed", group[1].endpoint};
