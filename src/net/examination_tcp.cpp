@@ -45,11 +45,12 @@ std::string names_of(const Trials& trials) {
 }
 
 std::string rule_for(std::uint16_t port) {
-    return "`nft insert rule inet filter input tcp dport " + std::to_string(port) + " accept`";
+    return "with Debian's table of nftables by `nft insert rule inet filter input tcp dport " +
+           std::to_string(port) + " accept`";
 }
 
 std::string open_it_there(const Trials& trials) {
-    return "Let TCP to that port in at that host, with nftables by " +
+    return "Let TCP to that port in at that host, " +
            rule_for(place_of(trials.front()->who.endpoint).port) +
            ". If it is let in there, look at what this host lets out, and at firewalls between.";
 }
@@ -171,8 +172,8 @@ void judge_way_in(const Trials& others, const MemberOptions& member, const std::
         const std::uint16_t port = place_of(member.listen).port;
         std::string advice =
             port == 0 ? "Choose a port by MemberOptions::listen, and let TCP to it in at this host."
-                      : "Let TCP to port " + std::to_string(port) +
-                            " in at this host, with nftables by " + rule_for(port) + ".";
+                      : "Let TCP to port " + std::to_string(port) + " in at this host, " +
+                            rule_for(port) + ".";
         advice += " If it is let in here, look at what the others let out, and at their routes.";
         if (member.security.enabled())
             advice += " A member with another Security::token is silent, too.";
