@@ -268,8 +268,4 @@ std::vector<Beacon::Datagram> Beacon::receive(std::size_t max) {
     return datagrams;
 }
 
-void Beacon::collect(std::size_t max, std::vector<io::TransportEvent>& out) {
-    for (Datagram& each : receive(max)) out.push_back(io::BeaconHeard{std::move(each.bytes)});
-}
-
 }  // namespace quorate::net

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "io/transport.h"
 #include "net/address.h"
+#include "quorate/events.h"
 #include "quorate/spec.h"
 
 namespace quorate::net {
@@ -47,8 +47,6 @@ public:
     };
     /// Takes up to `max` datagrams.
     std::vector<Datagram> receive(std::size_t max);
-    /// Likewise, as events.
-    void collect(std::size_t max, std::vector<io::TransportEvent>& out);
     /// -1 when off or not usable.
     int fd() const { return socket_.get(); }
     /// The names of those that it is on; empty where the system chooses for each datagram.

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "io/transport.h"
 #include "net/beacon.h"
 #include "net/network_changes.h"
 

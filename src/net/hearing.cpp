@@ -5,7 +5,6 @@
 #include <array>
 #include <climits>
 
-#include "wire/bundle.h"
 #include "wire/codec.h"
 
 namespace quorate::net {
@@ -45,31 +44,24 @@ std::vector<Heard> Hearing::go_on(base::Nanos now) {
     std::vector<Heard> heard;
     for (const auto& [datagram, heard_at] : ear_.receive(heard_at_once)) {
         if (heard_at_.empty()) heard_at_ = heard_at;
-        for (const std::string_view frame : wire::unbundle(datagram.view())) take(frame, heard);
+        for (const auto& each : wire::announcements_in(datagram.view())) take(each, heard);
     }
     return heard;
 }
 
-void Hearing::take(std::string_view bytes, std::vector<Heard>& heard) {
-    const auto group = wire::group_of(bytes);
-    if (!group) return;
-    const Payload payload{std::string(bytes)};
-    const auto decoded = wire::decode(payload, *group);
-    const auto* frame = std::get_if<wire::Frame>(&decoded);
-    if (frame == nullptr) return;
-    const auto* beacon = std::get_if<wire::Beacon>(&frame->body);
-    if (beacon == nullptr) return;
-    if (frame->header.sender == id_) {
+void Hearing::take(const wire::Announcement& other, std::vector<Heard>& heard) {
+    if (other.id == id_) {
         heard_itself_ = true;
         return;
     }
-    const bool doctor = *group == doctors_group;
-    const std::string name = doctor ? "another examination on " + beacon->self.name
-                                    : beacon->self.name + " of " + *group;
-    others_.insert(frame->header.sender);
+    const wire::Introduction& self = other.said.self;
+    const bool doctor = other.group == doctors_group;
+    const std::string name =
+        doctor ? "another examination on " + self.name : self.name + " of " + other.group;
+    others_.insert(other.id);
     names_.insert(name);
-    if (beacon->self.endpoint == no_endpoint) return;
-    heard.push_back({name, beacon->self.endpoint, beacon->key, doctor});
+    if (self.endpoint != no_endpoint)
+        heard.push_back({name, self.endpoint, other.said.key, doctor});
 }
 
 }  // namespace quorate::net

@@ -8,6 +8,7 @@
 
 #include "net/beacon.h"
 #include "net/tcp_trials.h"
+#include "wire/bundle.h"
 
 namespace quorate::net {
 
@@ -35,7 +36,7 @@ public:
     }
 
 private:
-    void take(std::string_view bytes, std::vector<Heard>& heard);
+    void take(const wire::Announcement& other, std::vector<Heard>& heard);
 
     Beacon mouth_;
     Beacon ear_;

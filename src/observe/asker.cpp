@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "io/monotonic_clock.h"
 #include "net/interfaces.h"
 #include "net/resolver.h"
@@ -47,11 +48,6 @@ std::uint64_t random_number() {
     std::uint64_t number = 0;
     if (getrandom(&number, sizeof number, 0) == sizeof number) return number;
     return static_cast<std::uint64_t>(io::read_monotonic().count());
-}
-
-std::string in_milliseconds(Duration duration) {
-    return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) +
-           " ms";
 }
 
 Asker::Asker(InspectorOptions options)
@@ -241,8 +237,8 @@ Error Asker::no_answer(const Question& question) const {
                     " (Security::authorized_keys): put the member's .pub file there"};
     }
     return {ErrorCode::no_answer,
-            "no answer from " + where + " within " + in_milliseconds(options_.timeout) +
-                ": it must be a member's endpoint, and the member must be able to connect to " +
+            "no answer from " + where + " within " + base::in_milliseconds(options_.timeout) +
+                " ms: it must be a member's endpoint, and the member must be able to connect to " +
                 question.asked.reply_to +
                 (security.enabled() ? ", and have the same token (Security::token)" : "")};
 }

@@ -26,7 +26,6 @@ namespace quorate::observe {
 
 /// By which an answer is known, and who asked.
 std::uint64_t random_number();
-std::string in_milliseconds(Duration duration);
 
 class Asker {
 public:

@@ -3,15 +3,12 @@
 #include <set>
 
 #include "net/interfaces.h"
-#include "wire/bundle.h"
-#include "wire/codec.h"
+#include "net/tcp_trials.h"
 
 namespace quorate::observe {
 
 namespace {
 
-/// `quorate doctor` announces itself so. It is no group.
-constexpr std::string_view group_of_examinations = "quorate.doctor";
 constexpr std::size_t datagrams_at_once = 256;
 
 /// Members announce themselves on the interface that they listen on, and nobody knows which that
@@ -40,20 +37,13 @@ BeaconListener::BeaconListener(const std::string& address, const std::string& in
     if (descriptors_.empty()) problem_ = beacons_.front().problem();
 }
 
-std::vector<BeaconListener::Heard> BeaconListener::collect() {
-    std::vector<io::TransportEvent> datagrams;
-    for (net::Beacon& beacon : beacons_) beacon.collect(datagrams_at_once, datagrams);
-    std::vector<Heard> heard;
-    for (const io::TransportEvent& event : datagrams) {
-        const Payload& datagram = std::get<io::BeaconHeard>(event).bytes;
-        for (const std::string_view bytes : wire::unbundle(datagram.view())) {
-            auto decoded = wire::decode(Payload(std::string(bytes)), {});
-            auto* frame = std::get_if<wire::Frame>(&decoded);
-            auto* said = frame != nullptr ? std::get_if<wire::Beacon>(&frame->body) : nullptr;
-            if (said == nullptr) continue;
-            std::string group(frame->header.group);
-            if (group == group_of_examinations) continue;
-            heard.push_back({std::move(group), frame->header.sender, std::move(*said)});
+std::vector<wire::Announcement> BeaconListener::collect() {
+    std::vector<wire::Announcement> heard;
+    for (net::Beacon& beacon : beacons_) {
+        for (const net::Beacon::Datagram& datagram : beacon.receive(datagrams_at_once)) {
+            for (wire::Announcement& each : wire::announcements_in(datagram.bytes.view())) {
+                if (each.group != net::doctors_group) heard.push_back(std::move(each));
+            }
         }
     }
     return heard;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "net/beacon.h"
-#include "wire/frame.h"
+#include "wire/bundle.h"
 
 namespace quorate::observe {
 
@@ -18,13 +18,8 @@ public:
     /// As in MemberOptions. Without an interface, a multicast group is joined on all of them.
     BeaconListener(const std::string& address, const std::string& interface);
 
-    struct Heard {
-        std::string group;
-        MemberId id;
-        wire::Beacon said;
-    };
     /// Some of what has come, or all of it.
-    std::vector<Heard> collect();
+    std::vector<wire::Announcement> collect();
 
     /// To wait on. None: the beacon is off, or has a problem.
     const std::vector<int>& descriptors() const { return descriptors_; }

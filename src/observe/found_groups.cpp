@@ -27,7 +27,7 @@ struct Sighting {
 
 class Sightings {
 public:
-    void add(const observe::BeaconListener::Heard& heard) {
+    void add(const wire::Announcement& heard) {
         const wire::Introduction& self = heard.said.self;
         const wire::Standing& standing = heard.said.standing;
         note(heard.group,

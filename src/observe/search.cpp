@@ -68,7 +68,7 @@ void Search::consider(const std::string& endpoint, std::optional<base::PublicKey
 }
 
 void Search::listen() {
-    for (const BeaconListener::Heard& heard : listener_.collect()) {
+    for (const wire::Announcement& heard : listener_.collect()) {
         if (heard.group == options_.group) {
             consider(heard.said.self.endpoint, heard.said.key);
         } else if (other_groups_.size() < most_other_groups) {
@@ -151,7 +151,7 @@ Error Search::nobody() const {
         why = listener_.problem();
     } else if (!options_.beacon.empty()) {
         why = "none was heard on the beacon " + options_.beacon + " within " +
-              in_milliseconds(options_.search_time);
+              base::in_milliseconds(options_.search_time) + " ms";
         const char* before = ", only ";
         for (const std::string& group : other_groups_) why += std::exchange(before, ", ") + group;
         why +=

@@ -55,10 +55,22 @@ std::vector<std::string_view> unbundle(std::string_view datagram) {
 
 std::optional<std::string> group_of(std::string_view frame) {
     // No group can be called that, so a frame of any group is one of another group.
-    const auto decoded = decode(Payload(std::string(frame)), "?");
+    const auto decoded = decode(Payload(frame, nullptr), "?");
     const auto* error = std::get_if<DecodeError>(&decoded);
     if (error == nullptr || error->drop != Drop::other_group) return std::nullopt;
     return error->detail;
+}
+
+std::vector<Announcement> announcements_in(std::string_view datagram) {
+    std::vector<Announcement> all;
+    for (const std::string_view bytes : unbundle(datagram)) {
+        auto decoded = decode(Payload(std::string(bytes)), {});
+        auto* frame = std::get_if<Frame>(&decoded);
+        auto* said = frame != nullptr ? std::get_if<Beacon>(&frame->body) : nullptr;
+        if (said == nullptr) continue;
+        all.push_back({std::string(frame->header.group), frame->header.sender, std::move(*said)});
+    }
+    return all;
 }
 
 }  // namespace quorate::wire

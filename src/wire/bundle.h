@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "quorate/events.h"
+#include "wire/frame.h"
 
 namespace quorate::wire {
 
@@ -27,5 +27,13 @@ std::vector<std::string_view> unbundle(std::string_view datagram);
 /// The group that a frame names; nothing if it is no frame of this version. The rest of it is not
 /// looked at: that is decode()'s part.
 std::optional<std::string> group_of(std::string_view frame);
+
+struct Announcement {
+    std::string group;
+    MemberId id;
+    Beacon said;
+};
+/// The beacons of any group in a datagram. All else is passed over.
+std::vector<Announcement> announcements_in(std::string_view datagram);
 
 }  // namespace quorate::wire

@@ -250,16 +250,14 @@ TEST(SharedBeacon, SaysWhatSeveralGroupsHaveToSayInOneDatagram) {
     Node& a = here.join("room.A");
     Node& b = here.join("room.B");
     Beacon stranger(place);
-    std::vector<io::TransportEvent> datagrams;
-    const auto last = [&] {
-        return wire::unbundle(std::get<io::BeaconHeard>(datagrams.back()).bytes.view());
-    };
+    Payload datagram;
+    const auto last = [&] { return wire::unbundle(datagram.view()); };
     // Each goes with the other's from the second time on; nobody speaks twice as often for it.
     const bool together = eventually({&a, &b}, [&] {
         a.transport->announce(Payload(frame_of("room.A", "ann")));
         b.transport->announce(Payload(frame_of("room.B", "bob")));
-        stranger.collect(64, datagrams);
-        return !datagrams.empty() && last().size() == 2;
+        for (const Beacon::Datagram& each : stranger.receive(64)) datagram = each.bytes;
+        return last().size() == 2;
     });
     ASSERT_TRUE(together);
     EXPECT_EQ(last()[0], frame_of("room.A", "ann"));

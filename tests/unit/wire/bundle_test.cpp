@@ -32,6 +32,20 @@ TEST(Bundle, OfOneIsTheFrameItself) {
     EXPECT_EQ(unbundle(frame).front(), frame);
 }
 
+TEST(Bundle, TellsWhoAnnouncesWhichGroup) {
+    Frame question;
+    question.header.sender = MemberId{3, 4};
+    question.body = Inspect{.reply_to = "tcp://127.0.0.1:5601"};
+    const std::string frames[] = {frame_of("room.A"), encode(question).str(), "noise",
+                                  frame_of("other.B")};
+    const auto heard = announcements_in(bundle(frames));
+    ASSERT_EQ(heard.size(), 2u);
+    EXPECT_EQ(heard[0].group, "room.A");
+    EXPECT_EQ(heard[1].group, "other.B");
+    EXPECT_EQ(heard[1].id, (MemberId{1, 2}));
+    EXPECT_EQ(heard[1].said.self.name, "ann");
+}
+
 TEST(Bundle, IsNoFrame) {
     const std::string frames[] = {frame_of("room.A"), frame_of("room.A")};
     const auto decoded = decode(Payload(bundle(frames)), "room.A");
