@@ -128,6 +128,18 @@ void elect(World& world, Arguments& words) {
     std::erase_if(world.letters, of_election);
 }
 
+void retime(World& world, Arguments& words) {
+    const std::vector<MemberId> ids = words.members();
+    if (!words.accept("election")) throw ScriptError("to which election timeouts?");
+    const Nanos shortest = words.milliseconds();
+    const Nanos longest = words.milliseconds();
+    for (const MemberId& id : ids) {
+        world.act(id, [&](raft::Raft& raft, raft::Moment now) {
+            raft.retime(now, world.options.heartbeat, shortest, longest, 0);
+        });
+    }
+}
+
 void dead(World& world, Arguments& words) {
     const MemberId id = words.member();
     if (!words.accept("to")) throw ScriptError("to whom is it proven dead?");
@@ -219,6 +231,8 @@ std::vector<Command> member_commands() {
          elect},
         {"wish", "A N [declines]", "its priority from now on, and whether it declines to lead",
          wish},
+        {"retime", "A… election MIN MAX", "these go by other election timeouts from now on",
+         retime},
         {"dead", "A to B…", "gives B the proof that A's process is gone", dead},
         {"crash", "A…", "stops it; what was not on its disk is lost", crash},
         {"restart", "A… [at-once]",

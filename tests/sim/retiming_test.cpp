@@ -110,6 +110,42 @@ TEST(RetimedGroups, let_no_holder_of_a_lock_doubt_it) {
     }
 }
 
+TEST(RetimedGroups, end_no_lock_while_its_holder_may_go_by_the_former_timing) {
+    for (const std::uint64_t seed : {1, 2, 4, 5}) {  // whose leaders hand on at once
+        SCOPED_TRACE(seed);
+        RetimedGroup group(seed, Timing::wan(), Timing::lan());
+        World& world = group.world();
+        const Node node = group.beside_leader(2);
+        const registry::Create lock{.path = "/holder", .lifetime = registry::Lifetime::lock};
+        world.submit(*world.process(node), io::SendTransaction{0, {lock}});
+        group.run_for(2s);
+        // It lives, hears nothing of the change, and is taken for dead.
+        world.refuse(node, 5s);
+        world.pause(node);
+        group.retime(Timing::lan());
+        group.run_for(20ms);
+        // The next leader doesn't know until when the session was confirmed.
+        const MemberId next = group.status(group.beside_leader(1)).id;
+        world.submit(*world.process(group.leader), io::TransferLeadership{0, next});
+        const Process& holder = *world.process(node);
+        const auto lock_is_there = [&] {
+            return world.process(group.leader)
+                       ->loop->machine()
+                       ->registry()
+                       .tree()
+                       .find("/holder") != nullptr;
+        };
+        while (holder.mailbox.session_until() > holder.clock.now().elapsed) {
+            ASSERT_TRUE(lock_is_there());
+            group.run_for(5ms);
+        }
+        EXPECT_EQ(group.status(group.leader).leader, next);
+        EXPECT_EQ(group.status(group.leader).members.size(), 2U) << "evicted within its lease";
+        group.run_for(2s);
+        EXPECT_FALSE(lock_is_there());
+    }
+}
+
 TEST(RetimedGroups, replace_a_silent_leader_by_the_new_timing_once_it_is_answered) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         SCOPED_TRACE(seed);
