@@ -10,6 +10,8 @@
 #include <exception>
 #include <functional>
 #include <iostream>
+#include <optional>
+#include <string>
 #include <thread>
 #include <utility>
 
@@ -18,49 +20,59 @@ namespace quorate::blackbox {
 /// Tells whether a thread that only sleeps was ever woken so late that a calm timing may suffer.
 class Standstill {
 public:
-    /// Ends the watch.
-    bool has_happened() {
-        witness_ = {};
-        return happened_;
-    }
+    bool has_happened() const { return Clock::now() - awake_at_.load() > too_late || happened_; }
 
 private:
+    using Clock = std::chrono::steady_clock;
+    static constexpr std::chrono::milliseconds too_late{300};
+
     void watch(const std::stop_token& stop) {
-        using namespace std::chrono_literals;
-        for (auto before = std::chrono::steady_clock::now(); !stop.stop_requested();) {
-            std::this_thread::sleep_for(10ms);
-            const auto now = std::chrono::steady_clock::now();
-            if (now - std::exchange(before, now) > 300ms) happened_ = true;
+        while (!stop.stop_requested()) {
+            std::this_thread::sleep_for(too_late / 30);
+            const auto now = Clock::now();
+            if (now - awake_at_.load() > too_late) happened_ = true;
+            awake_at_ = now;
         }
     }
 
     std::atomic<bool> happened_ = false;
+    std::atomic<Clock::time_point> awake_at_ = Clock::now();
     std::jthread witness_{[this](const std::stop_token& stop) { watch(stop); }};
 };
 
-/// Tells `story` anew if it has failed while the machine stood still, three times at most. So it
-/// has to hold once from start to end. Not for what must hold whatever the machine does.
-inline void on_a_running_machine(const std::function<void()>& story) {
-    for (int again = 0; again < 3; ++again) {
-        testing::TestPartResultArray results;
-        Standstill standstill;
-        {
-            const testing::ScopedFakeTestPartResultReporter kept_back(&results);
-            try {
-                story();
-            } catch (const std::exception& error) {
-                ADD_FAILURE() << error.what();
-            }
-        }
-        if (results.size() == 0) return;
-        if (!standstill.has_happened()) {
-            for (int i = 0; i < results.size(); ++i) ADD_FAILURE() << results.GetTestPartResult(i);
-            return;
-        }
-        std::cout << "The machine stood still, so this is told anew: "
-                  << results.GetTestPartResult(0);
+/// Keeps this thread's failures back while it lives.
+class KeptFailures : public testing::ScopedFakeTestPartResultReporter {
+public:
+    KeptFailures() : ScopedFakeTestPartResultReporter(nullptr) {}
+    void ReportTestPartResult(const testing::TestPartResult& result) override {
+        if (text.empty()) follow_a_standstill = standstill_.has_happened();
+        text += testing::PrintToString(result);
     }
-    story();
+
+    std::string text;
+    bool follow_a_standstill = false;  ///< it came before the first of them
+
+private:
+    Standstill standstill_;
+};
+
+/// Tells `story` anew if it has failed after the machine stood still, three times at most. So it
+/// has to hold once from start to end. Not for stories about faults: they hold whatever happens.
+inline void on_a_running_machine(const std::function<void()>& story) {
+    for (int again = 0;; ++again) {
+        std::optional<KeptFailures> kept(std::in_place);
+        try {
+            story();
+        } catch (const std::exception& error) {
+            ADD_FAILURE() << error.what();
+        }
+        const std::string failures = kept->text;
+        const bool is_void = kept->follow_a_standstill && again < 3;
+        kept.reset();
+        if (failures.empty()) return;
+        if (!is_void) FAIL() << failures;
+        std::cout << "The machine stood still, so this is told anew: " << failures;
+    }
 }
 
 }  // namespace quorate::blackbox
