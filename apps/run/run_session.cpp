@@ -70,6 +70,12 @@ void RunSession::wait() {
     const GroupOptions& options = session().options();
     Duration pause =
         std::min(timing_.heartbeat / (may_act() ? 5 : 1), options.member.component_timeout / 2);
+    if (turn_ == Turn::granted) {
+        // After a change of the timing, the guard may have less time left than a heartbeat.
+        const Duration until_stopped = granted_.until - granted_.stop_within - boot_time();
+        pause =
+            std::min(pause, std::max<Duration>(until_stopped / 3, std::chrono::milliseconds(1)));
+    }
     if (guard_ && !guard_->is_open()) pause = std::chrono::milliseconds(1);
     const timespec timeout = to_timespec(pause);
     if (ppoll(all.data(), all.size(), &timeout, nullptr) <= 0) return;
@@ -204,7 +210,8 @@ void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
     const StopTimes times = stop_times_by(timing, stop_within_);
     const bool needs_room = turn_ == Turn::granted && times.stop_within > plan_.stop_within;
     const Duration usual_room = timing.election_min - timing.heartbeat - times.stop_within;
-    if (needs_room && lease_left - times.stop_within < usual_room / 2) return;
+    const Duration room = std::max(timing.heartbeat, usual_room / 2);
+    if (needs_room && lease_left <= times.stop_within + room) return;
     if (stop_within_ && times.stop_within < std::min(*stop_within_, plan_.stop_within)) {
         output_.complain("--stop-within is shortened: the group's timing now leaves " +
                          std::to_string(times.stop_within.count() / 1'000'000) + " ms");

@@ -64,12 +64,9 @@ protected:
                          .is_null());
     }
     void start_over() {
-        for (Process* each : {second_.get(), first_.get()}) {
-            if (each == nullptr) continue;
-            each->kill();
-            each->errors();  // they end with its guard and its program
-        }
         second_.reset();
+        first_.reset();
+        std::filesystem::remove(folder_ + "/output");  // a program that is ending may still hold it
         third_ = std::make_unique<Member>("third", slow_timing());
     }
     pid_t program() const { return active_["pid"]; }
@@ -124,6 +121,14 @@ TEST_F(RunPair, a_program_goes_on_while_the_timing_changes) {
     ASSERT_FALSE(HasFailure());
     first_->send_signal(SIGSTOP);
     expect_taken_over();
+}
+
+TEST_F(RunPair, a_program_goes_on_when_heartbeats_get_rarer_than_its_lease_lasts) {
+    on_a_running_machine([&] {
+        start_both(stubborn, {"--stop-within", "850"});
+        ASSERT_EQ(third_->ask("retime 5000 7000 8000 20000")["ok"], true);
+        EXPECT_EQ(first_->await_event("program", Duration(2000)), nullptr);
+    });
 }
 
 TEST_F(RunPair, the_member_is_killed) {
