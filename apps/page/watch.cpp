@@ -185,25 +185,22 @@ void Watch::show_no_registry(const std::string& why) {
 
 void Watch::keep_registry(const std::stop_token& stop, Lookout& lookout) {
     std::unique_ptr<Inspector> inspector;
-    std::pair<MemberId, std::uint64_t> looked_at;  // a member's commit index
     bool has_failed = false;
     for (Duration pause{}; rest(stop, pause);) {
         pause = history_pace;
         Lock lock(mutex_);
         const Sighting teller = lookout.is_teller ? lookout.last : Sighting{};
-        const bool is_shown = shown_registry_.has_value();
+        const std::optional<ShownRegistry> shown = shown_registry_;
         lock.unlock();
         if (!teller.told || !teller.told->status.incarnation) {
             inspector.reset();
-            looked_at = {};
             has_failed = false;
             continue;
         }
         const GroupStatus& status = teller.told->status;
-        if (is_shown && looked_at == std::pair(status.id, status.commit_index)) continue;
+        if (shown && shown->seen_at == std::pair(status.id, status.commit_index)) continue;
         const auto began = Clock::now();
         if (const Result<> read = read_registry(stop, lookout, teller, inspector)) {
-            looked_at = {status.id, status.commit_index};
             has_failed = false;
             // A large registry that changes all the time is read less often.
             pause = std::clamp<Duration>(10 * (Clock::now() - began), history_pace, 3s);
@@ -227,15 +224,20 @@ Result<> Watch::read_registry(const std::stop_token& stop, const Lookout& lookou
     }
     const auto root = inspector->registry("/");
     if (!root) return root.error();
-    const IncarnationId incarnation = teller.told->status.incarnation;
+    const GroupStatus& status = teller.told->status;
+    ShownRegistry found{{status.incarnation, root->changed_at}, {status.id, status.commit_index}};
     Lock lock(mutex_);
-    if (shown_registry_ == std::pair(incarnation, root->changed_at)) return Done{};
+    if (shown_registry_ && shown_registry_->state == found.state) {
+        shown_registry_ = found;
+        return Done{};
+    }
     lock.unlock();
     auto excerpt = read_excerpt(*inspector, [&stop] { return !stop.stop_requested(); });
     if (!excerpt) return excerpt.error();
     lock.lock();
     if (!lookout.is_teller) return Done{};  // another may have shown a later one meanwhile
-    shown_registry_ = {incarnation, excerpt->changed_at};
+    found.state.second = excerpt->changed_at;
+    shown_registry_ = found;
     board_.show("registry",
                 {{"registry", {{"nodes", std::move(excerpt->nodes)}, {"problem", nullptr}}}});
     return Done{};
@@ -259,6 +261,7 @@ std::vector<Sighting> Watch::sightings() const {
 void Watch::assign_lookouts(const std::vector<Sighting>& all) {
     const Sighting* teller = best_of(all, true);
     const Sighting* best = best_of(all);
+    if (best == nullptr && !shown_registry_) show_no_registry("Not read yet.");
     if (best == nullptr) return;
     if (const char* why = find_why_no_registry(teller)) show_no_registry(why);
     const GroupStatus& status = best->told->status;

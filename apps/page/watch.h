@@ -58,6 +58,11 @@ private:
         Clock::time_point polls_at;
     };
 
+    struct ShownRegistry {
+        std::pair<IncarnationId, std::uint64_t> state;  ///< with its `changed_at`
+        std::pair<MemberId, std::uint64_t> seen_at;     ///< who had it last, and its commit index
+    };
+
     using Task = void (Watch::*)(const std::stop_token&, Lookout&);
     std::jthread start(Task task, Lookout& lookout);
     void add_lookout(const std::string& endpoint);
@@ -84,8 +89,7 @@ private:
     std::mutex mutex_;   ///< guards what follows, and is never held while a member is asked
     std::string group_;  ///< the first to answer, from then on
     History history_;
-    /// With its `changed_at`. Nothing: the board says why there is none.
-    std::optional<std::pair<IncarnationId, std::uint64_t>> shown_registry_;
+    std::optional<ShownRegistry> shown_registry_;  ///< nothing: the board says why there is none
     std::list<Lookout> lookouts_;  ///< the first one asks where `first_` says, and stays
     std::jthread composer_;
 };
