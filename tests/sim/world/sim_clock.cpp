@@ -1,6 +1,6 @@
 #include "tests/sim/world/sim_clock.h"
 
-#include <algorithm>
+#include <chrono>
 
 namespace quorate::sim {
 
@@ -15,9 +15,11 @@ Nanos scale(Nanos time, std::int64_t rate) {
 
 /// The first time that scale() makes at least `scaled` of.
 Nanos unscale(Nanos scaled, std::int64_t rate) {
-    Nanos guess = scaled - Nanos((scaled.count() * rate) >> rate_bits);  // near it
-    while (scale(guess, rate) >= scaled) guess -= std::max(Nanos(1), scale(guess, rate) - scaled);
-    while (scale(guess, rate) < scaled) guess += std::max(Nanos(1), scaled - scale(guess, rate));
+    Nanos guess = scaled;
+    // Each step leaves the rate's share of the error, and what is rounded off.
+    for (Nanos off; std::chrono::abs(off = scaled - scale(guess, rate)) > Nanos(2);) guess += off;
+    while (scale(guess, rate) >= scaled) --guess;
+    while (scale(guess, rate) < scaled) ++guess;
     return guess;
 }
 }  // namespace
