@@ -89,5 +89,27 @@ TEST_F(RefusedMembers, are_outdated_copies_however_much_they_are_told) {
     EXPECT_EQ(world_.process(2), nullptr);
 }
 
+TEST_F(RefusedMembers, are_outdated_copies_in_which_the_one_that_knows_better_was_evicted) {
+    const MemberId evicted = world_.process(0)->loop->id();
+    world_.pause(0);
+    run_for(5s);
+    ASSERT_EQ(world_.process(2)->loop->machine()->find_member(evicted), nullptr);
+    // A clean end writes down what was applied.
+    world_.submit(*world_.process(2), io::LeaveGroup{0, true});
+    run_for(3s);
+    const CutFolder::Copy copy = world_.folder(2).copy();
+    world_.resume(0);
+    for (int starts = 0; starts < 2; ++starts) {
+        world_.start(2);
+        run_for(3s);
+        world_.kill(2);
+    }
+    world_.kill(1);
+    world_.folder(2).put_back(copy);
+    world_.start(2);
+    run_for(5s);
+    EXPECT_EQ(world_.process(2), nullptr);
+}
+
 }  // namespace
 }  // namespace quorate::sim

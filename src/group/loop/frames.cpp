@@ -76,9 +76,10 @@ void GroupLoop::Impl::take_reply_of_copy(const wire::Header& from, const wire::H
     if (!theirs.leader_endpoint.empty()) peers_.greet(theirs.leader_endpoint, now());
 }
 
-/// Whether a member of the group says that it has met a later start of this one.
+/// Whether a member of the group says that it has met a later start of this one. A seat is enough:
+/// who was evicted on the day of the copy may lead by now.
 bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
-    return context_.options.spec.durable && inside_ && group_.has(from.sender) &&
+    return context_.options.spec.durable && inside_ && group_.counts(from.sender) &&
            from.receiver_run > context_.run;
 }
 
