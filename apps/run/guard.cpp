@@ -359,6 +359,9 @@ int be_guard(GuardLine line) {
         unsetenv(name);
     }
     Guard(std::move(line), std::move(*plan)).run();
+    // What runs at exit must not hold a core: a leak sanitizer spins there for a helper of its own.
+    const sched_param ordinary{};
+    sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &ordinary);
     return exit_ok;
 }
 
