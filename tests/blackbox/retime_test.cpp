@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "durable_members.h"
-#include "standstill.h"
 #include "watch.h"
 
 namespace quorate::blackbox {
@@ -18,18 +17,16 @@ bool goes_by_slower_timing(const Json& status) {
 }
 
 TEST(Retime, reaches_all_members_and_disturbs_nobody) {
-    on_a_running_machine([] {
-        GroupOfMembers group(3, calm_timing());
-        Watch watch(group);
-        ASSERT_EQ(watch.ask(group.follower(), slower_timing)["ok"], true);
-        for (auto& member : group.all()) {
-            ASSERT_EQ(watch.ask(*member, "sync")["ok"], true);
-            EXPECT_TRUE(goes_by_slower_timing(watch.ask(*member, "status")));
-        }
-        ASSERT_EQ(watch.ask(group.leader(), "retime 50 500 1000 3000")["ok"], true);
-        EXPECT_EQ(watch.ask(group.leader(), "status")["timing"]["election_min_ms"], 500);
-        watch.expect_undisturbed();
-    });
+    GroupOfMembers group(3, calm_timing());
+    Watch watch(group);
+    ASSERT_EQ(watch.ask(group.follower(), slower_timing)["ok"], true);
+    for (auto& member : group.all()) {
+        ASSERT_EQ(watch.ask(*member, "sync")["ok"], true);
+        EXPECT_TRUE(goes_by_slower_timing(watch.ask(*member, "status")));
+    }
+    ASSERT_EQ(watch.ask(group.leader(), "retime 50 500 1000 3000")["ok"], true);
+    EXPECT_EQ(watch.ask(group.leader(), "status")["timing"]["election_min_ms"], 500);
+    watch.expect_undisturbed();
 }
 
 TEST(Retime, makes_a_group_evict_by_the_new_timing) {

@@ -7,7 +7,6 @@
 #include <filesystem>
 #include <fstream>
 
-#include "standstill.h"
 #include "watch.h"
 
 namespace quorate::blackbox {
@@ -49,25 +48,18 @@ protected:
 
     /// What the script prints comes on standard error; its $0 is a folder.
     std::unique_ptr<Process> start(const std::string& script, Arguments more = {}) {
-        more.insert(more.end(), {"--seed", third_->endpoint, "--", "sh", "-c", script, folder_});
+        more.insert(more.end(), {"--seed", third_.endpoint, "--", "sh", "-c", script, folder_});
         Arguments arguments = member_arguments("controller", slow_timing(more));
         arguments[0] = "run";
         return std::make_unique<Process>(arguments);
     }
     /// The first one is active, and either may fail.
     void start_both(const std::string& script, const Arguments& more = {}) {
-        if (first_) start_over();
         first_ = start(script, more);
         active_ = await_program(*first_, "active");
         second_ = start(script, more);
         ASSERT_FALSE(second_->await([](const Json& json) { return json.value("may_fail", 0) == 1; })
                          .is_null());
-    }
-    void start_over() {
-        second_.reset();
-        first_.reset();
-        std::filesystem::remove(folder_ + "/output");  // a program that is ending may still hold it
-        third_ = std::make_unique<Member>("third", slow_timing());
     }
     pid_t program() const { return active_["pid"]; }
     void signal_guard(int number) const {
@@ -89,7 +81,7 @@ protected:
     }
 
     const std::string folder_ = testing::TempDir() + "quorate-run-" + std::to_string(getpid());
-    std::unique_ptr<Member> third_ = std::make_unique<Member>("third", slow_timing());
+    Member third_{"third", slow_timing()};
     std::unique_ptr<Process> first_;
     std::unique_ptr<Process> second_;
     Json active_;
@@ -104,31 +96,24 @@ TEST_F(RunPair, a_program_that_dies_takes_along_all_that_it_started) {
 }
 
 TEST_F(RunPair, a_program_goes_on_while_the_timing_changes) {
-    on_a_running_machine([&] {
-        start_both(stubborn);
-        ASSERT_TRUE(first_->await_error("alone"));
-        // A lease of the second is shorter than the time that the first gives the program to stop
-        // in.
-        ASSERT_EQ(third_->ask("retime 100 4000 4500 9000")["ok"], true);
-        // The former lease takes four of the five seconds that a request has: it may need asking
-        // again.
-        Json faster = third_->ask("retime 50 1000 1300 4000");
-        if (faster.value("error", "") == "unknown_outcome")
-            faster = third_->ask("retime 50 1000 1300 4000");
-        ASSERT_EQ(faster["ok"], true) << faster;
-        EXPECT_EQ(kill(program(), 0), 0);
-    });
-    ASSERT_FALSE(HasFailure());
+    start_both(stubborn);
+    ASSERT_TRUE(first_->await_error("alone"));
+    // A lease of the second is shorter than the time that the first gives the program to stop in.
+    ASSERT_EQ(third_.ask("retime 100 4000 4500 9000")["ok"], true);
+    // The former lease takes four of the five seconds that a request has: it may need asking again.
+    Json faster = third_.ask("retime 50 1000 1300 4000");
+    if (faster.value("error", "") == "unknown_outcome")
+        faster = third_.ask("retime 50 1000 1300 4000");
+    ASSERT_EQ(faster["ok"], true) << faster;
+    EXPECT_EQ(kill(program(), 0), 0);
     first_->send_signal(SIGSTOP);
     expect_taken_over();
 }
 
 TEST_F(RunPair, a_program_goes_on_when_heartbeats_get_rarer_than_its_lease_lasts) {
-    on_a_running_machine([&] {
-        start_both(stubborn, {"--stop-within", "850"});
-        ASSERT_EQ(third_->ask("retime 5000 7000 8000 20000")["ok"], true);
-        EXPECT_EQ(first_->await_event("program", Duration(2000)), nullptr);
-    });
+    start_both(stubborn, {"--stop-within", "850"});
+    ASSERT_EQ(third_.ask("retime 5000 7000 8000 20000")["ok"], true);
+    EXPECT_EQ(first_->await_event("program", Duration(2000)), nullptr);
 }
 
 TEST_F(RunPair, the_member_is_killed) {
@@ -202,15 +187,13 @@ TEST_F(RunPair, a_warm_program_that_does_not_read_is_killed) {
 
 TEST_F(RunPair, a_program_without_signs_of_life_is_killed) {
     std::ofstream(folder_ + "/acts").close();
-    on_a_running_machine([&] {
-        start_both("exec '" QUORATE_EXECUTABLE "' bench --worker controller $0/acts 0",
-                   {"--alive-within", "500", "--start-within", "10000"});
-        EXPECT_TRUE(first_->await_event("program", Duration(1500)).is_null()) << "it shows life";
-        kill(program(), SIGSTOP);
-        EXPECT_EQ(await_program(*first_, "ended")["signal"], SIGKILL);
-        EXPECT_TRUE(first_->await_error("WATCHDOG=1"));
-        await_program(*second_, "active");
-    });
+    start_both("exec '" QUORATE_EXECUTABLE "' bench --worker controller $0/acts 0",
+               {"--alive-within", "500", "--start-within", "10000"});
+    EXPECT_TRUE(first_->await_event("program", Duration(1500)).is_null()) << "it shows life";
+    kill(program(), SIGSTOP);
+    EXPECT_EQ(await_program(*first_, "ended")["signal"], SIGKILL);
+    EXPECT_TRUE(first_->await_error("WATCHDOG=1"));
+    await_program(*second_, "active");
 }
 
 TEST_F(RunPair, commands_run_around_the_program_even_if_the_member_is_killed) {

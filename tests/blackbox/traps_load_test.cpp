@@ -2,7 +2,6 @@
 // its leader.
 #include <string>
 
-#include "standstill.h"
 #include "watch.h"
 
 namespace quorate::blackbox {
@@ -53,45 +52,40 @@ void expect_lease(Watch& watch, Member& leader) {
 }
 
 TEST(Load, a_component_that_reads_nothing_for_12_seconds_costs_the_group_nothing) {
-    on_a_running_machine([] {
-        GroupOfMembers group(3, calm_timing());
-        Member& leader = group.leader();
-        Member& sender = group.follower();
-        Watch one({&sender});  // nobody reads what the leader and the other follower say
-        const int sent = flood(one, sender, 500, seconds(12));
-        EXPECT_EQ(one.ask(sender, "send-ordered still deciding")["ok"], true);
-        one.expect_undisturbed();
+    GroupOfMembers group(3, calm_timing());
+    Member& leader = group.leader();
+    Member& sender = group.follower();
+    Watch one({&sender});  // nobody reads what the leader and the other follower say
+    const int sent = flood(one, sender, 500, seconds(12));
+    EXPECT_EQ(one.ask(sender, "send-ordered still deciding")["ok"], true);
+    one.expect_undisturbed();
 
-        Watch rest(group.others(sender));
-        EXPECT_TRUE(rest.until([&] {
-            return rest.all_told(group.others(sender), "message", "data", "still deciding");
-        }));
-        for (Member* late : group.others(sender)) {
-            EXPECT_EQ(numbers_heard(rest, *late, sender), numbers_up_to(sent)) << late->name;
-        }
-        expect_lease(rest, leader);
-        rest.expect_undisturbed();
-    });
+    Watch rest(group.others(sender));
+    EXPECT_TRUE(rest.until(
+        [&] { return rest.all_told(group.others(sender), "message", "data", "still deciding"); }));
+    for (Member* late : group.others(sender)) {
+        EXPECT_EQ(numbers_heard(rest, *late, sender), numbers_up_to(sent)) << late->name;
+    }
+    expect_lease(rest, leader);
+    rest.expect_undisturbed();
 }
 
 TEST(Load, two_thousand_messages_a_second_delay_no_heartbeat) {
-    on_a_running_machine([] {
-        GroupOfMembers group(3, calm_timing());
-        Member& sender = group.follower();
-        Watch watch(group);
-        const int sent = flood(watch, sender, 2000, seconds(5));
-        const Json last = watch.ask(sender, "send-ordered the end");
-        EXPECT_EQ(last["ok"], true) << last;
-        for (auto& member : group.all()) {
-            EXPECT_TRUE(watch.until([&] {
-                return watch.count(*member, "message") >= static_cast<std::size_t>(sent) + 1;
-            })) << member->name;
-            EXPECT_EQ(numbers_heard(watch, *member, sender), numbers_up_to(sent)) << member->name;
-        }
-        for (const Json& reply : watch.told(sender, "reply")) EXPECT_EQ(reply["ok"], true) << reply;
-        expect_lease(watch, group.leader());
-        watch.expect_undisturbed();
-    });
+    GroupOfMembers group(3, calm_timing());
+    Member& sender = group.follower();
+    Watch watch(group);
+    const int sent = flood(watch, sender, 2000, seconds(5));
+    const Json last = watch.ask(sender, "send-ordered the end");
+    EXPECT_EQ(last["ok"], true) << last;
+    for (auto& member : group.all()) {
+        EXPECT_TRUE(watch.until([&] {
+            return watch.count(*member, "message") >= static_cast<std::size_t>(sent) + 1;
+        })) << member->name;
+        EXPECT_EQ(numbers_heard(watch, *member, sender), numbers_up_to(sent)) << member->name;
+    }
+    for (const Json& reply : watch.told(sender, "reply")) EXPECT_EQ(reply["ok"], true) << reply;
+    expect_lease(watch, group.leader());
+    watch.expect_undisturbed();
 }
 
 }  // namespace
