@@ -330,7 +330,6 @@ std::string_view error_word(ErrorCode code) {
         // What ends with the incarnation or with this member's stay may have happened before.
         case ErrorCode::left:
         case ErrorCode::lost:
-        case ErrorCode::refused:
         case ErrorCode::cannot_bind:
         case ErrorCode::internal:
             return "unknown_outcome";

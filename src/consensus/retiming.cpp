@@ -9,8 +9,9 @@ namespace quorate::consensus {
 std::optional<Error> find_refusal_of_retiming(std::uint16_t level) {
     if (level >= level_of_retiming) return std::nullopt;
     return Error{ErrorCode::refused,
-                 "the group goes by a version that can't change its timing: update all members, "
-                 "and have all of them in the group at once"};
+                 "changing the timing needs protocol level " + std::to_string(level_of_retiming) +
+                     ", but the group uses level " + std::to_string(level) +
+                     ": update all members, and run all of them at the same time"};
 }
 
 base::Nanos StateMachine::longest_lease() const {

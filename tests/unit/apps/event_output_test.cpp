@@ -30,6 +30,11 @@ TEST(DescribedEvent, SaysWhyInTheWordsOfTheCommandLine) {
     EXPECT_EQ(describe_event(disk)->at("sentence"), "choose another --data-dir");
 }
 
+TEST(ErrorWord, DistinguishesARefusalFromAnUnknownOutcome) {
+    EXPECT_EQ(error_word(ErrorCode::refused), "refused");
+    EXPECT_EQ(error_word(ErrorCode::lost), "unknown_outcome");
+}
+
 TEST(ReadableLine, TellsATerminalNothing) {
     EXPECT_EQ(read({{"event", "message"}, {"data", "a\nb \x1b[2J \x7f \xc2\x9b \xc3\xa9"}}),
               "message  data a b \\x1b[2J \\x7f \\x9b \xc3\xa9\n");
