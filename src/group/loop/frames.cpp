@@ -206,6 +206,7 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     if (!inside_ || !theirs.incarnation || theirs.incarnation == group_.incarnation()) return;
     if (const auto why = watch_.met_other_incarnation(from.sender, *peer)) {
         give_up(*why);
+        sizes_.consider_former(from.sender, reply);  // before the join request states a size
         joining_.ask(theirs.incarnation, theirs.leader_endpoint);
     }
 }

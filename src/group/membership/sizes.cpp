@@ -93,14 +93,16 @@ void Sizes::consider_greater(const wire::HelloReply& reply) {
 }
 
 void Sizes::consider_former(MemberId from, const wire::HelloReply& reply) {
-    if (group_.raft || !former_ || reply.spec.size != *former_) return;
+    const std::uint32_t size = reply.spec.size;
+    if (group_.raft || size == context_.options.spec.size) return;
+    if (size != former_ && size != configured_) return;
     const wire::Standing& theirs = reply.standing;
     if (!theirs.quorum || !theirs.lease || theirs.leader != from) return;
     if (theirs.other_size == context_.options.spec.size) return;  // it is being agreed on there
-    context_.set_size(*former_);
+    context_.set_size(size);
     former_.reset();
     context_.status_changed();
-    context_.story("has its former size again: the greater one was not agreed");
+    context_.story("returns to size " + std::to_string(size) + ", which the leader uses");
 }
 
 }  // namespace quorate::group

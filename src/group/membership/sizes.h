@@ -30,7 +30,10 @@ public:
 
     // ---- inside ----
     /// A durable member, with the size that it knew when it ended.
-    void came_back(std::uint32_t size) { context_.set_size(size); }
+    void came_back(std::uint32_t size) {
+        configured_ = context_.options.spec.size;
+        context_.set_size(size);
+    }
     void entered();
     /// This member has been given the state.
     void restored();
@@ -47,8 +50,9 @@ public:
     /// Another that is outside went with a greater size, and this member has the former one of it:
     /// so that they don't wait for each other for ever, it takes the greater one as well.
     void consider_greater(const wire::HelloReply& reply);
-    /// This member went with a greater size that was not agreed yet. Where a leader decides by the
-    /// former one, under a lease, it never was.
+    /// Returns to a size that this member had before, if a leader uses that size under a lease:
+    /// the size before a growth that was never agreed, or the configured size that the data
+    /// directory of an abandoned incarnation has overridden.
     void consider_former(MemberId from, const wire::HelloReply& reply);
     /// The one that may hold instead; 0: none.
     std::uint32_t other() const { return former_.value_or(0); }
@@ -67,6 +71,9 @@ private:
         std::uint32_t came_with = 0;             ///< until its own Join is applied; else 0
     } inside_;
     std::optional<std::uint32_t> former_;  ///< outside, with a greater one that may not hold
+    /// The size at start, if a data directory has overridden it. The directory keeps an abandoned
+    /// incarnation until this member joins another, so a restart alone would not restore this size.
+    std::optional<std::uint32_t> configured_;
 };
 
 }  // namespace quorate::group

@@ -54,6 +54,21 @@ TEST(Sizes, AGreaterOneThatWasNeverAgreedIsGivenUpOnALeadersWord) {
     EXPECT_EQ(here.sizes.other(), 0u);
 }
 
+TEST(Sizes, ReturnsToTheConfiguredSizeAfterAbandoningAStoredIncarnation) {
+    for (const std::uint32_t stored : {2, 5}) {
+        Outside here;
+        here.sizes.came_back(stored);
+        here.answer.standing.quorum = here.answer.standing.lease = true;
+        here.answer.standing.leader = consensus::member(2);
+        here.answer.spec.size = 4;
+        here.sizes.consider_former(consensus::member(2), here.answer);
+        EXPECT_EQ(here.size(), stored) << "4 is neither the stored nor the configured size";
+        here.answer.spec.size = 3;
+        here.sizes.consider_former(consensus::member(2), here.answer);
+        EXPECT_EQ(here.size(), 3u);
+    }
+}
+
 TEST(Sizes, InsideTheAgreedOneHolds) {
     Outside here;
     here.context.options.spec.size = 5;
