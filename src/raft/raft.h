@@ -346,6 +346,7 @@ private:
     Nanos quiet() const {
         return std::max<Nanos>(options_.heartbeat / 10, std::chrono::milliseconds(2));
     }
+    bool knows_voters(const Progress& progress) const;
     void send_append(Moment now, MemberId id, Progress& progress, Index prev, Term prev_term,
                      Entries entries, bool commit_only = false);
     void rank_successors();

@@ -201,6 +201,17 @@ void Raft::show_life(Moment now, const std::function<bool(MemberId)>& is_held_up
     }
 }
 
+/// Returns whether the follower has, or has been sent, a configuration with the current voters.
+/// Otherwise it would apply the leader's count of spare voters to a set of former voters.
+bool Raft::knows_voters(const Progress& progress) const {
+    const Index sent =
+        progress.state == Progress::State::replicate ? progress.next - 1 : progress.match;
+    if (sent >= configuration_index()) return true;
+    if (sent < log_.snapshot()->index) return false;
+    const Configuration& theirs = log_.configuration_at(sent);
+    return theirs.voters == configuration().voters && theirs.outgoing == configuration().outgoing;
+}
+
 void Raft::send_append(Moment now, MemberId id, Progress& progress, Index prev, Term prev_term,
                        Entries entries, bool commit_only) {
     Append append;
@@ -211,6 +222,7 @@ void Raft::send_append(Moment now, MemberId id, Progress& progress, Index prev, 
     append.commit = commit_index_;
     append.successor_rank = progress.rank;
     append.backing = following_.backing;
+    if (!knows_voters(progress)) append.backing.may_fail = 0;
     append.entries = std::move(entries);
     append.follows_entries =
         progress.state == Progress::State::snapshot

@@ -97,9 +97,14 @@ Index Raft::needed_after(Moment now) const {
     Index oldest = max_index;
     for (const auto& [id, progress] : leading_.progress) {
         const Index has = progress.snapshot ? progress.snapshot->index : progress.match;
-        const bool knows = has > 0;  // not yet, of a leader that was just elected
-        const bool lacks = has < commit_index_ && !configuration().is_witness(id);
-        if (answers(now, progress) && knows && lacks) oldest = std::min(oldest, has);
+        // A follower that is restored from a snapshot needs every entry after it, or it would need
+        // another snapshot. Of other followers a new leader knows no match index yet, and a witness
+        // is not behind while it has every entry that it may be sent.
+        const bool restoring = progress.states > 0;
+        const bool lags = has > 0 && (!configuration().is_witness(id) || has < end_for_witnesses());
+        if (answers(now, progress) && has < commit_index_ && (restoring || lags)) {
+            oldest = std::min(oldest, has);
+        }
     }
     return oldest;
 }
