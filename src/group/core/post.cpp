@@ -49,13 +49,18 @@ wire::Frame Post::frame_to(MemberId to, wire::Body body, std::optional<Incarnati
     frame.header.sender = context_.self;
     frame.header.receiver = to;
     frame.header.run = context_.run;
-    frame.header.receiver_run = run_of(to);
+    frame.header.receiver_run =
+        std::holds_alternative<wire::AppMessages>(body) ? addressed_run_of(to) : run_of(to);
     frame.body = std::move(body);
     return frame;
 }
 
 std::uint64_t Post::run_of(MemberId id) const {
     return context_.run > 0 && id ? peers_.run_of(id) : 0;
+}
+
+std::uint64_t Post::addressed_run_of(MemberId id) const {
+    return context_.options.spec.durable && id ? peers_.run_of(id) : 0;
 }
 
 const std::string& Post::endpoint_of(MemberId id) const {

@@ -36,6 +36,10 @@ public:
 
     /// The run that it was last heard of in; 0 where members are volatile.
     std::uint64_t run_of(MemberId id) const;
+    /// Returns the run that application messages to `id` must name; 0 in a volatile group. Unlike
+    /// run_of(), it also holds at an observer without a data directory. Such an observer names no
+    /// run in other frames, so that it cannot make members restored from a backup exit.
+    std::uint64_t addressed_run_of(MemberId id) const;
     /// Whether a durable member has started again since it was as that record has it: it says
     /// itself where it is, before the log does.
     bool has_started_since(const MemberRecord& member) const {

@@ -36,7 +36,11 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     const wire::Header& header = frame->header;
     // A seed list may name this very member.
     if (header.sender == context_.self || !access_.may_speak_for(arrived, header)) return;
-    if (header.run < post_.run_of(header.sender)) {
+    // A late message or farewell must not be attributed to its sender's next run.
+    const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame->body) ||
+                               std::holds_alternative<wire::Farewell>(frame->body);
+    if (header.run <
+        (is_of_one_run ? post_.addressed_run_of(header.sender) : post_.run_of(header.sender))) {
         ++context_.drops.stale;
         const auto* hello = std::get_if<wire::Hello>(&frame->body);
         if (hello != nullptr) introductions_.greeted_by_copy(header, *hello);

@@ -130,7 +130,7 @@ bool Messages::send_to_roster(wire::AppMessages messages) {
         SentMessages::Receiver& receiver = sent_.to(member.id);
         const bool taken = post_.send_bytes(
             post_.endpoint_of(member),
-            frame.messages_for(member.id, post_.run_of(member.id), receiver.count));
+            frame.messages_for(member.id, post_.addressed_run_of(member.id), receiver.count));
         if (taken) sent_.add(receiver, count, context_.now());
         all &= taken;
     }

@@ -186,6 +186,7 @@ void Referee::taken(const Payload& bytes) {
     // For the component that was there before, as far as its sender knows: dropped by rule.
     const Process* receiver = find_running(frame->header.receiver);
     const bool former = receiver != nullptr && receiver->disk != nullptr &&
+                        frame->header.receiver_run != 0 &&
                         receiver->disk->run() != frame->header.receiver_run;
     if (former) return;
     for (const wire::AppMessage& message : messages->messages) {
