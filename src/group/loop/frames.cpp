@@ -74,9 +74,14 @@ void GroupLoop::Impl::take_reply_of_copy(const wire::Header& from, const wire::H
     const Peer* peer = peers_.find(from.sender);
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
     // A quorum alone says too little: those who follow the copy answer this member's pre-votes.
-    if (watch_.has_quorum() && watch_.is_led()) return;
-    if (peer == nullptr || introductions_.asked_at(reply) <= peer->run_known_at) return;
-    if (theirs.leader == from.sender && theirs.lease) return give_way_to(from.sender);
+    const bool is_led = watch_.has_quorum() && watch_.is_led();
+    const Nanos asked_at = introductions_.asked_at(reply);
+    if ((is_led && group_.leader()) || peer == nullptr || asked_at == base::long_ago) return;
+    if (!is_led && asked_at > peer->run_known_at && theirs.leader == from.sender && theirs.lease) {
+        return give_way_to(from.sender);
+    }
+    // A member that has just started must note this endpoint too: the copy is about to exit, and
+    // may be its only seed.
     if (!theirs.leader_endpoint.empty()) peers_.greet(theirs.leader_endpoint, now());
 }
 
