@@ -126,6 +126,9 @@ struct GroupMetrics {
     Proposals proposals;
     std::size_t syncs_waiting = 0;    ///< leader: members' questions for sync() that wait for a quorum
     std::size_t client_sessions = 0;  ///< of ZooKeeper's clients, at all members
+    /// Durable groups: the names of members that were heard recently but are not in the roster, such as those that
+    /// wait for a place (MemberOptions::waits_for_place).
+    std::vector<std::string> newcomers;
 };
 
 }  // namespace quorate

@@ -145,6 +145,17 @@ void Observation::log_drops() {
     }
 }
 
+/// A member that has not joined sends Hellos to all members, so followers know of it too.
+void Observation::list_newcomers(std::vector<std::string>& names) const {
+    names.clear();
+    const Nanos heard_since = context_.now() - 2 * context_.timing().election_max;
+    for (const auto& [id, peer] : peers_.all()) {
+        if (!peer.dead && peer.heard_at >= heard_since && !group_.has(id)) {
+            names.push_back(peer.intro.name);
+        }
+    }
+}
+
 void Observation::publish_metrics() {
     const Raft* raft = group_.raft.get();
     GroupMetrics& metrics = context_.measurements.values();
@@ -176,6 +187,7 @@ void Observation::publish_metrics() {
         shown.keeps_up = raft && group_.leads() && raft->caught_up(context_.time, member.id);
     }
     metrics.peers.resize(peers);
+    if (context_.options.spec.durable) list_newcomers(metrics.newcomers);
     context_.measurements.set_drops(context_.drops, transport_.dropped());
     metrics.events_lost = context_.outbox.lost();
     mailbox_.publish_metrics(metrics);

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <string>
+#include <vector>
 
 #include "group/membership/quorum_watch.h"
 #include "group/status/election_recorder.h"
@@ -36,6 +37,7 @@ private:
     void measure_proposals(const Raft& raft);
     void end_election(const ElectionRecord& record);
     void log_vote(const char* what, MemberId other, const raft::ElectionReply& vote) const;
+    void list_newcomers(std::vector<std::string>& names) const;
     void log_trouble();
     void log_drops();
 
