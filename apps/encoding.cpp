@@ -34,6 +34,14 @@ std::size_t sequence_length(std::string_view bytes) {
 
 }  // namespace
 
+std::string utf16_to_utf8(const std::u16string& text) {
+    try {
+        return boost::locale::conv::utf_to_utf<char>(text, boost::locale::conv::stop);
+    } catch (const boost::locale::conv::conversion_error&) {
+        return boost::locale::conv::utf_to_utf<char>(text) + '\xFF';
+    }
+}
+
 bool is_utf8(std::string_view bytes) {
     while (!bytes.empty()) {
         const std::size_t length = sequence_length(bytes);
@@ -91,7 +99,7 @@ bool TextLines::next(std::string& line) {
         }
         next_ = take_unit();
     }
-    if (is_wide_) line = boost::locale::conv::utf_to_utf<char>(wide);
+    if (is_wide_) line = utf16_to_utf8(wide);
     if (next_ == '\r' && (next_ = take_unit()) != '\n') return true;
     if (next_ == '\n') next_ = take_unit();
     return true;

@@ -12,6 +12,8 @@ namespace quorate::apps {
 
 /// Whether `bytes` are well-formed UTF-8 (RFC 3629: no overlong forms, no surrogates).
 bool is_utf8(std::string_view bytes);
+/// Converts `text`. If it is invalid UTF-16, the result is invalid UTF-8, so is_utf8() detects it.
+std::string utf16_to_utf8(const std::u16string& text);
 /// The lines of a text as people save it: UTF-8, or UTF-16 with or without a byte-order mark; by
 /// whatever they end. Bytes in other encodings come as they are.
 ///

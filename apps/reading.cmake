@@ -1,6 +1,6 @@
 # What reads text that people and programs write. The fuzzers link it too.
-set(reading command_line config_file cpu_list encoding event_output line_io manual member_commands member_options nearest
-            option_values option_words registry_commands security_options words)
+set(reading command_line config_file cpu_list encoding event_output json_input line_io manual member_commands member_options
+            nearest option_values option_words registry_commands security_options words)
 list(TRANSFORM reading PREPEND ${CMAKE_CURRENT_LIST_DIR}/)
 list(TRANSFORM reading APPEND .cpp)
 add_library(quorate_reading STATIC ${reading})

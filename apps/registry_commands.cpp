@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "event_output.h"
+#include "json_input.h"
 #include "nearest.h"
 
 namespace quorate::apps {
@@ -37,24 +37,6 @@ std::optional<command::Bad> refuse_option(Words words, const std::vector<std::st
     return command::Bad{"has no option " + option + did_you_mean(option, known)};
 }
 
-/// A text, or the bytes in {"base64": "…"}; none at all where the field is missing.
-std::optional<std::string> data_of(const Json& part) {
-    const auto data = part.find("data");
-    return data == part.end() ? std::string() : read_bytes(*data);
-}
-
-/// Whether the fields are all known, and each is what it has to be.
-bool is_part(const Json& part) {
-    if (!part.is_object() || !part.contains("do") || !part.contains("path")) return false;
-    for (const auto& [field, value] : part.items()) {
-        const bool text = field == "do" || field == "path";
-        const bool flag = field == "ephemeral" || field == "sequential" || field == "parents";
-        if (text ? !value.is_string() : flag ? !value.is_boolean() : false) return false;
-        if (!text && !flag && field != "data" && field != "version") return false;
-    }
-    return true;
-}
-
 /// -1: whatever it is. Nothing: it is no version.
 std::optional<std::int64_t> version_in(const Json& part) {
     const auto version = part.find("version");
@@ -65,29 +47,55 @@ std::optional<std::int64_t> version_in(const Json& part) {
     return good ? std::optional(version->get<std::int64_t>()) : std::nullopt;
 }
 
-/// False: there is no such part.
-bool add_part(const Json& part, quorate::Transaction& parts) {
-    if (!is_part(part)) return false;
-    const auto path = part["path"].get<std::string>();
-    const auto kind = part["do"].get<std::string>();
+Error invalid_part(std::string message) {
+    return {ErrorCode::bad_argument, std::move(message)};
+}
+
+/// A field that does not apply to the operation is accepted only with its default value, so that no
+/// condition or data is silently dropped.
+Result<> add_part(const Json& part, quorate::Transaction& parts) {
+    auto known = check_json_keys(
+        part, {"do", "path", "data", "version", "ephemeral", "sequential", "parents"});
+    if (!known) return known;
+    const auto kind = json_string_at(part, "do");
+    if (!kind) return kind.error();
+    const bool creates = *kind == "create";
+    const bool sets = *kind == "set";
+    if (!creates && !sets && *kind != "check" && *kind != "remove") {
+        return invalid_part(R"("do" must be check, create, set or remove)");
+    }
+    const auto path = json_string_at(part, "path");
+    if (!path) return path.error();
+    auto data = sets || part.contains("data") ? json_bytes_at(part, "data")
+                                              : Result<std::string>(std::string());
+    if (!data) return data.error();
+    if (!creates && !sets && !data->empty()) {
+        return invalid_part(R"("data" does not apply to )" + *kind);
+    }
     const auto version = version_in(part);
-    auto data = data_of(part);
-    if (!data || !version) return false;
-    if (kind == "check") {
-        parts.check(path, *version);
-    } else if (kind == "create") {
-        parts.create(path, std::move(*data),
+    if (!version) return invalid_part(R"("version" must be an integer from -1 to 4294967295)");
+    if (creates && *version != any_version) {
+        return invalid_part(R"("version" does not apply to create)");
+    }
+    for (const std::string flag : {"ephemeral", "sequential", "parents"}) {
+        const auto value = part.find(flag);
+        if (value == part.end() || *value == false) continue;
+        if (!value->is_boolean()) return invalid_part('"' + flag + "\" must be true or false");
+        if (!creates) return invalid_part('"' + flag + "\" does not apply to " + *kind);
+    }
+    if (creates) {
+        parts.create(*path, std::move(*data),
                      {.ephemeral = part.value("ephemeral", false),
                       .sequential = part.value("sequential", false),
                       .make_parents = part.value("parents", false)});
-    } else if (kind == "set") {
-        parts.set(path, std::move(*data), *version);
-    } else if (kind == "remove") {
-        parts.remove(path, *version);
+    } else if (sets) {
+        parts.set(*path, std::move(*data), *version);
+    } else if (*kind == "check") {
+        parts.check(*path, *version);
     } else {
-        return false;
+        parts.remove(*path, *version);
     }
-    return true;
+    return Done{};
 }
 
 }  // namespace
@@ -175,15 +183,21 @@ MemberCommand parse_view(Words words) {
 }
 
 MemberCommand parse_transaction(Words words) {
-    const Json list = Json::parse(words.remaining_text(), nullptr, false);
+    const std::string usage =
+        R"(takes a JSON list of {"do": "check", "create", "set" or "remove", "path": "...", )"
+        R"("data": "...", "version": N})";
+    if (Words(words).at_end()) return command::Bad{usage};
+    const auto list = parse_strict_json(words.remaining_text());
+    if (!list) return command::Bad{usage + "; " + list.error().message};
+    if (!list->is_array() || list->empty()) return command::Bad{usage};
     command::Transaction transaction;
-    bool good = list.is_array() && !list.empty();
-    for (const Json& part : list) good = good && add_part(part, transaction.parts);
-    if (good) return transaction;
-    return command::Bad{
-        "takes a JSON list of {\"do\": \"check\", \"create\", \"set\" or \"remove\", \"path\": "
-        "\"...\", "
-        "\"data\": \"...\", \"version\": N}"};
+    for (std::size_t i = 0; i < list->size(); ++i) {
+        if (auto added = add_part((*list)[i], transaction.parts); !added) {
+            return command::Bad{usage + "; part " + std::to_string(i + 1) + ": " +
+                                added.error().message};
+        }
+    }
+    return transaction;
 }
 
 }  // namespace quorate::apps

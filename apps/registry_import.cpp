@@ -1,6 +1,7 @@
 #include "registry_import.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <iostream>
 #include <map>
@@ -10,29 +11,60 @@
 #include <vector>
 
 #include "encoding.h"
-#include "event_output.h"
+#include "json_input.h"
 #include "many_changes.h"
 
 namespace quorate::apps {
 
 namespace {
 
-using PathAndData = std::pair<std::string, std::string>;
+struct ImportedNode {
+    std::string path;
+    std::optional<std::string> data;  ///< nothing: the node keeps its data, or is created empty
+};
 
 /// A full registry's export: it is longer than its data, which may be written in base64.
 constexpr std::uint64_t most_bytes_read = std::uint64_t{16} << 30;
 /// No node has so much data, however they are written.
 constexpr std::size_t longest_node_line = std::size_t{100} << 20;
 
-/// Of a line that `export` wrote.
-std::optional<PathAndData> parse_node(const std::string& line) {
-    const Json node = Json::parse(line, nullptr, false);
-    if (!node.is_object() || !node.contains("path") || !node["path"].is_string()) return {};
-    std::string path = node["path"].get<std::string>();
-    if (!path.starts_with('/')) return {};
-    auto data = read_bytes(node.value("data", Json("")));
-    if (!data) return {};
-    return PathAndData(std::move(path), std::move(*data));
+/// Returns whether `line` has all fields that `tree -o json` and `get -o json` write. In such a
+/// line the metadata describes the source; in any other it would be a request that import cannot
+/// honor.
+bool is_node_description(const Json& line) {
+    constexpr std::array fields = {"path",       "data",       "version",
+                                   "ephemeral",  "children",   "created_at",
+                                   "changed_at", "created_ms", "changed_ms"};
+    return line.size() == fields.size() &&
+           std::ranges::all_of(fields, [&](const char* field) { return line.contains(field); });
+}
+
+/// Parses a line that is not blank.
+Result<ImportedNode> parse_node(const std::string& line) {
+    if (line[line.find_first_not_of(" \t")] == '[') {
+        return Error{ErrorCode::bad_argument,
+                     "expected one JSON object per line, found a JSON array: convert it with "
+                     "jq -c '.[]'"};
+    }
+    const auto json = parse_strict_json(line);
+    if (!json) return json.error();
+    if (!is_node_description(*json)) {
+        if (auto known = check_json_keys(*json, {"path", "data"}); !known) return known.error();
+    } else if (json->at("ephemeral") != false) {
+        return Error{ErrorCode::bad_argument,
+                     "an ephemeral node cannot be imported: remove the line, or use export, which "
+                     "omits such nodes"};
+    }
+    auto path = json_string_at(*json, "path");
+    if (!path) return path.error();
+    ImportedNode node{std::move(*path), std::nullopt};
+    if (json->contains("data")) {
+        auto data = json_bytes_at(*json, "data");
+        if (!data) return data.error();
+        node.data = std::move(*data);
+    }
+    if (auto why = Transaction{}.create(node.path, node.data.value_or("")).problem()) return *why;
+    return node;
 }
 
 /// The root's is the root.
@@ -46,13 +78,15 @@ public:
         : inspector_(inspector), options_(options), changes_(inspector, options) {}
 
     Result<> run() {
-        if (auto read = read_all(); !read) return read;
+        if (auto read = read_all(); !read) {
+            return Error{read.error().code, "nothing was imported: " + read.error().message};
+        }
         const auto there = find_there();
         if (!there) return there.error();
         for (const InspectedNode& node : *there) {
             known_.emplace(node.path, node.withheld ? std::nullopt : std::optional(node.data));
         }
-        for (const PathAndData& node : nodes_) put(node);
+        for (const ImportedNode& node : nodes_) put(node);
         if (options_.trim) trim(*there);
         // Only when all of the input was understood.
         if (auto sent = changes_.send(); !sent) return sent;
@@ -67,6 +101,11 @@ private:
     Result<> read_all() {
         TextLines lines(std::cin, longest_node_line);
         std::string line;
+        struct Definition {
+            std::size_t line;
+            std::size_t index;  ///< in `nodes_`
+        };
+        std::map<std::string, Definition> with_data;  // by path
         for (std::size_t number = 1; lines.next(line); ++number) {
             if (lines.bytes_read() > most_bytes_read) {
                 return Error{ErrorCode::bad_argument, "standard input is longer than 16 GiB"};
@@ -77,12 +116,15 @@ private:
                 return Error{ErrorCode::too_large, where + " is longer than 100 MiB"};
             }
             auto node = parse_node(line);
-            if (!node) {
-                return Error{ErrorCode::bad_argument,
-                             where + R"( is not {"path": "...", "data": "..."})"};
-            }
-            if (const auto why = Transaction{}.create(node->first, node->second).problem()) {
-                return Error{why->code, where + ": " + why->message};
+            if (!node) return Error{node.error().code, where + ": " + node.error().message};
+            if (node->data) {
+                const auto [first, is_new] =
+                    with_data.emplace(node->path, Definition{number, nodes_.size()});
+                if (!is_new && nodes_[first->second.index].data != node->data) {
+                    return Error{ErrorCode::bad_argument,
+                                 where + ": " + node->path + " has different data in line " +
+                                     std::to_string(first->second.line) + ": keep one of them"};
+                }
             }
             nodes_.push_back(std::move(*node));
         }
@@ -108,7 +150,7 @@ private:
         return there;
     }
     std::string shared_path() const {
-        std::string shared = nodes_.empty() ? "/" : nodes_.front().first;
+        std::string shared = nodes_.empty() ? "/" : nodes_.front().path;
         for (const auto& [path, data] : nodes_) {
             while (shared.size() > 1 && path != shared && !path.starts_with(shared + '/')) {
                 shared = path_above(shared);
@@ -116,10 +158,11 @@ private:
         }
         return shared;
     }
-    void put(const PathAndData& node) {
-        const auto& [path, data] = node;
+    void put(const ImportedNode& node) {
+        const std::string& path = node.path;
         const auto at = known_.find(path);
-        if (at != known_.end() && at->second == data) return;
+        if (at != known_.end() && (!node.data || at->second == node.data)) return;
+        const std::string data = node.data.value_or("");
         const bool is_new = at == known_.end();
         if (is_new) {
             changes_.create(path, data);
@@ -161,7 +204,7 @@ private:
 
     Inspector& inspector_;
     const InspectCommandOptions& options_;
-    std::vector<PathAndData> nodes_;  ///< of the input
+    std::vector<ImportedNode> nodes_;  ///< of the input
     /// Data by path, as they will be; none where they are withheld.
     std::map<std::string, std::optional<std::string>> known_;
     std::set<std::string> named_;   ///< by the input
