@@ -1,8 +1,7 @@
 #include "ensemble_plan.h"
 
 #include <algorithm>
-#include <charconv>
-#include <string_view>
+#include <optional>
 
 namespace quorate::apps {
 
@@ -30,20 +29,6 @@ Places count_places(const EnsembleConfig& wanted, const GroupStatus& group) {
 }
 
 }  // namespace
-
-std::optional<std::uint64_t> server_id_of(const MemberInfo& member) {
-    constexpr std::string_view prefix = "server-";
-    std::string_view digits;
-    if (member.name.starts_with(prefix))
-        digits = std::string_view(member.name).substr(prefix.size());
-    for (const Property& property : member.properties) {
-        if (property.name == server_id_property) digits = property.value;
-    }
-    std::uint64_t id = 0;
-    const auto [end, error] = std::from_chars(digits.begin(), digits.end(), id);
-    if (error != std::errc() || end != digits.end()) return std::nullopt;
-    return id;
-}
 
 EnsembleConfig with_changes_of_file(EnsembleConfig agreed, const EnsembleConfig& file_before,
                                     const EnsembleConfig& file) {

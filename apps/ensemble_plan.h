@@ -7,18 +7,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 
 #include "quorate/events.h"
 #include "quorate/zookeeper_servers.h"
 
 namespace quorate::apps {
-
-/// A member's property with the N of its server.N, where its name in the group doesn't say that.
-inline constexpr const char* server_id_property = "server";
-
-/// By its name, server-N, or by that property. Nothing: it is no server.
-std::optional<std::uint64_t> server_id_of(const MemberInfo& member);
 
 /// `agreed`, with the lines that were added to a server's file, changed or taken out. Its other
 /// lines may be out of date.

@@ -85,6 +85,8 @@ struct ServeOptions {
     bool skips_access_lists = false;  ///< every client may do anything [skipACL]
     /// Clients may change `ensemble` by `reconfig` requests, if they may write /zookeeper/config. The new text is
     /// that node of the registry. Acting on it is up to the program, as `quorate serve` does [reconfigEnabled].
+    /// If this member is named `server-N`, it refuses a request unless a majority of the new participants is connected;
+    /// it identifies them by server_id_of().
     bool reconfigurable = false;
     /// The server's own lines, written in dispatch(): its status (group, info) and clients that it has refused (net,
     /// warning; ten lines a minute at most, and how many were left out).

@@ -8,9 +8,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "quorate/events.h"
 #include "quorate/result.h"
 
 namespace [[gnu::visibility("default")]] quorate {
@@ -40,5 +42,10 @@ struct EnsembleConfig {
 Result<EnsembleConfig> parse_ensemble(std::string_view text);
 /// As clients read it at /zookeeper/config. Empty if there are no servers.
 std::string to_string(const EnsembleConfig& ensemble);
+
+/// The property that holds a member's server id, the N of `server.N`, if its name is not `server-N`.
+inline constexpr const char* server_id_property = "server";
+/// Returns the server id from the member's property or name, or nothing if the member is not a server.
+std::optional<std::uint64_t> server_id_of(const MemberInfo& member);
 
 }  // namespace quorate

@@ -9,6 +9,7 @@
 #include "group/component/coordinator_impl.h"
 #include "group/thread/system_clock.h"
 #include "io/machine_refusals.h"
+#include "quorate/zookeeper_servers.h"
 #include "registry/limits.h"
 #include "serving/member_metrics.h"
 
@@ -81,6 +82,10 @@ zookeeper::Settings ServedRegistry::settings_of(const ServeOptions& options) {
     settings.needed_schemes = options.needed_schemes;
     settings.skips_access_lists = options.skips_access_lists;
     settings.reconfigurable = options.reconfigurable;
+    // Under other names, the members cannot be matched to the lines of the ensemble.
+    if (const auto own_id = server_id_of({.id = {}, .name = component_})) {
+        settings.connected_servers = [this, id = *own_id] { return connected_servers(id); };
+    }
     settings.on_refusal = [this](const std::string& sentence) {
         log(LogModule::net, LogLevel::warning, sentence);
     };
@@ -109,6 +114,20 @@ std::optional<ServingMode::Mode> ServedRegistry::mode() {
     // No event tells when a leader that was only late is heard again.
     if (!mode) group_.published.look_later();
     return mode;
+}
+
+/// A new server counts while it waits for a place: the reconfiguration is what makes one for it.
+std::set<std::uint64_t> ServedRegistry::connected_servers(std::uint64_t own_id) const {
+    std::vector<MemberInfo> members = group_.published.status()->members;
+    GroupMetrics metrics = group_.published.metrics();
+    for (std::string& name : metrics.newcomers) {
+        members.push_back({.id = {}, .name = std::move(name)});
+    }
+    std::set<std::uint64_t> ids = {own_id};
+    for (const MemberInfo& member : members) {
+        if (const auto id = server_id_of(member); id && member.alive) ids.insert(*id);
+    }
+    return ids;
 }
 
 void ServedRegistry::turn() {

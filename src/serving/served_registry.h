@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,7 @@ private:
     zookeeper::Settings settings_of(const ServeOptions& options);
     void sync(const std::function<void(bool)>& done);
     std::optional<ServingMode::Mode> mode();
+    std::set<std::uint64_t> connected_servers(std::uint64_t own_id) const;
     void notice_status(base::Nanos now);
     void add_metrics(std::vector<ServerMetric>& rows);
     void log(LogModule module, LogLevel level, const std::string& text) const;

@@ -52,6 +52,7 @@ enum class Code : std::int32_t {
     unreadable = -5,
     unknown_operation = -6,
     bad_arguments = -8,
+    new_config_no_quorum = -13,
     reconfig_under_way = -14,
     no_node = -101,
     no_access = -102,

@@ -48,6 +48,12 @@ std::optional<EnsembleConfig> ensemble_after(const EnsembleConfig& before, Recon
     return after;
 }
 
+bool is_majority_of(const EnsembleConfig& ensemble, const std::set<std::uint64_t>& ids) {
+    const auto participants =
+        std::ranges::count_if(ids, [&](std::uint64_t id) { return ensemble.has_participant(id); });
+    return static_cast<std::uint32_t>(participants) > ensemble.participants() / 2;
+}
+
 /// Until the first change, each server shows the servers of its own file, and the tree has no node.
 std::vector<registry::Part> parts_that_write(std::string text, const registry::Node& shown,
                                              const registry::Tree& tree) {
@@ -66,7 +72,7 @@ std::vector<registry::Part> parts_that_write(std::string text, const registry::N
 }  // namespace
 
 Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const SeenTree& seen,
-                      const registry::Tree& tree, bool is_allowed) {
+                      const registry::Tree& tree, const Settings& settings) {
     const auto refused = [](Code code) { return Changes{Operation::reconfigure, {}, {}, code}; };
     const Reconfig asked{reader.buffer(), reader.buffer(), reader.buffer(), reader.long_number()};
     if (reader.broken()) return refused(Code::unreadable);
@@ -83,7 +89,10 @@ Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const Se
     if (!rights.may(registry::may_write, node.access)) return refused(Code::no_access);
     // Some clients know no code that says "switched off". A server that is alone has no port at
     // which others could reach it.
-    if (!is_allowed || before.servers.empty()) return refused(Code::unknown_operation);
+    if (!settings.reconfigurable || before.servers.empty()) return refused(Code::unknown_operation);
+    if (settings.connected_servers && !is_majority_of(*after, settings.connected_servers())) {
+        return refused(Code::new_config_no_quorum);
+    }
     return {Operation::reconfigure, {}, parts_that_write(to_string(*after), node, tree)};
 }
 

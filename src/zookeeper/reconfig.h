@@ -3,13 +3,13 @@
 #pragma once
 
 #include "zookeeper/changes.h"
+#include "zookeeper/settings.h"
 
 namespace quorate::zookeeper {
 
 /// The change rests on the node as `tree` has it, and fails if another change comes first.
-/// `is_allowed`: Settings::reconfigurable.
 Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const SeenTree& seen,
-                      const registry::Tree& tree, bool is_allowed);
+                      const registry::Tree& tree, const Settings& settings);
 
 /// Writes what follows the header, which has the code that is returned.
 Code write_reconfigured(const Changes& changes, const registry::Outcome& outcome,

@@ -108,8 +108,7 @@ void Server::take_request(Client& client, std::string_view frame, base::Nanos no
             if (is_change(request.operation)) {
                 request.changes =
                     request.operation == Operation::reconfigure
-                        ? read_reconfig(reader, client.rights, seen_, store_.tree(),
-                                        settings_.reconfigurable)
+                        ? read_reconfig(reader, client.rights, seen_, store_.tree(), settings_)
                         : read_changes(request.operation, reader, client.rights, seen_);
                 request.is_asked = request.is_known = request.changes.is_answered();
                 break;

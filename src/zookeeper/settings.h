@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,6 +40,9 @@ struct Settings {
     std::function<void(std::vector<ServerMetric>& to)> add_metrics;
     /// Told all metrics once a second.
     std::function<void(std::vector<ServerMetric>)> on_metrics;
+    /// Returns the ids of the servers that are running and connected to this one, including its
+    /// own. If it is empty, `reconfig` does not check for a quorum.
+    std::function<std::set<std::uint64_t>()> connected_servers;
 
     // Of each connection. A request is taken and answered whole, so one may go beyond the bounds
     // that follow the first.

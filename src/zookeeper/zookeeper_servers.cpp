@@ -78,7 +78,10 @@ Result<EnsembleConfig> parse_ensemble(std::string_view text) {
                 ErrorCode::bad_argument,
                 name + " isn't HOST:PORT:PORT[:ROLE][;[HOST:]CLIENTPORT]: " + std::string(value)};
         }
-        ensemble.servers.insert_or_assign(*id, *server);
+        if (ensemble.servers.emplace(*id, *server).first->second != *server) {
+            return Error{ErrorCode::bad_argument, "server." + std::to_string(*id) +
+                                                      " is defined twice: remove or renumber one"};
+        }
     }
     return ensemble;
 }
@@ -100,6 +103,15 @@ std::string to_string(const EnsembleConfig& ensemble) {
     std::array<char, 16> digits{};
     char* const end = std::to_chars(digits.begin(), digits.end(), ensemble.version, 16).ptr;
     return text + "version=" + std::string(digits.begin(), end);
+}
+
+std::optional<std::uint64_t> server_id_of(const MemberInfo& member) {
+    constexpr std::string_view prefix = "server-";
+    for (const Property& property : member.properties) {
+        if (property.name == server_id_property) return number_in<std::uint64_t>(property.value);
+    }
+    if (!member.name.starts_with(prefix)) return std::nullopt;
+    return number_in<std::uint64_t>(std::string_view(member.name).substr(prefix.size()));
 }
 
 }  // namespace quorate
