@@ -9,9 +9,20 @@ namespace {
 
 constexpr std::size_t longest = 64;
 
-/// How many letters to add, leave out, replace or exchange with their neighbour, in one place after
-/// the other (optimal string alignment).
-std::size_t distance(const std::string& a, const std::string& b) {
+/// As it compares: without what people get wrong in every word.
+std::string plain(const std::string& word) {
+    std::string letters;
+    for (const char c : word) {
+        if (c != '-' && c != '_') {
+            letters += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+        }
+    }
+    return letters;
+}
+
+}  // namespace
+
+std::size_t edit_distance(const std::string& a, const std::string& b) {
     std::vector<std::vector<std::size_t>> steps(a.size() + 1,
                                                 std::vector<std::size_t>(b.size() + 1));
     for (std::size_t i = 0; i <= a.size(); ++i) steps[i][0] = i;
@@ -29,19 +40,6 @@ std::size_t distance(const std::string& a, const std::string& b) {
     return steps[a.size()][b.size()];
 }
 
-/// As it compares: without what people get wrong in every word.
-std::string plain(const std::string& word) {
-    std::string letters;
-    for (const char c : word) {
-        if (c != '-' && c != '_') {
-            letters += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-        }
-    }
-    return letters;
-}
-
-}  // namespace
-
 std::string did_you_mean(const std::string& typed, const std::vector<std::string>& known) {
     const std::string sought = plain(typed);
     if (sought.empty() || sought.size() > longest) return "";
@@ -51,7 +49,7 @@ std::string did_you_mean(const std::string& typed, const std::vector<std::string
         const std::string letters = plain(word);
         // Who stops early means the first word that goes on so.
         const bool begun = sought.size() >= 3 && letters.starts_with(sought);
-        const std::size_t steps = begun ? 1 : distance(sought, letters);
+        const std::size_t steps = begun ? 1 : edit_distance(sought, letters);
         if (steps >= least) continue;
         least = steps;
         nearest = word;

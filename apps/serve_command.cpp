@@ -180,6 +180,9 @@ int serve(const ServeWishes& wishes) {
     for (const std::string& name : config->unknown) {
         complain("serve", "warning: " + name + " means nothing here, and is ignored");
     }
+    for (const std::string& name : config->overridden) {
+        complain("serve", "warning: " + name + " is set more than once; the last value is used");
+    }
     if (wishes.log != LogLevels{}) {
         config->serve.log = config->member.log = {wishes.log, log_to_stderr()};
     }

@@ -1,10 +1,14 @@
 #include "zoo_config.h"
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
-#include <iomanip>
+#include <sstream>
+#include <system_error>
 
+#include "encoding.h"
 #include "zoo_refusals.h"
 #include "zoo_settings.h"
 
@@ -12,23 +16,62 @@ namespace quorate::apps {
 
 namespace {
 
-constexpr int longest_id = 100;
-
 Error wrong(const std::string& sentence) {
     return {ErrorCode::bad_argument, sentence};
+}
+
+/// Returns the text of `file` in UTF-8, with \n as its line end and without a byte-order mark.
+Result<std::string> read_text_file(const std::string& file) {
+    const auto bytes = read_short_file(file);
+    if (!bytes) return bytes.error();
+    std::istringstream input(*bytes);
+    TextLines lines(input, bytes->size());
+    std::string text;
+    for (std::string line; lines.next(line);) text += line + '\n';
+    if (text.find('\0') == std::string::npos) return text;
+    return wrong(file + " has NUL bytes, so it is not text in UTF-8 or UTF-16: save it as UTF-8");
+}
+
+/// Returns the first word of the file myid as a number. Other text is ignored, as Apache's server
+/// ignores later lines, but a second number makes the file ambiguous.
+Result<std::uint64_t> parse_my_id(const std::string& text) {
+    constexpr std::size_t max_shown = 40;
+    std::optional<std::uint64_t> id;
+    std::istringstream words(text);
+    for (std::string word; words >> word;) {
+        std::uint64_t number = 0;
+        const char* const last = word.data() + word.size();
+        const auto [end, error] = std::from_chars(word.data(), last, number);
+        if (error != std::errc() || end != last) {
+            if (id) break;
+            return wrong("myid must hold only the N of this server's server.N, not " +
+                         quoted(without_controls(word.substr(0, max_shown))));
+        }
+        if (id && *id != number) {
+            return wrong("myid holds both " + std::to_string(*id) + " and " + word + ": keep one");
+        }
+        id = number;
+    }
+    if (!id) return wrong("myid is empty: write the N of this server's server.N into it");
+    return *id;
 }
 
 /// Of the file itself, or of its dynamicConfigFile, where Apache's server moves them by itself.
 Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     const std::string own_lines = settings.take_lines("server.");
+    const bool names_file = settings.has("dynamicConfigFile");
     const std::string file = settings.take("dynamicConfigFile");
+    if (names_file && file.empty() && own_lines.empty()) {
+        return wrong("dynamicConfigFile is empty: name the file, or remove the line to run alone");
+    }
     if (file.empty()) return parse_ensemble(own_lines);
     const std::string where = "dynamicConfigFile: ";
     if (!own_lines.empty())
         return wrong(where + "server.N lines stand beside it: keep one of both");
-    const auto text = read_short_file(file);
+    const auto text = read_text_file(file);
     if (!text) return wrong(where + text.error().message);
     ZooSettings dynamic(*text);
+    refuse_misspelled_settings(dynamic);
     const auto ensemble = parse_ensemble(dynamic.take_lines("server."));
     dynamic.take("version");
     refuse_what_cannot_be_obeyed(dynamic, false);
@@ -54,14 +97,19 @@ std::string text_for_clients(EnsembleConfig ensemble) {
 }
 
 /// Among several: which one this is, and who the others are.
-std::optional<Error> take_place(const std::string& my_id, bool listens_anywhere,
+std::optional<Error> take_place(const Result<std::string>& my_id, bool listens_anywhere,
                                 ZooConfig& config) {
     const auto& servers = config.ensemble.servers;
-    const char* const last = my_id.data() + my_id.size();
-    const bool is_number = std::from_chars(my_id.data(), last, config.id).ptr == last;
-    if (my_id.empty()) return wrong("dataDir has no file myid that says which server.N this is");
-    if (!is_number || !servers.contains(config.id)) {
-        return wrong("myid says " + my_id + ", and there is no server." + my_id);
+    if (!my_id) {
+        return wrong("myid in dataDir must hold the N of this server's server.N: " +
+                     my_id.error().message);
+    }
+    const auto own_id = parse_my_id(*my_id);
+    if (!own_id) return own_id.error();
+    config.id = *own_id;
+    if (!servers.contains(config.id)) {
+        const std::string number = std::to_string(config.id);
+        return wrong("myid says " + number + ", and there is no server." + number);
     }
     const EnsembleServer& own = servers.at(config.id);
     config.component = "server-" + std::to_string(config.id);
@@ -107,7 +155,7 @@ std::string take_password(ZooSettings& settings, const std::string& store) {
     std::string password = settings.take(store + ".password");
     const std::string file = settings.take(store + ".passwordPath");
     if (file.empty()) return password;
-    const auto text = read_short_file(file);
+    const auto text = read_text_file(file);
     if (!text) settings.refuse(store + ".passwordPath:", text.error().message);
     return text ? text->substr(0, text->find_first_of("\r\n")) : password;
 }
@@ -201,37 +249,39 @@ std::optional<Error> find_apaches_data(const std::string& directory) {
     return Error{ErrorCode::unusable_data, folder + " can't be read: " + error.message()};
 }
 
-}  // namespace
-
-bool is_any_address(const std::string& host) {
-    return host == "0.0.0.0" || host == "[::]" || host == "::" || host == "*";
+/// Java has neither quotes nor comments after a value, so they become part of the path. A directory
+/// that exists under such a name is still used: it may hold data.
+std::optional<Error> find_stray_text_in(const std::string& data_dir) {
+    const bool is_suspect =
+        data_dir.starts_with('"') || data_dir.starts_with('\'') ||
+        std::ranges::any_of(std::array{" #", "\t#", " ;", "\t;"}, [&](const char* comment) {
+            return data_dir.find(comment) != std::string::npos;
+        });
+    std::error_code unknown;
+    if (!is_suspect || std::filesystem::exists(data_dir, unknown)) return std::nullopt;
+    return wrong("dataDir=" + data_dir +
+                 " has quotes or a comment, which would become part of the path: remove them");
 }
 
-std::string endpoint_of(const EnsembleServer& server) {
-    return "tcp://" + server.host + ':' + std::to_string(server.port);
-}
-
-Result<std::string> read_short_file(const std::string& file) {
-    constexpr std::size_t most_bytes = std::size_t{1} << 20;  // /dev/zero is a file too
-    std::ifstream in(file);
-    std::string text(most_bytes + 1, '\0');
-    in.read(text.data(), static_cast<std::streamsize>(text.size()));
-    text.resize(static_cast<std::size_t>(in.gcount()));
-    if (text.empty()) return wrong(file + " can't be read, or is empty");
-    if (text.size() > most_bytes) return wrong(file + " is longer than 1 MiB");
-    return text;
-}
-
-Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id) {
+/// `my_id` is needed only if the text names servers.
+Result<ZooConfig> parse_settings(const std::string& text, const Result<std::string>& my_id) {
     ZooSettings settings(text);
+    refuse_misspelled_settings(settings);
+    if (settings.problem()) return *settings.problem();
     ZooConfig config;
+    config.overridden.assign(settings.overridden().begin(), settings.overridden().end());
     config.component = "server";
     config.spec.durable = true;
     config.spec.size = 1;
     config.member.beacon = {};
     config.member.waits_for_place = true;
     const std::string data_dir = settings.take("dataDir");
-    if (data_dir.empty()) return wrong("dataDir is missing: where the server keeps its data");
+    if (data_dir.empty()) {
+        return wrong(std::string("dataDir is ") +
+                     (settings.find_in_file("dataDir") != nullptr ? "empty" : "missing") +
+                     ": set it to the directory in which the server keeps its data");
+    }
+    if (auto problem = find_stray_text_in(data_dir)) return *problem;
     // Beside `myid`, and what another server may have left there.
     config.member.data_dir = data_dir + "/quorate";
     auto ensemble = take_servers(settings);
@@ -257,23 +307,49 @@ Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& m
     }
     refuse_what_cannot_be_obeyed(settings, config.serve.tls.port != 0);
     if (settings.problem()) return *settings.problem();
+    const auto shown_id = my_id ? parse_my_id(*my_id) : Result<std::uint64_t>(my_id.error());
     config.serve.shown = {{"clientPort", std::to_string(config.serve.port)},
                           {"dataDir", data_dir},
                           {"maxClientCnxns", std::to_string(config.serve.most_per_address)},
-                          {"serverId", my_id.empty() ? "0" : my_id}};
+                          {"serverId", std::to_string(shown_id ? *shown_id : 0)}};
     for (const auto& [name, value] : settings.rest()) config.unknown.push_back(name);
     return config;
 }
 
+}  // namespace
+
+bool is_any_address(const std::string& host) {
+    return host == "0.0.0.0" || host == "[::]" || host == "::" || host == "*";
+}
+
+std::string endpoint_of(const EnsembleServer& server) {
+    return "tcp://" + server.host + ':' + std::to_string(server.port);
+}
+
+Result<std::string> read_short_file(const std::string& file) {
+    constexpr std::size_t most_bytes = std::size_t{1} << 20;  // /dev/zero is a file too
+    std::string text(most_bytes + 1, '\0');
+    std::ifstream in(file);
+    in.read(text.data(), static_cast<std::streamsize>(text.size()));
+    text.resize(static_cast<std::size_t>(in.gcount()));
+    if (!in.is_open() || in.bad()) {
+        return wrong(file + " can't be read: " + std::generic_category().message(errno));
+    }
+    if (text.empty()) return wrong(file + " is empty");
+    if (text.size() > most_bytes) return wrong(file + " is longer than 1 MiB");
+    return text;
+}
+
+Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id) {
+    return parse_settings(text, my_id);
+}
+
 Result<ZooConfig> read_zoo_config(const std::string& file) {
-    const auto text = read_short_file(file);
+    const auto text = read_text_file(file);
     if (!text) return text.error();
     ZooSettings settings(*text);
     const std::string data_dir = settings.take("dataDir");
-    std::ifstream id_file(data_dir + "/myid");
-    std::string my_id;
-    id_file >> std::setw(longest_id) >> my_id;
-    Result<ZooConfig> config = parse_zoo_config(*text, my_id);
+    Result<ZooConfig> config = parse_settings(*text, read_text_file(data_dir + "/myid"));
     if (!config) return wrong(file + ": " + config.error().message);
     std::error_code unknown;
     if (std::filesystem::exists(config->member.data_dir, unknown)) return config;

@@ -24,12 +24,14 @@ struct ZooConfig {
     std::uint64_t id = 0;              ///< its own among them
     std::string metrics;               ///< HOST:PORT, or off
     std::vector<std::string> unknown;  ///< names of settings that are ignored
+    /// Names of settings that the file sets to different values. The last value is used.
+    std::vector<std::string> overridden;
 };
 
 /// Errors: bad_argument, with a sentence that names the line or the setting; unusable_data: its
 /// dataDir holds the data of Apache's server, and none of ours.
 Result<ZooConfig> read_zoo_config(const std::string& file);
-/// The same of its text; `my_id`: what stands in the file myid, if there is one. It reads the files
+/// The same of its text; `my_id`: the text of the file myid. It reads the files
 /// that the text names, and doesn't look into dataDir.
 Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id);
 

@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <array>
 
+#include "encoding.h"
+#include "nearest.h"
+#include "quorate/zookeeper_servers.h"
+
 namespace quorate::apps {
 
 namespace {
@@ -82,18 +86,123 @@ constexpr std::array unobeyed_settings = std::to_array<Unobeyed>({
     {"ssl.ciphersuites", never_harmless, "OpenSSL's own configuration chooses the ciphers here"},
 });
 
+/// The obeyed settings that define the ensemble, its data, its addresses and who may connect. A
+/// name that ends with a point is a prefix.
+constexpr std::array critical_settings = std::to_array<std::string_view>({
+    "server.",
+    "dynamicConfigFile",
+    "dataDir",
+    "quorumListenOnAllIPs",
+    "reconfigEnabled",
+    "clientPort",
+    "clientPortAddress",
+    "secureClientPort",
+    "secureClientPortAddress",
+    "ssl.keyStore.location",
+    "ssl.keyStore.password",
+    "ssl.keyStore.passwordPath",
+    "ssl.trustStore.location",
+    "ssl.trustStore.password",
+    "ssl.trustStore.passwordPath",
+    "ssl.clientAuth",
+    "DigestAuthenticationProvider.superDigest",
+    "skipACL",
+    "enforce.auth.enabled",
+    "enforce.auth.schemes",
+});
+
+/// Returns the ASCII letters of `name` in lower case, without a leading "zookeeper" or
+/// "Dzookeeper".
+std::string letters_of_setting(std::string_view name) {
+    std::string letters = in_lower_case(name);
+    std::erase_if(letters, [](char each) { return each < 'a' || each > 'z'; });
+    for (const std::string_view prefix : {"zookeeper", "dzookeeper"}) {
+        if (letters.starts_with(prefix)) letters.erase(0, prefix.size());
+    }
+    return letters;
+}
+
+/// Returns the setting that `name` is probably meant to be, or an empty view. The tolerance is
+/// small, because Apache's server has many similar settings that are only ignored here.
+std::string_view find_intended_setting(const std::string& name) {
+    constexpr std::size_t max_letters = 64;
+    const std::string typed = letters_of_setting(name);
+    if (typed.size() > max_letters) return {};
+    std::string_view nearest;
+    std::size_t least = max_letters;
+    const auto consider = [&](std::string_view setting) {
+        const std::string letters = letters_of_setting(setting);
+        const std::size_t tolerance = letters.size() >= 10 ? 2 : 1;
+        const std::size_t distance = edit_distance(typed, letters);
+        if (distance > tolerance || distance >= least) return;
+        least = distance;
+        nearest = setting;
+    };
+    for (const std::string_view setting : critical_settings) consider(setting);
+    for (const Unobeyed& setting : unobeyed_settings) consider(setting.name);
+    return nearest;
+}
+
+/// Returns whether the server behaves the same with and without `setting`=`value`.
+bool is_without_effect(const ZooSettings& settings, std::string_view setting,
+                       const std::string& value) {
+    const std::string* const present = settings.find_in_file(setting);
+    if (present != nullptr && *present == value) return true;
+    if (setting.starts_with("ssl.") && settings.find_in_file("secureClientPort") == nullptr) {
+        return true;
+    }
+    const auto* unobeyed = std::ranges::find(unobeyed_settings, setting, &Unobeyed::name);
+    if (unobeyed != unobeyed_settings.end()) return unobeyed->is_harmless(value);
+    return present == nullptr && switch_in(value) == false;
+}
+
+/// Returns the entry of `unobeyed_settings` for `name`, or null.
+const Unobeyed* find_unobeyed(std::string_view name) {
+    // So it is called as a property of the JVM, and so people write it into the file, too.
+    constexpr std::string_view of_the_jvm = "zookeeper.";
+    if (name.starts_with(of_the_jvm)) name.remove_prefix(of_the_jvm.size());
+    const auto* found = std::ranges::find_if(
+        unobeyed_settings, [&](const Unobeyed& each) { return each.names(name); });
+    return found == unobeyed_settings.end() ? nullptr : found;
+}
+
+bool is_exact_setting(const std::string& name) {
+    return name.starts_with("server.") || find_unobeyed(name) != nullptr ||
+           std::ranges::find(critical_settings, name) != critical_settings.end();
+}
+
 }  // namespace
+
+void refuse_misspelled_settings(ZooSettings& settings) {
+    for (const auto& [name, value] : settings.rest()) {
+        // Java knows neither as a comment, but the author meant one.
+        if (name.starts_with(';') || name.starts_with("//") || is_exact_setting(name)) continue;
+        std::string_view intended = find_intended_setting(name);
+        // The second form is a server's line behind another word, such as "export" or "-".
+        if (intended.empty() && (parse_ensemble("server.1=" + value) ||
+                                 (value.starts_with("server.") && parse_ensemble(value)))) {
+            intended = "server.";
+        }
+        if (intended.empty() || is_without_effect(settings, intended, value)) continue;
+        const bool is_ascii = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; });
+        settings.refuse(quoted(without_controls(name)),
+                        std::string("is not a setting (") +
+                            (is_ascii ? "names must match exactly, including their case"
+                                      : "it has a non-ASCII character, which may be invisible") +
+                            "); did you mean " + std::string(intended) +
+                            (intended.ends_with('.') ? "N?" : "?"));
+    }
+    for (const std::string& name : settings.overridden()) {
+        if (!name.starts_with("server.")) continue;
+        settings.refuse(name, "is defined twice: remove or renumber one");
+    }
+}
 
 void refuse_what_cannot_be_obeyed(ZooSettings& settings, bool serves_tls) {
     const ZooSettings::Values rest = settings.rest();
     for (const auto& [name, value] : rest) {
-        // So it is called as a property of the JVM, and so people write it into the file, too.
-        constexpr std::string_view of_the_jvm = "zookeeper.";
-        const std::string plain = name.substr(name.starts_with(of_the_jvm) ? of_the_jvm.size() : 0);
-        const auto* found = std::find_if(unobeyed_settings.begin(), unobeyed_settings.end(),
-                                         [&](const Unobeyed& each) { return each.names(plain); });
-        if (found == unobeyed_settings.end() || (plain.starts_with("ssl.") && !serves_tls))
-            continue;
+        const Unobeyed* found = find_unobeyed(name);
+        if (found == nullptr || (found->name.starts_with("ssl.") && !serves_tls)) continue;
         settings.take(name);
         if (found->is_harmless(value)) continue;
         settings.refuse(name + '=' + value, "can't be obeyed: " + std::string(found->why));

@@ -4,6 +4,8 @@
 #include <cctype>
 #include <cstdint>
 
+#include "encoding.h"
+
 namespace quorate::apps {
 
 namespace {
@@ -14,12 +16,29 @@ void skip_any(std::string_view& text, std::string_view those) {
     text.remove_prefix(std::min(text.find_first_not_of(those), text.size()));
 }
 
+/// Removes the escapes \uXXXX at the front of `text`, and returns their characters in UTF-8.
+std::string take_unicode_escapes(std::string_view& text) {
+    constexpr std::size_t length = 6;
+    std::u16string units;
+    for (; text.starts_with("\\u") && text.size() >= length; text.remove_prefix(length)) {
+        std::uint16_t unit = 0;
+        const char* const end = text.data() + length;
+        if (std::from_chars(text.data() + 2, end, unit, 16).ptr != end) break;
+        units += static_cast<char16_t>(unit);
+    }
+    return units.empty() ? std::string() : utf16_to_utf8(units);
+}
+
 /// Up to the line's end or one of `ends`. A backslash makes the next character plain, or joins the
 /// next line to this one.
 std::string take_property_text(std::string_view& text, std::string_view ends) {
     std::string taken;
     while (!text.empty() && text.front() != '\n' && text.front() != '\r' &&
            ends.find(text.front()) == ends.npos) {
+        if (const std::string decoded = take_unicode_escapes(text); !decoded.empty()) {
+            taken += decoded;
+            continue;
+        }
         const bool is_escaped = text.front() == '\\';
         if (is_escaped) text.remove_prefix(text.starts_with("\\\r\n") ? 2 : 1);
         if (text.empty()) break;
@@ -48,8 +67,16 @@ ZooSettings::ZooSettings(std::string_view text) {
         skip_any(text, java_blanks);
         if (text.starts_with('=') || text.starts_with(':')) text.remove_prefix(1);
         skip_any(text, java_blanks);
-        values_.insert_or_assign(std::move(name), take_property_text(text, {}));
+        std::string value = take_property_text(text, {});
+        if (has(name) && values_.at(name) != value) overridden_.insert(name);
+        values_.insert_or_assign(std::move(name), std::move(value));
     }
+    in_file_ = values_;
+}
+
+const std::string* ZooSettings::find_in_file(std::string_view name) const {
+    const auto found = in_file_.find(name);
+    return found == in_file_.end() ? nullptr : &found->second;
 }
 
 std::string ZooSettings::take(std::string_view name) {

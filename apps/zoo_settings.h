@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,12 +25,17 @@ public:
     using Values = std::map<std::string, std::string, std::less<>>;
 
     /// NAME=VALUE, NAME: VALUE or NAME VALUE, and the last of a name holds. A backslash makes the
-    /// next character plain, or continues the line.
+    /// next character plain, continues the line, or begins an escape \uXXXX.
     explicit ZooSettings(std::string_view text);
 
     bool has(std::string_view name) const { return values_.contains(name); }
     /// Those that nobody has taken.
     const Values& rest() const { return values_; }
+
+    /// Returns the value in the file, taken or not, or null if the file has no such setting.
+    const std::string* find_in_file(std::string_view name) const;
+    /// Returns the names that the file sets more than once, to different values.
+    const std::set<std::string>& overridden() const { return overridden_; }
 
     /// Empty: it isn't there.
     std::string take(std::string_view name);
@@ -42,8 +48,9 @@ public:
     // These leave `into` as it is where the setting isn't there.
     template <class Number>
     void take(std::string_view name, Number& into) {
+        if (!has(name)) return;
         const std::string text = take(name);
-        if (text.empty()) return;
+        if (text.empty()) return refuse(name, "is empty: give it a number, or remove the line");
         // Apache's own documents give jute.maxbuffer so.
         const bool is_hex = text.starts_with("0x");
         const char* const last = text.data() + text.size();
@@ -60,6 +67,8 @@ public:
 
 private:
     Values values_;
+    Values in_file_;
+    std::set<std::string> overridden_;
     std::optional<Error> problem_;
 };
 
