@@ -64,11 +64,20 @@ std::vector<KeptFile> files_in(storage::Folder& folder,
 /// new id, as the old one lives in one incarnation.
 Result<consensus::Founding> refound(const consensus::StateMachine& machine, MemberId self,
                                     const std::string& path, base::Random& random) {
-    if (!self) return unusable_directory(path, "no file says any more which member it was");
+    if (!self) {
+        return unusable_directory(
+            path, "no readable file has its member's id: recover from another member's directory");
+    }
     const consensus::MemberRecord* record = machine.find_member(self);
-    if (record == nullptr) return unusable_directory(path, "its member was out of the group");
+    if (record == nullptr) {
+        return unusable_directory(path,
+                                  "its member had left the group or was evicted: recover from "
+                                  "another member's directory");
+    }
     if (record->role != Role::member) {
-        return unusable_directory(path, "it is a witness's or an observer's: take a member's");
+        return unusable_directory(
+            path,
+            "it belongs to a witness or an observer: recover from the directory of a full member");
     }
     consensus::Founding founding = machine.founding();
     founding.epoch =
