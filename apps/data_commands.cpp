@@ -92,11 +92,12 @@ Json describe(const KeptData& kept) {
 
 void print(const KeptData& kept) {
     std::cout << "group     " << kept.group << '\n'
-              << "member    " << (kept.id ? kept.id.hex() : "was never in the group") << '\n'
+              << "member    " << (kept.id ? kept.id.hex() : "none (it has not joined a group yet)")
+              << '\n'
               << "started   " << kept.runs << " times; "
-              << (kept.in_use    ? "runs now"
-                  : kept.stopped ? "was stopped"
-                                 : "was killed, or its machine was")
+              << (kept.in_use    ? "running now"
+                  : kept.stopped ? "the last run stopped cleanly"
+                                 : "the last run ended in a kill, crash or power loss")
               << '\n'
               << "members  ";
     for (const std::string& name : kept.members) std::cout << ' ' << name;
@@ -104,8 +105,8 @@ void print(const KeptData& kept) {
               << (kept.vote ? ", vote for " + kept.vote.hex().substr(0, 8) : ", no vote") << '\n'
               << "state     up to entry " << kept.state_index << ", " << kept.state_bytes
               << " bytes\n"
-              << "log       up to entry " << kept.last_index << "; the component was told of "
-              << kept.told_index << "\n\n";
+              << "log       up to entry " << kept.last_index
+              << "; delivered to the component up to entry " << kept.told_index << "\n\n";
     for (const KeptFile& file : kept.files) {
         std::cout << file.name << "  " << file.bytes << " bytes";
         if (file.first_index > 0) {
@@ -119,26 +120,31 @@ void print(const KeptData& kept) {
     }
 }
 
-void tell_what_is_lost(const KeptData& kept) {
-    std::cout << "A new group " << kept.group << " begins with what this member has: the log up to "
-              << "entry " << kept.last_index << ".\n"
-              << "- Whatever the others decided after that is lost.\n"
-              << "- The last entries, which may never have been decided, are.\n"
-              << "- Each of the others needs `quorate repair` before it starts again. Old members "
-                 "that are\n  more than half would go on as a group beside this one.\n";
-    if (kept.damage) std::cout << "- It is damaged: " << kept.damage->message << ".\n";
+void print_recovery_effects(const KeptData& kept) {
+    std::cout << "Recovery starts a new group " << kept.group
+              << " from this member's log, up to entry " << kept.last_index << ".\n"
+              << "- Every entry up to there is kept and will now count as committed, including\n"
+                 "  entries at the end that may never have been decided.\n"
+              << "- Any later entry that only the other members have will be lost.\n"
+              << "- Run `quorate repair` on every other member before it starts again. Otherwise "
+                 "a majority\n  of the old members could keep running as a second group.\n";
+    if (kept.damage) {
+        std::cout << "- This directory is damaged, so only its readable entries are kept: "
+                  << kept.damage->message << ".\n";
+    }
 }
 
 /// Whether whoever is there wants it.
 bool agrees() {
     if (isatty(STDIN_FILENO) == 0) return false;
-    std::cout << "Go on? Type yes: " << std::flush;
+    std::cout << "Type yes to recover: " << std::flush;
     std::string answer;
     return std::getline(std::cin, answer) && answer == "yes";
 }
 
 std::string told_place(const std::string& aside) {
-    return aside.empty() ? "There are no old files.\n" : "The old files are in " + aside + ".\n";
+    return aside.empty() ? "The directory had no files to set aside.\n"
+                         : "The old files were moved to " + aside + ".\n";
 }
 
 constexpr auto data_statuses = {exit_ok, exit_usage, exit_data_dir, exit_output};
@@ -158,9 +164,10 @@ Manual inspect_manual() {
 Manual repair_manual() {
     return {.usage = {"repair --data-dir DIR"},
             .about =
-                "For a member whose directory is damaged, or a copy of an earlier day: sets the "
-                "old files\naside, so that it starts as a new member, and is given everything "
-                "by the others.\nWithout them it has nothing.\n",
+                "For a member whose directory is damaged or an old copy: moves its files aside, "
+                "so that it\nstarts as a new member and copies the data from the others. It "
+                "restores no data itself:\nif no other member has the data, use `quorate "
+                "recover` instead.\n",
             .options = data_options(false, false),
             .ends_with = data_statuses};
 }
@@ -168,9 +175,9 @@ Manual repair_manual() {
 Manual recover_manual() {
     return {.usage = {"recover --data-dir DIR [--yes]"},
             .about =
-                "For a group that has lost more than half of its members for good: makes a new "
-                "group of\nwhat this one has. Says what may be lost, and asks; --yes goes on "
-                "without a question.\n",
+                "For a group that has permanently lost more than half of its members: starts a "
+                "new group\nfrom this member's data. Prints what is kept and what may be lost, "
+                "and asks for\nconfirmation unless --yes is given.\n",
             .options = data_options(false, true),
             .ends_with = data_statuses};
 }
@@ -194,28 +201,30 @@ int repair_command(const Arguments& arguments) {
         const auto aside = repair_data(options.directory);
         if (!aside) return fail("repair", aside.error());
         std::cout << told_place(*aside)
-                  << "Start the member as before: it joins its group as a new one.\n";
+                  << "The member now has no data. Start it with the same options: it joins as a "
+                     "new member\nand copies the data from the others.\n";
         return exit_ok;
     });
 }
 
 int recover_command(const Arguments& arguments) {
-    return with_options("recover", recover_manual, arguments,
-                        [](const DataOptions& options) -> int {
-                            const auto kept = inspect_data(options.directory);
-                            // One that was interrupted has no label: it was agreed to before.
-                            if (!kept && !options.yes) return fail("recover", kept.error());
-                            if (kept) tell_what_is_lost(*kept);
-                            if (!options.yes && !agrees()) {
-                                complain("recover", "nothing was done; --yes goes on");
-                                return exit_usage;
-                            }
-                            const auto aside = recover_data(options.directory);
-                            if (!aside) return fail("recover", aside.error());
-                            std::cout << "Done. " << told_place(*aside)
-                                      << "Start this member first, then the others.\n";
-                            return exit_ok;
-                        });
+    return with_options(
+        "recover", recover_manual, arguments, [](const DataOptions& options) -> int {
+            const auto kept = inspect_data(options.directory);
+            // One that was interrupted has no label: it was agreed to before.
+            if (!kept && !options.yes) return fail("recover", kept.error());
+            if (kept) print_recovery_effects(*kept);
+            if (!options.yes && !agrees()) {
+                complain("recover", "cancelled, and nothing was changed: confirm with --yes");
+                return exit_usage;
+            }
+            const auto aside = recover_data(options.directory);
+            if (!aside) return fail("recover", aside.error());
+            std::cout << "Done. " << told_place(*aside)
+                      << "Start this member first. Run `quorate repair` on every "
+                         "other member before you start it.\n";
+            return exit_ok;
+        });
 }
 
 }  // namespace quorate::apps

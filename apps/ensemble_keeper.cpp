@@ -154,8 +154,8 @@ std::optional<Error> EnsembleKeeper::take_other_role() {
     notes_->role = role_ == Role::observer ? Role::member : Role::observer;
     const std::string role = role_ == Role::observer ? "a participant" : "an observer";
     complain("serve", "comes back as " + role +
-                          ", as /zookeeper/config says. Its former data may "
-                          "be removed: " +
+                          ", as /zookeeper/config says. Its former data is no longer needed, and "
+                          "you can delete it: " +
                           *set_aside);
     return write_notes(config_.member.data_dir, *notes_);
 }
