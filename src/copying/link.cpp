@@ -9,6 +9,7 @@
 #include <array>
 #include <memory>
 #include <system_error>
+#include <utility>
 
 namespace quorate::copying {
 
@@ -226,7 +227,7 @@ void Link::take(RecordReader frame) {
     if (state_ == State::logs_in && xid == first_sync_xid) {
         state_ = State::is_open;
         failures_ = 0;
-        ++connections_;
+        if (!std::exchange(is_broken_by_probe_, false)) ++connections_;
         return;
     }
     if (sent_ == 0 || xid != xid_of(answers_)) return break_off("it answers out of turn");
@@ -247,7 +248,10 @@ void Link::answer_first(Code code, RecordReader& body) {
 
 void Link::break_off(const std::string& why) {
     trouble_ = server_ + ": " + why;
-    if (failures_++ == 0) on_notice(name_ + ": " + trouble_ + "; connecting again");
+    is_broken_by_probe_ = sent_ == 1 && asked_.front().repeat == Repeat::as_probe;
+    if (!is_broken_by_probe_ && failures_++ == 0) {
+        on_notice(name_ + ": " + trouble_ + "; connecting again");
+    }
     RecordReader nothing({});
     if (sent_ == 1 && ++asked_.front().breaks == most_breaks) answer_first(hung_up, nothing);
     disconnect();
@@ -257,7 +261,7 @@ void Link::disconnect() {
     RecordReader nothing({});
     const auto sent = asked_.begin() + static_cast<std::ptrdiff_t>(sent_);
     const auto given_up = std::stable_partition(
-        asked_.begin(), sent, [](const Asked& one) { return one.repeat == Repeat::after_a_break; });
+        asked_.begin(), sent, [](const Asked& one) { return one.repeat != Repeat::never; });
     std::for_each(given_up, sent, [&](const Asked& one) {
         bytes_asked_ -= one.request.size();
         one.told(unanswered, nothing);

@@ -39,7 +39,13 @@ inline constexpr auto hung_up = static_cast<Code>(-1000);
 class Link {
 public:
     using Told = std::function<void(Code, RecordReader&)>;
-    enum class Repeat : bool { never, after_a_break };
+    enum class Repeat : std::uint8_t {
+        never,
+        after_a_break,
+        /// Like `after_a_break`, for a request that the server may well reject by closing the
+        /// connection. Such a break is not reported, and does not count in connections().
+        as_probe,
+    };
 
     /// `name`: as sentences call it. `logins`: USER:PASSWORD.
     Link(std::string name, std::vector<base::HostPort> servers, std::vector<std::string> logins);
@@ -113,6 +119,7 @@ private:
     std::int64_t session_ = 0;  ///< 0: none
     std::string password_;
     std::uint64_t connections_ = 0;
+    bool is_broken_by_probe_ = false;
     std::int64_t newest_change_ = 0;
 };
 

@@ -36,6 +36,7 @@ Pass::Pass(Sides& sides, Target& target, const CopyOptions& options, Tally& tall
 
 void Pass::over_all() {
     is_whole_ = true;
+    target_.forget_rejections();
     // Where nothing is spared, a survey has only ephemeral nodes to look for.
     const bool reads_source = purpose_ == Purpose::copy || !trims_;
     visit({{nullptr, "", reads_source}});
@@ -160,6 +161,7 @@ Pass::Plan Pass::plan_for(Node& node) {
     auto objection = target_.find_objection(node.path, list);
     const Node* parent = node.wanted->parent;
     if (!objection && parent && !parent->to.is_there()) objection = "its parent isn't at TO";
+    if (!objection) objection = check_size(node, list);
     if (objection) {
         name(node, *objection);
         return Plan::children_only;
@@ -169,12 +171,35 @@ Pass::Plan Pass::plan_for(Node& node) {
     return plan;
 }
 
+/// Sets `needs_two_writes`. Returns an objection if no request can bring the node to the target.
+std::optional<std::string> Pass::check_size(Node& node, const List& list) {
+    const Seen &from = node.from, &to = node.to;
+    const bool has_data = to.is_there() && to.version == from.version && to.data == from.data;
+    if (has_data && to.list == list) return std::nullopt;
+    const std::size_t bytes = has_data || !from.data ? 0 : from.data->size();
+    if (target_.fits_create(node.path, bytes, list)) return std::nullopt;
+    if (!target_.fits_create(node.path, 0, list)) {
+        return "its path and access list exceed the request limit at TO: raise jute.maxbuffer "
+               "there";
+    }
+    node.needs_two_writes = target_.fits_set(node.path, bytes);
+    if (node.needs_two_writes) return std::nullopt;
+    constexpr std::size_t overhead = 20;  // of a request that sets data, beside the path
+    return "its data of " + std::to_string(bytes) +
+           " bytes exceeds the request limit at TO: raise jute.maxbuffer there to at least " +
+           std::to_string(bytes + sides_.to.whole(node.path).size() + overhead);
+}
+
 /// A copy is never ahead of its source. So either somebody has written to the target, or the
 /// source's node is another one of the same name.
 Pass::Plan Pass::plan_for_both(Node& node) {
     const Seen &from = node.from, &to = node.to;
-    const bool is_newer =
-        to.version > from.version || (to.version == from.version && to.data != from.data);
+    // Except after either of two writes that bring a node of version 0.
+    const bool is_own_work =
+        node.needs_two_writes && from.version == 0 &&
+        (to.version == 0 ? to.data == "" : to.version == 1 && to.data == from.data);
+    const bool is_newer = !is_own_work && (to.version > from.version ||
+                                           (to.version == from.version && to.data != from.data));
     // A root can't be made anew, so its version counts the change that made it equal.
     const bool is_root = sides_.to.whole(node.path) == "/";
     if (is_newer && !trims_ && !(is_root && (to.version == 0 || to.data == from.data))) {

@@ -64,6 +64,12 @@ private:
         bool is_counted = false;
         bool is_named = false;
         bool is_opened = false;  ///< it has the working list
+        /// Its data fits into a request that sets it, but not into one that creates the node.
+        bool needs_two_writes = false;
+        // Of a dry run.
+        bool is_simulated = false;       ///< the target does not really have it
+        std::uint8_t tried_rights = 0;   ///< of its list, by Target::denies()
+        std::uint8_t denied_rights = 0;  ///< of those
     };
 
     // pass.cpp
@@ -71,6 +77,7 @@ private:
     void copy(std::span<Node> nodes);
     void read(Node& node);
     Plan plan_for(Node& node);
+    std::optional<std::string> check_size(Node& node, const List& list);
     Plan plan_for_both(Node& node);
     Plan spare(Node& node, const std::string& why);
     void visit_children(std::span<Node> nodes);
@@ -83,6 +90,7 @@ private:
     void raise_next_numbers(std::span<Node> nodes);
     void finish(Node& node);
     void open(Node* node, std::uint8_t rights);
+    bool would_be_denied(Node& node, Node* guard, std::uint8_t right, const std::string& path);
     bool is_done(Node& node, Code code, CopyNews::Kind deed = CopyNews::Kind::would_change);
     Target::Told noting(Node& node);
 

@@ -34,14 +34,23 @@ void Pass::make(Node& node) {
     if (node.to.is_there()) return;
     Node* const parent = node.wanted->parent;
     open(parent, registry::may_create);
+    if (would_be_denied(node, parent, registry::may_create, node.path)) return;
     // With the right to administer it, the copier can open it when that is needed.
     if (!target_.may(registry::may_administer, node.list)) node.to.list = target_.working_list();
     if (node.to.list.empty()) node.to.list = node.list;
-    target_.make(node.path, node.from.data, node.to.list, [this, &node, parent](Code code) {
+    // set_data() comes next, and writes what is missing.
+    node.to.data = node.needs_two_writes ? Target::Data("") : node.from.data;
+    if (node.needs_two_writes && node.from.version == 0 && !target_.takes_numbers()) {
+        sides_.tell({.text = shown(node) + " gets version 1 at TO instead of 0: its data is too "
+                                           "long to be sent with the request that creates it"});
+    }
+    target_.make(node.path, node.to.data, node.to.list, [this, &node, parent](Code code) {
+        // The top lacks a parent only if Target::make_parents() was denied.
+        if (code == Code::no_node && node.path.empty()) code = Code::no_access;
         // A repeated request finds its own node. Its children needn't wait for the next pass.
         if (code == Code::ok || code == Code::node_exists) node.to.code = Code::ok;
         if (!is_done(node, code, Deed::would_make)) return;
-        node.to.data = node.from.data;
+        node.is_simulated = options_.dry_run;
         node.is_opened = node.to.list != node.list;
         node.to.created_ms = -1;  // unknown, and unlike any other
         if (parent) ++parent->to.next_number;
@@ -58,6 +67,7 @@ void Pass::set_data(Node& node) {
     if (steps == 0 && node.to.data == node.from.data) return;
     steps = std::max(steps, 1U);
     open(&node, registry::may_write);
+    if (would_be_denied(node, &node, registry::may_write, node.path)) return;
     target_.set_data(node.path, node.from.data, node.to.version, steps, noting(node));
     node.to.version += steps;
 }
@@ -71,8 +81,9 @@ void Pass::raise_next_numbers(std::span<Node> nodes) {
     };
     for (bool has_asked = true; has_asked;) {
         for (Node& node : nodes) {
-            if (!is_behind(node) || options_.dry_run) continue;
+            if (!is_behind(node)) continue;
             open(&node, registry::may_read | registry::may_create | registry::may_remove);
+            if (options_.dry_run) continue;
             sides_.to.read_numbers(node.path, node.to,
                                    [this, &node](Code code) { is_done(node, code); });
         }
@@ -86,6 +97,11 @@ void Pass::raise_next_numbers(std::span<Node> nodes) {
                 node.is_deep = false;  // it is asked about no more
                 continue;
             }
+            const std::string child = node.path + Target::scratch_child;
+            if (would_be_denied(node, &node, registry::may_create, child) ||
+                would_be_denied(node, &node, registry::may_remove, child)) {
+                continue;
+            }
             target_.raise_next_number(node.path, steps, [this, &node](Code code) {
                 if (code != unanswered) is_done(node, code);
             });
@@ -97,6 +113,7 @@ void Pass::raise_next_numbers(std::span<Node> nodes) {
 void Pass::finish(Node& node) {
     if (node.plan == Plan::remove) {
         open(node.wanted->parent, registry::may_remove);
+        if (would_be_denied(node, node.wanted->parent, registry::may_remove, node.path)) return;
         return target_.remove(node.path, node.to.version, [this, &node](Code code) {
             if (code == Code::no_node || is_done(node, code, Deed::would_remove)) return;
             if (node.is_opened) target_.set_list(node.path, node.list, every_version, noting(node));
@@ -117,14 +134,19 @@ void Pass::finish(Node& node) {
             return std::tie(of.next_number, of.version, of.access_version, of.created_ms,
                             of.changed_ms);
         };
-        if (numbers(from) != numbers(node.to)) target_.set_numbers(node.path, from, noting(node));
+        if (numbers(from) != numbers(node.to)) {
+            if (would_be_denied(node, &node, registry::may_administer, node.path)) return;
+            target_.set_numbers(node.path, from, noting(node));
+        }
     }
-    if (sets_list) target_.set_list(node.path, node.list, every_version, noting(node));
+    if (sets_list && !would_be_denied(node, &node, registry::may_administer, node.path)) {
+        target_.set_list(node.path, node.list, every_version, noting(node));
+    }
 }
 
 /// Gives a node the working list, if the copier lacks `rights` and may do so. finish() undoes it.
 void Pass::open(Node* node, std::uint8_t rights) {
-    if (node == nullptr || options_.dry_run || target_.may(rights, node->to.list) ||
+    if (node == nullptr || target_.may(rights, node->to.list) ||
         !target_.may(registry::may_administer, node->to.list)) {
         return;
     }
@@ -136,6 +158,21 @@ void Pass::open(Node* node, std::uint8_t rights) {
     node->is_opened = true;
     // Apache's server judges requests that follow at once by the former list.
     sides_.await();
+}
+
+/// In a dry run, names `node` and returns true if the list of `guard` would deny a change of
+/// `path`. A null `guard` is a parent that was not read. The list alone cannot prove a denial: the
+/// servers may skip access lists, or match the copier's address to a network.
+bool Pass::would_be_denied(Node& node, Node* guard, std::uint8_t right, const std::string& path) {
+    if (!options_.dry_run || (guard && target_.may(right, guard->to.list))) return false;
+    Node unread;
+    Node& known = guard ? *guard : unread;
+    if ((known.tried_rights & right) == 0) {
+        known.tried_rights |= right;
+        if (known.is_simulated || target_.denies(right, path, node.to))
+            known.denied_rights |= right;
+    }
+    return (known.denied_rights & right) != 0 && !is_done(node, Code::no_access);
 }
 
 /// After a failure nothing more is written to the node: its numbers would pass it off as equal.

@@ -11,9 +11,11 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
+#include "copying/request_limit.h"
 #include "copying/sides.h"
 
 namespace quorate::copying {
@@ -23,7 +25,11 @@ public:
     using Told = std::function<void(Code)>;
     using Data = std::optional<std::string>;
 
-    Target(Sides& sides, const CopyOptions& options) : sides_(sides), options_(options) {}
+    /// The child that raise_next_number() creates and removes.
+    static constexpr const char* scratch_child = "/.quorate-copy";
+
+    Target(Sides& sides, const CopyOptions& options)
+        : sides_(sides), options_(options), limit_(sides) {}
 
     /// Asks the servers, and waits.
     void get_to_know();
@@ -34,8 +40,20 @@ public:
     bool takes_numbers() const { return takes_numbers_; }
     /// A list of the source's, with the identities that it is to have here.
     List translated(const List& list) const;
-    /// Why no such node can be here, as far as that is known without trying.
-    std::optional<std::string> find_objection(std::string_view path, const List& list) const;
+
+    // These four may wait for the servers. They change nothing, so a dry run uses them too.
+    /// Returns why the servers cannot hold a node with this path and list, or nothing if they can.
+    std::optional<std::string> find_objection(std::string_view path, const List& list);
+    /// Returns whether a request that creates the node with that much data is short enough.
+    bool fits_create(std::string_view path, std::size_t data_bytes, const List& list);
+    /// Returns whether a request that sets that much data is short enough.
+    bool fits_set(std::string_view path, std::size_t data_bytes);
+    /// Returns whether the servers deny the copier a change of `path` that needs `right`: creating,
+    /// removing, writing or administering it. Sends that change in a form that always fails.
+    bool denies(std::uint8_t right, std::string_view path, const Seen& node);
+    /// Forgets the rejected sizes and identities, because the servers may have been reconfigured.
+    void forget_rejections();
+
     /// Whether the copier is known to have all of these rights.
     bool may(std::uint8_t rights, const List& list) const;
     /// The list that a node has while the copier works on it, if its own would lock the copier
@@ -55,11 +73,17 @@ public:
     void raise_next_number(std::string_view path, std::uint32_t steps, Told told);
 
 private:
+    bool accepts_identity(const std::string& identity);
+    std::size_t transaction_bytes();
+    /// Sends a request, also in a dry run, and waits for its outcome.
+    Code call(Operation operation, std::string_view body);
     void change(Operation operation, std::string_view body, Told told,
                 Link::Repeat repeat = Link::Repeat::after_a_break);
 
     Sides& sides_;
     const CopyOptions& options_;
+    RequestLimit limit_;
+    std::map<std::string, bool> accepted_identities_;
     bool takes_numbers_ = false;
     bool is_super_user_ = false;
     std::vector<std::string> identities_;  ///< logins first

@@ -188,6 +188,14 @@ class Writer(threading.Thread):
         assert nodes[f"/plant/{self.name}"][2] >= self.versions[-1]
 
 
+def count_connections(port: int) -> int:
+    """Sends each four-letter word of the page, which Apache's default whitelist must allow."""
+    words = re.findall(r"(?:four-letter word `|echo )(\w{4})\b", PAGE.read_text())
+    answers = "".join(wire.word(port, word) for word in words)
+    assert "whitelist" not in answers, answers
+    return int(re.findall(r"^Connections: (\d+)", answers, re.M)[0])
+
+
 def test_the_page_moves_clients_there_and_back(old, new):
     commands = re.findall(r"^ +quorate registry copy (.*)", PAGE.read_text(), re.M)
     look, there, back = ([{"OLD": old.address, "NEW": new.address}.get(word, word) for word in command.split()]
@@ -206,7 +214,9 @@ def test_the_page_moves_clients_there_and_back(old, new):
         assert "would make /secret" in copy(*look, cwd=folder) and new.children("/") == ["zookeeper"]
         running = Running(*there, cwd=folder).await_line("caught up")
         let_them_write()
+        assert count_connections(old.port) > 3
         way.lead_to(None)
+        await_that(lambda: count_connections(old.port) == 3, "only the query, the copy and this test are connected")
         running.end()
         assert_same(old.dump("", TIMES), new.dump("", TIMES))
 

@@ -201,7 +201,7 @@ class Apaches:
         file = pathlib.Path(self.folder.name) / "zoo.cfg"
         file.write_text(f"tickTime={tick_ms}\ndataDir={self.folder.name}\n"
                             f"clientPort={self.port}\nclientPortAddress=127.0.0.1\n"
-                            "maxClientCnxns=0\n4lw.commands.whitelist=*\nadmin.enableServer=false\n")
+                            "maxClientCnxns=0\nadmin.enableServer=false\n")
         self.process = subprocess.Popen(
             ["java", "-Xmx256m", "-Dzookeeper.extendedTypesEnabled=true",
              "-Dzookeeper.forceSync=no",
