@@ -52,6 +52,7 @@ DemoOptions take_demo_options(const po::variables_map& map) {
 
 int play(const DemoOptions& options) {
     const int signals = take_over_signals({SIGINT, SIGTERM, SIGHUP});
+    signal(SIGCHLD, SIG_DFL);  // the demo needs its members' exit statuses, also as PID 1
     DemoPage page;
     if (options.page) {
         auto server = page::Server::start(options.address, page.board);

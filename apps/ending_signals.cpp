@@ -2,6 +2,7 @@
 
 #include <signal.h>
 #include <sys/signalfd.h>
+#include <unistd.h>
 
 namespace quorate::apps {
 
@@ -20,6 +21,13 @@ int take_over_signals(std::initializer_list<int> ending) {
     sigemptyset(&set);
     for (const int number : ending) {
         if (number != SIGHUP || !is_ignored(number)) sigaddset(&set, number);
+    }
+    if (getpid() == 1) {
+        // The kernel drops every signal that PID 1 does not handle, and containers stop with these.
+        for (const int number : {SIGQUIT, SIGPWR, SIGRTMIN + 3}) sigaddset(&set, number);
+        struct sigaction reap_orphans {};
+        reap_orphans.sa_flags = SA_NOCLDWAIT;
+        sigaction(SIGCHLD, &reap_orphans, nullptr);
     }
     sigprocmask(SIG_BLOCK, &set, nullptr);
     return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);

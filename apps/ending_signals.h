@@ -9,7 +9,8 @@ namespace quorate::apps {
 /// if the machine has none to give. SIGHUP stays ignored where it was: nohup(1) starts programs so.
 /// From now on a reader that went away, a file that may not grow and a terminal that belongs to
 /// another job are errors of read() and write(), and neither end nor stop this process. Before any
-/// thread starts, so that all of them inherit it.
+/// thread starts, so that all of them inherit it. As PID 1, the descriptor also gets SIGQUIT,
+/// SIGPWR and SIGRTMIN+3, and the kernel reaps all children.
 int take_over_signals(std::initializer_list<int> ending);
 
 }  // namespace quorate::apps
