@@ -41,13 +41,18 @@ int run_session(const std::string& subcommand, const std::string& name, const Ma
     return session.run();
 }
 
-int run_program(const RunCommandOptions& options) {
+int run_program(RunCommandOptions options) {
+    options.program.inheritance = Inheritance::capture();
+    signal(SIGCHLD, SIG_DFL);  // where it is ignored, nobody is told how a child has ended
+    if (options.only_cleans_up) {
+        clean_up(options.program);
+        return exit_ok;
+    }
     const std::string& program = options.program.command.front();
     if (!is_runnable(program)) {
         complain("run", "PROGRAM " + quoted(program) + " is no file that can be run");
         return exit_usage;
     }
-    signal(SIGCHLD, SIG_DFL);  // where it is ignored, nobody is told how a child has ended
     return run_session("run", options.member.name, [&](Coordinator& coordinator, int signals) {
         return RunSession(options, coordinator, signals);
     });

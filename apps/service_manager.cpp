@@ -14,6 +14,8 @@
 #include <system_error>
 #include <utility>
 
+#include "coprocess.h"
+
 namespace quorate::apps {
 
 namespace {
@@ -66,6 +68,11 @@ std::string status_line(const Group& group) {
 ServiceManager::ServiceManager() {
     const std::string address = variable("NOTIFY_SOCKET");
     if (address.empty()) return;
+    // Without WATCHDOG_PID, any process may take the watchdog for its own. A coprocess must not:
+    // even its READY=1 would be taken for that of the program that drives it.
+    const bool unassigned = !variable("WATCHDOG_USEC").empty() && variable("WATCHDOG_PID").empty();
+    if (unassigned && is_coprocess_within("NOTIFY_SOCKET=" + address)) return;
+    if (unassigned) keep_alive_ += std::string(member_keep_alive_tag) + '\n';
     connect(address);
     if (problem_.empty()) start_watchdog();
 }
@@ -96,7 +103,8 @@ void ServiceManager::connect(const std::string& address) {
 void ServiceManager::start_watchdog() {
     const std::uint64_t microseconds = number_in_variable("WATCHDOG_USEC");
     const std::uint64_t process = number_in_variable("WATCHDOG_PID");
-    const bool meant = process == 0 || process == static_cast<std::uint64_t>(getpid());
+    const bool meant =
+        variable("WATCHDOG_PID").empty() || process == static_cast<std::uint64_t>(getpid());
     if (microseconds == 0 || !meant) return;
     // Twice in the time that it waits, as sd_watchdog_enabled(3) recommends.
     const std::uint64_t half = std::max<std::uint64_t>(microseconds / 2, 1);
@@ -165,7 +173,7 @@ void ServiceManager::show_life(const std::vector<const Group*>& groups) {
         const std::uint64_t turns = group->metrics().loop_lateness.count();
         all_live &= std::exchange(turns_[group], turns) != turns;
     }
-    if (all_live) send("WATCHDOG=1\n");
+    if (all_live) send(keep_alive_);
 }
 
 bool ServiceManager::send(const std::string& state) const {

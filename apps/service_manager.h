@@ -12,11 +12,16 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "group_session.h"
 
 namespace quorate::apps {
+
+/// Accompanies WATCHDOG=1 unless WATCHDOG_PID names this process. `quorate run` then ignores the
+/// keep-alive if its program sends its own. Other managers ignore the line.
+inline constexpr std::string_view member_keep_alive_tag = "X_QUORATE_MEMBER=1";
 
 class ServiceManager {
 public:
@@ -55,6 +60,7 @@ private:
     int socket_ = -1;
     int timer_ = -1;
     std::string problem_;
+    std::string keep_alive_ = "WATCHDOG=1\n";
     bool ready_ = false;
     std::set<const Group*> joined_;
     bool changed_ = false;  ///< since the status line was written

@@ -16,6 +16,8 @@
 #include <system_error>
 
 #include "ending_signals.h"
+#include "run/connections.h"
+#include "run/guard_checks.h"
 #include "run/watchdog.h"
 #include "subcommand.h"
 
@@ -37,12 +39,14 @@ constexpr Duration before_warm_restart = 50ms;
 /// Reads from top to bottom: each step waits by wait(), which keeps all that it knows up to date.
 class Guard {
 public:
-    Guard(GuardLine line, ProgramPlan plan) : line_(std::move(line)), plan_(std::move(plan)) {}
+    Guard(GuardLine line, ProgramPlan plan, int priority)
+        : line_(std::move(line)), plan_(std::move(plan)), priority_(priority) {}
 
     void run() {
         set_fuse();
-        if (plan_.owes_standby && !plan_.on_standby.empty())
-            await_on_standby(start_hook(plan_.on_standby));
+        if (!plan_.command.empty()) report_limits();
+        if ((plan_.owes_standby || plan_.cleans_up) && !plan_.on_standby.empty())
+            await_on_standby(start_hook(plan_.on_standby), !plan_.owes_standby);
         report(Report::ready);
         while (!exits_ && line_.is_open()) {
             if (next_turn_) {
@@ -64,15 +68,33 @@ public:
 private:
     using Report = GuardReport::Kind;
 
+    void report_limits() {
+        if (!has_own_proc()) {
+            trouble(
+                "/proc belongs to another PID namespace, so only the program's process group "
+                "can be killed, and its TCP connections are not reset: mount a new /proc");
+        }
+        report_unenforced_deadline();
+    }
+
+    void report_unenforced_deadline() {
+        const Finding finding =
+            examine_deadline(priority_, plan_.inheritance.priority, kill_timer_);
+        if (finding.verdict == Verdict::ok || std::exchange(warned_of_deadline_, true)) return;
+        trouble(finding.what + ". " + finding.why + ' ' + finding.advice);
+    }
+
     // ---- a turn ----
 
     void take_turn() {
         turn_ = *std::exchange(next_turn_, std::nullopt);
         if (!may_act()) return report(Report::released);
+        resets_connections_ = false;
         set_in_charge(true);
         const bool prepared = prepare();
         if (prepared && may_act()) act();
         const bool failed = may_act();  // the lease would have let it go on
+        if (lease_is_lost() || (failed && !(program_ && program_->status == 0))) reset_on_close();
         if (!prepared || !program_ || program_->status) {
             end_everything();
         } else if (!plan_.warm || !stands_down()) {
@@ -81,6 +103,9 @@ private:
         }
         hook_.reset();  // and what it has left running
         set_in_charge(false);
+        if (program_ && resets_connections_)
+            connections_.reset_unacknowledged(boot_time() + longest_stall / 4);
+        report(Report::stopped);
         stand_by(failed);
     }
 
@@ -97,6 +122,7 @@ private:
 
     void act() {
         if (!program_) start_program();
+        kill_timer_.aim_at(program_->pid());
         tell_program("active " + std::to_string(turn_.epoch) + ' ' + std::to_string(turn_.term));
         report(Report::active);
         while (!program_->status && !hung_ && may_act()) wait(stop_at());
@@ -129,28 +155,46 @@ private:
         const Duration briefly = boot_time() + grace();
         while (!hook_->status && boot_time() < briefly) wait(briefly);
         report(Report::released, failed ? 1 : 0);
-        await_on_standby(limit);
+        await_on_standby(limit, false);
     }
 
-    void await_on_standby(Duration limit) {
+    void await_on_standby(Duration limit, bool may_fail) {
         while (!hook_->status && boot_time() < limit) wait(limit);
         if (hook_->status == 0) return;
-        trouble("--on-standby has failed, or took more than 10 s");
+        if (!may_fail || !hook_->status) trouble("--on-standby has failed, or took more than 10 s");
         hook_.reset();
     }
 
+    /// Makes sure that what the program has written but not delivered is discarded when it ends.
+    /// The search gets a part of the time that is left, and so never delays SIGKILL beyond
+    /// kill_at().
+    void reset_on_close() {
+        if (std::exchange(resets_connections_, true)) return;
+        const Duration now = boot_time();
+        connections_.reset_on_close(now + std::min(plan_.stop_within, kill_at() - now) / 3);
+    }
+
+    bool lease_is_lost() const {
+        return in_charge_ && !hands_over_ && (revoked_ || boot_time() >= stop_at());
+    }
     bool may_act() const { return !revoked_ && !exits_ && boot_time() < stop_at(); }
     Duration stop_at() const { return until_ - plan_.stop_within; }
     Duration kill_at() const { return in_charge_ ? until_ - plan_.kill_within : no_deadline; }
     Duration grace() const { return exits_ ? plan_.exit_within : plan_.stop_within; }
 
     /// Invariant: while anything here may act, the fuse is set to a time before the lease's end.
+    /// So is the kill timer, because a guard that gets no CPU time cannot even die.
     void set_in_charge(bool in_charge) {
         in_charge_ = in_charge;
         set_fuse();
     }
     void set_fuse() {
-        fuse_.set(in_charge_ ? until_ - plan_.kill_within / 2 : boot_time() + longest_stall);
+        const Duration latest = until_ - plan_.kill_within / 2;
+        fuse_.set(in_charge_ ? latest : boot_time() + longest_stall);
+        if (!in_charge_) return kill_timer_.cancel();
+        const bool worked = kill_timer_.works();
+        kill_timer_.set(latest);
+        if (worked && !kill_timer_.works()) report_unenforced_deadline();
     }
 
     // ---- processes ----
@@ -168,7 +212,8 @@ private:
 
     /// Returns its deadline. What the one before has left running ends here.
     Duration start_hook(const std::string& command) {
-        hook_.emplace(std::vector<std::string>{"/bin/sh", "-c", command}, variables(in_charge_));
+        hook_.emplace(std::vector<std::string>{"/bin/sh", "-c", command}, variables(in_charge_),
+                      plan_.inheritance, kill_timer_);
         return boot_time() + longest_hook;
     }
 
@@ -178,7 +223,8 @@ private:
             all.merge(watchdog_.emplace(plan_.start_within, plan_.alive_within).variables());
         }
         if (plan_.warm) lines_.emplace();
-        program_.emplace(plan_.command, all, lines_ ? lines_->read.get() : -1);
+        program_.emplace(plan_.command, all, plan_.inheritance, kill_timer_,
+                         lines_ ? lines_->read.get() : -1);
         hung_ = false;
         restart_at_ = boot_time() + between_starts;
         report(Report::started, program_->pid());
@@ -195,11 +241,15 @@ private:
 
     /// Asks it to end, and waits for its whole group: a shell may end before what it has started.
     void stop_program() {
-        watchdog_.reset();
+        if (watchdog_) watchdog_->begin_stop();
         program_->signal(SIGTERM);
-        const Duration patience = boot_time() + grace();
-        while (!hung_ && program_->signal(0) && boot_time() < std::min(patience, kill_at())) {
-            wait(std::min(patience, kill_at()));
+        Duration timeout = boot_time() + grace();
+        while (!hung_ && program_->signal(0) && boot_time() < std::min(timeout, kill_at())) {
+            // A planned stop must notice in time that the lease is being lost.
+            const bool watches_lease = in_charge_ && !hands_over_ && !resets_connections_;
+            wait(std::min(timeout, watches_lease ? stop_at() : kill_at()));
+            if (lease_is_lost()) reset_on_close();
+            if (watchdog_) timeout = std::max(timeout, watchdog_->stop_extended_until());
         }
     }
 
@@ -229,13 +279,19 @@ private:
     /// Until anything happens, or the deadline.
     void wait(Duration deadline) {
         if (watchdog_) deadline = std::min(deadline, watchdog_->deadline());
-        const itimerspec once{{}, to_timespec(std::min(deadline, boot_time() + longest_stall / 4))};
+        const Duration now = boot_time();
+        deadline = std::min({deadline, kill_timer_.refresh_at(), now + longest_stall / 4});
+        deadline = std::max(deadline, now);
+        const itimerspec once{{}, to_timespec(deadline)};
         timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &once, nullptr);
         std::array<pollfd, 4> all{{{timer_.get(), POLLIN, 0},
                                    {line_.descriptor(), POLLIN, 0},
                                    {children_.get(), POLLIN, 0},
                                    {watchdog_ ? watchdog_->descriptor() : -1, POLLIN, 0}}};
-        poll(all.data(), all.size(), -1);
+        // The timerfd counts suspensions. The timeout is for PREEMPT_RT, where a timerfd expires in
+        // a kernel thread that the program can starve, but a real-time thread's timeout does not.
+        const timespec timeout = to_timespec(deadline - now);
+        ppoll(all.data(), all.size(), &timeout, nullptr);
         while (const auto order = line_.hear<GuardOrder>()) take(*order);
         set_fuse();
         reap();
@@ -246,7 +302,7 @@ private:
         switch (order.kind) {
             case GuardOrder::Kind::begin:
                 next_turn_ = order;
-                revoked_ = false;
+                revoked_ = hands_over_ = false;
                 plan_.member = order.member.hex();
                 if (order.endpoint.front() != 0) plan_.endpoint = order.endpoint.data();
                 [[fallthrough]];
@@ -255,6 +311,9 @@ private:
                 plan_.stop_within = order.stop_within;
                 plan_.kill_within = order.kill_within;
                 return;
+            case GuardOrder::Kind::hand_over:
+                hands_over_ = true;
+                [[fallthrough]];
             case GuardOrder::Kind::revoke:
                 revoked_ = true;
                 return;
@@ -281,6 +340,7 @@ private:
         watchdog_->listen();
         if (now < watchdog_->deadline()) return;
         hung_ = true;
+        if (in_charge_) reset_on_close();
         program_->signal(SIGKILL);
         watchdog_.reset();
         trouble(
@@ -298,21 +358,27 @@ private:
 
     GuardLine line_;
     ProgramPlan plan_;
+    const int priority_;  ///< real-time; 0: none
     /// The signals that end the member stay blocked here, as they were inherited.
     Descriptor children_{or_throw(take_over_signals({SIGCHLD}), "signals can't be read")};
     Descriptor timer_{
         or_throw(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC), "no timer can be made")};
     Descendants descendants_;
+    Connections connections_;
     Fuse fuse_;
+    KillTimer kill_timer_;
+    bool warned_of_deadline_ = false;
 
     // What the member has said:
     std::optional<GuardOrder> next_turn_;
     GuardOrder turn_;
     Duration until_{};
     bool revoked_ = false;
+    bool hands_over_ = false;
     bool exits_ = false;
 
     bool in_charge_ = false;
+    bool resets_connections_ = false;  ///< reset_on_close() was called in this turn
     std::optional<Job> hook_;
     std::optional<Job> program_;
     std::optional<PipeEnds> lines_;     ///< to a warm program
@@ -323,7 +389,7 @@ private:
 
 }  // namespace
 
-GuardLine start_guard(const ProgramPlan& plan, bool quiet) {
+StartedGuard start_guard(const ProgramPlan& plan, bool quiet) {
     std::array<int, 2> ends{};
     or_throw(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()),
              "no socket can be made");
@@ -341,7 +407,22 @@ GuardLine start_guard(const ProgramPlan& plan, bool quiet) {
     posix_spawn_file_actions_destroy(&actions);
     if (error != 0)
         throw std::system_error(error, std::generic_category(), "no guard can be started");
-    return line;
+    return {pid, std::move(line)};
+}
+
+void clean_up(ProgramPlan plan) {
+    plan.command.clear();
+    plan.warm = false;
+    StartedGuard guard = start_guard(plan, false);
+    guard.line.say(GuardOrder{GuardOrder::Kind::exit});
+    while (guard.line.is_open()) {
+        pollfd line{guard.line.descriptor(), POLLIN, 0};
+        poll(&line, 1, -1);
+        const auto report = guard.line.hear<GuardReport>();
+        if (report && report->kind == GuardReport::Kind::trouble)
+            complain("run", report->sentence.data());
+    }
+    waitpid(guard.pid, nullptr, 0);
 }
 
 int be_guard(GuardLine line) {
@@ -350,15 +431,13 @@ int be_guard(GuardLine line) {
     fcntl(line.descriptor(), F_SETFD, FD_CLOEXEC);
     prctl(PR_SET_NAME, guard_name);
     setsid();  // what a terminal does to the member's job, Ctrl-Z for one, doesn't reach it
-    // Where that is permitted, not even a real-time program that spins keeps it from its deadlines.
-    const sched_param first{sched_get_priority_max(SCHED_FIFO)};
-    sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &first);
+    const int priority = take_highest_priority();
     // These were meant for the member.
     for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "QUORATE_FD",
                              "QUORATE_EPOCH", "QUORATE_TERM"}) {
         unsetenv(name);
     }
-    Guard(std::move(line), std::move(*plan)).run();
+    Guard(std::move(line), std::move(*plan), priority).run();
     // What runs at exit must not hold a core: a leak sanitizer spins there for a helper of its own.
     const sched_param ordinary{};
     sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &ordinary);

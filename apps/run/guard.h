@@ -9,9 +9,17 @@ namespace quorate::apps {
 /// Not for people: `quorate run --guard DESCRIPTOR` is the guard of whoever has the other end.
 inline constexpr const char* guard_option = "--guard";
 
+struct StartedGuard {
+    pid_t pid = 0;
+    GuardLine line;
+};
+
 /// The member's side: starts a guard, and gives it the plan. `quiet`: what the program writes to
 /// standard output goes to standard error. Throws std::system_error.
-GuardLine start_guard(const ProgramPlan& plan, bool quiet);
+StartedGuard start_guard(const ProgramPlan& plan, bool quiet);
+
+/// Runs only the plan's --on-standby, under a guard, and waits for it. Throws std::system_error.
+void clean_up(ProgramPlan plan);
 
 /// The guard's side: all that its process does. Returns the exit code.
 int be_guard(GuardLine line);

@@ -12,9 +12,12 @@ struct nlohmann::adl_serializer<quorate::Duration> {
 
 namespace quorate::apps {
 
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Inheritance, policy, scheduling_flags, priority, nice,
+                                   reservation, timer_slack, blocked_signals, ignored_signals,
+                                   soft_limits, socket_activated)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ProgramPlan, command, warm, on_active, on_standby, alive_within,
                                    start_within, stop_within, kill_within, exit_within, group,
-                                   member, endpoint, owes_standby)
+                                   member, endpoint, owes_standby, cleans_up, inheritance)
 
 /// As CBOR: a program's arguments need not be UTF-8.
 bool GuardLine::say_plan(const ProgramPlan& plan) {

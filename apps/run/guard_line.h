@@ -21,6 +21,7 @@
 
 #include "quorate/id.h"
 #include "quorate/spec.h"
+#include "run/inheritance.h"
 
 namespace quorate::apps {
 
@@ -46,11 +47,14 @@ struct ProgramPlan {
     Duration stop_within{};   ///< SIGTERM, before the lease's end
     Duration kill_within{};   ///< SIGKILL, likewise
     Duration exit_within{};   ///< from SIGTERM to SIGKILL when `quorate run` is told to end
+    Inheritance inheritance;
     // The member fills these in for each guard:
     std::string group;
     std::string member;
     std::string endpoint;
     bool owes_standby = false;  ///< the guard before it died before --on-standby was done
+    /// Run --on-standby first and ignore its exit status: an earlier process may have died active.
+    bool cleans_up = true;
 };
 
 /// A program that keeps ending is started no more often at one member.
@@ -61,10 +65,11 @@ inline constexpr Duration longest_death = std::chrono::seconds(1);
 
 struct GuardOrder {
     enum class Kind : std::uint8_t {
-        begin,   ///< a turn: the program may act
-        renew,   ///< … for longer
-        revoke,  ///< the lease is renewed no more
-        exit,    ///< stop the program, and end
+        begin,      ///< a turn: the program may act
+        renew,      ///< … for longer
+        revoke,     ///< the lease is renewed no more
+        hand_over,  ///< the same, but planned: this member still leads a quorum
+        exit,       ///< stop the program, and end
     } kind = Kind::exit;
     Duration until{};  ///< boot_time(): nobody else has the lease before
     std::uint64_t epoch = 0;
@@ -83,12 +88,13 @@ struct GuardReport {
         active,
         standby,
         ended,     ///< `number`: as waitpid(2) tells it
+        stopped,   ///< the program acts no more in this turn
         released,  ///< the turn is over; `number`: 1 if the program has failed
         ready,     ///< for a turn: --on-standby is done
         trouble,   ///< see `sentence`
     } kind = Kind::trouble;
     int number = 0;
-    std::array<char, 160> sentence = {};
+    std::array<char, 384> sentence = {};
 };
 
 /// Owns a file descriptor; -1: none.

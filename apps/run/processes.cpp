@@ -28,13 +28,6 @@ int pass_on(int descriptor) {
     return number;
 }
 
-void restore_signals() {
-    for (const int number : {SIGTERM, SIGPIPE, SIGXFSZ, SIGTTIN, SIGTTOU}) signal(number, SIG_DFL);
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, nullptr);
-}
-
 /// Processes come and go meanwhile: what can't be read is left out.
 std::vector<std::filesystem::path> entries_of(const std::string& folder) {
     std::vector<std::filesystem::path> entries;
@@ -49,17 +42,43 @@ std::vector<std::filesystem::path> entries_of(const std::string& folder) {
 std::vector<pid_t> search_children(pid_t parent) {
     std::vector<pid_t> children;
     for (const auto& process : entries_of("/proc")) {
-        std::string stat;  // "PID (NAME) STATE PARENT …", and a name may hold anything
-        std::getline(std::ifstream(process / "stat"), stat, '\0');
-        char state = 0;
-        pid_t its_parent = 0;
-        std::istringstream(stat.substr(stat.rfind(')') + 1)) >> state >> its_parent;
-        if (its_parent == parent) children.push_back(std::stoi(stat));
+        const pid_t pid = std::atoi(process.filename().c_str());
+        const std::optional<ProcessStatus> status = status_of(pid);
+        if (status && status->parent == parent) children.push_back(pid);
     }
     return children;
 }
 
+}  // namespace
+
+bool has_own_proc() {
+    static const bool is_own = [] {
+        std::error_code missing;
+        return std::filesystem::read_symlink("/proc/self", missing) == std::to_string(getpid());
+    }();
+    return is_own;
+}
+
+std::optional<ProcessStatus> status_of(pid_t process) {
+    if (!has_own_proc()) return std::nullopt;
+    std::string stat;  // "PID (NAME) STATE PARENT …", and a name may hold anything
+    std::getline(std::ifstream("/proc/" + std::to_string(process) + "/stat"), stat, '\0');
+    const std::size_t name_end = stat.rfind(')');
+    if (name_end == std::string::npos) return std::nullopt;
+    const std::size_t name_begin = stat.find('(') + 1;
+    ProcessStatus status{stat.substr(name_begin, name_end - name_begin)};
+    std::istringstream fields(stat.substr(name_end + 1));
+    std::string skipped;
+    fields >> skipped >> status.parent;
+    for (int field = 5; field < 22; ++field) fields >> skipped;  // up to starttime, see proc(5)
+    std::int64_t ticks = 0;
+    fields >> ticks;
+    status.started_by = Duration(std::chrono::seconds(1)) / sysconf(_SC_CLK_TCK) * (ticks + 1);
+    return status;
+}
+
 std::vector<pid_t> children_of(pid_t parent) {
+    if (!has_own_proc()) return {};
     static const bool are_listed = access("/proc/thread-self/children", R_OK) == 0;
     if (!are_listed) return search_children(parent);
     std::vector<pid_t> children;
@@ -69,8 +88,6 @@ std::vector<pid_t> children_of(pid_t parent) {
     }
     return children;
 }
-
-}  // namespace
 
 int or_throw(int result, const char* what) {
     if (result < 0) throw std::system_error(errno, std::generic_category(), what);
@@ -84,9 +101,11 @@ PipeEnds::PipeEnds() {
     write = Descriptor(ends[1]);
 }
 
-Job::Job(std::vector<std::string> command, const Variables& variables, int lines)
+Job::Job(std::vector<std::string> command, const Variables& variables,
+         const Inheritance& inheritance, KillTimer& timer, int lines)
     : pid_(or_throw(fork(), "no process can be started")) {
     setpgid(pid_, 0);  // by both, as either may go on first
+    timer.aim_at(pid_ != 0 ? pid_ : getpid());
     if (pid_ != 0) return;
     // When one end of a pipe closes, the kernel signals the owner of the other. After exec(2) the
     // parent alone holds both.
@@ -98,7 +117,11 @@ Job::Job(std::vector<std::string> command, const Variables& variables, int lines
     prctl(PR_SET_PDEATHSIG, SIGKILL);  // should it move to another group
     for (const auto& [name, value] : variables) setenv(name.c_str(), value.c_str(), 1);
     if (lines >= 0) setenv("QUORATE_FD", std::to_string(pass_on(lines)).c_str(), 1);
-    restore_signals();
+    if (inheritance.socket_activated) {  // sd_listen_fds(3)
+        setenv("LISTEN_PID", std::to_string(getpid()).c_str(), 1);
+        unsetenv("LISTEN_PIDFDID");
+    }
+    inheritance.restore();
     std::vector<char*> words(command.size() + 1);
     std::transform(command.begin(), command.end(), words.begin(),
                    [](std::string& word) { return word.data(); });
@@ -127,7 +150,7 @@ void Fuse::set(Duration deadline) {
     or_throw(timer_settime(timer_, TIMER_ABSTIME, &once, nullptr), "a timer can't be set");
 }
 
-Descendants::Descendants() : inherited_(children_of(getpid())) {
+Descendants::Descendants() : unrelated_(children_of(getpid())) {
     or_throw(prctl(PR_SET_CHILD_SUBREAPER, 1), "orphans can't be adopted");
 }
 
@@ -135,7 +158,7 @@ Descendants::Descendants() : inherited_(children_of(getpid())) {
 /// call.
 bool Descendants::kill_all() const {
     std::vector<pid_t> all = children_of(getpid());
-    for (const pid_t other : inherited_) std::erase(all, other);
+    for (const pid_t other : unrelated_) std::erase(all, other);
     for (std::size_t next = 0; next < all.size(); ++next) {
         const std::vector<pid_t> children = children_of(all[next]);
         kill(all[next], SIGKILL);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "run/guard_line.h"
+#include "run/kill_timer.h"
 
 namespace quorate::apps {
 
@@ -28,8 +29,9 @@ class Job {
 public:
     using Variables = std::map<std::string, std::string>;
     /// `variables`: added to its environment. `lines`: a descriptor that it gets as QUORATE_FD. A
-    /// command that can't be run ends with status 127.
-    Job(std::vector<std::string> command, const Variables& variables, int lines = -1);
+    /// command that can't be run ends with status 127. `timer` is aimed at the new group.
+    Job(std::vector<std::string> command, const Variables& variables,
+        const Inheritance& inheritance, KillTimer& timer, int lines = -1);
 
     pid_t pid() const { return pid_; }
     /// To the whole group. False: nobody is left in it.
@@ -67,9 +69,26 @@ public:
     /// Sends SIGKILL to all. False: there is none, not even one that is still to be reaped.
     bool kill_all() const;
 
+    /// Returns true if orphans of unrelated processes can become children of this process: it is
+    /// PID 1, or had children before exec(2).
+    bool adopts_unrelated() const { return getpid() == 1 || !unrelated_.empty(); }
+    /// Replaces the list of children that kill_all() spares.
+    void set_unrelated(std::vector<pid_t> children) { unrelated_ = std::move(children); }
+
 private:
-    std::vector<pid_t> inherited_;  ///< children of what this process was before exec(2)
+    std::vector<pid_t> unrelated_;
 };
+
+struct ProcessStatus {
+    std::string name;
+    pid_t parent = 0;
+    Duration started_by{};  ///< boot_time(), rounded up to the kernel's clock tick
+};
+/// Returns nothing if the process is gone.
+std::optional<ProcessStatus> status_of(pid_t process);
+std::vector<pid_t> children_of(pid_t parent);
+/// Returns false if /proc shows another PID namespace. The two functions above then find nothing.
+bool has_own_proc();
 
 /// Whether execvp(3) would find it.
 bool is_runnable(const std::string& program);

@@ -19,7 +19,8 @@ OptionGroups run_options() {
         ("start-within", none(), "ms until it first says so (default: --alive-within)")
         ("stop-within", none(), "ms before the lease's end that it gets SIGTERM (default: 33 with the profile lan)")
         ("on-active", none(), "a shell command before it becomes active")
-        ("on-standby", none(), "a shell command after it has ended, or stands by");
+        ("on-standby", none(), "a shell command at start, and after it has ended or stands by")
+        ("clean-up", po::bool_switch(), "only run --on-standby and exit, without joining; PROGRAM is not needed");
     // clang-format on
     return all;
 }
@@ -101,18 +102,22 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
         return word == "--help" || word == "-h";
     });
     if (asks_for_help) return HelpWanted{};
-    if (arguments.end() - dashes < 2) {
+    RunCommandOptions options;
+    options.only_cleans_up = std::find(arguments.begin(), dashes, "--clean-up") != dashes;
+    if (arguments.end() - dashes < 2 && !options.only_cleans_up) {
         return BadUsage{
             "PROGRAM is missing: quorate run --group TYPE.INSTANCE [OPTION...] -- PROGRAM "
             "[ARGUMENT...]"};
     }
-    RunCommandOptions options;
-    options.program.command.assign(dashes + 1, arguments.end());
+    if (dashes != arguments.end()) options.program.command.assign(dashes + 1, arguments.end());
     Arguments own(arguments.begin(), dashes);
     const auto on_active = take_command(own, "--on-active");
     const auto on_standby = take_command(own, "--on-standby");
     MemberUsage usage = parse_member_options(
         own, run_options().together(), [&](const Values& values, GroupOptions& group) {
+            if (values.map["clean-up"].as<bool>() && !options.only_cleans_up)
+                refuse("clean-up",
+                       "is for the command line only: in a file it would prevent every start");
             fit_member(values, group);
             take_program(values, options.program);
             take_stop_times(values, group.spec.timing, options);
@@ -122,6 +127,7 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
     options.member = std::get<MemberCommandOptions>(std::move(usage));
     if (options.member.groups.size() > 1)
         return BadUsage{"--group has to choose one of the file's groups"};
+    options.program.group = options.member.groups.front().name();
     if (on_active) options.program.on_active = *on_active;
     if (on_standby) options.program.on_standby = *on_standby;
     return options;
@@ -129,7 +135,8 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
 
 Manual run_manual() {
     return {.usage = {"run --group TYPE.INSTANCE [OPTION...] -- PROGRAM [ARGUMENT...]",
-                      "run --config FILE [OPTION...] -- PROGRAM [ARGUMENT...]"},
+                      "run --config FILE [OPTION...] -- PROGRAM [ARGUMENT...]",
+                      "run --config FILE --clean-up"},
             .about =
                 "Joins a group, and runs PROGRAM while this member holds the lease. PROGRAM is\n"
                 "gone before another member can hold it; a warm one stays if it has read\n"

@@ -21,6 +21,7 @@ struct RunCommandOptions {
     ProgramPlan program;
     std::string warning;                  ///< what is not as it was asked for
     std::optional<Duration> stop_within;  ///< as it was asked for
+    bool only_cleans_up = false;          ///< --clean-up: there may be no program
 };
 std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(const Arguments& arguments);
 

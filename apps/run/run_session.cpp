@@ -1,7 +1,6 @@
 #include "run/run_session.h"
 
 #include <poll.h>
-#include <sched.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 
@@ -20,6 +19,7 @@ constexpr Duration shortest_demotion = std::chrono::seconds(10);
 constexpr Duration longest_demotion = std::chrono::hours(1);
 /// A turn so long ends a row of failures.
 constexpr Duration sound_turn = std::chrono::minutes(1);
+constexpr Duration between_child_lists = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -37,15 +37,14 @@ RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinato
 
 int RunSession::run() {
     // Renewals pass through this thread: it must be no later than the group's own.
-    const sched_param priority{session().options().member.real_time.group.priority};
-    if (priority.sched_priority > 0)
-        sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &priority);
+    raise_priority_to(session().options().member.real_time.group.priority);
     decline();
     while (guard_ || plan_.owes_standby || !groups_.gone()) {
         wait();
         groups_.show_life();
         take_events();
         if (groups_.leaving()) exit();  // it was refused, or its disk has failed
+        reap_orphans();
         look_after_guard();
         follow_lease();
         if (exits_ && !guard_ && !plan_.owes_standby) groups_.stop();
@@ -62,7 +61,7 @@ void RunSession::wait() {
     std::array<pollfd, 7> all{{{signals_, POLLIN, 0},
                                {manager_.watchdog(), POLLIN, 0},
                                {session().group().descriptor(), POLLIN, 0},
-                               {guard_ ? guard_->descriptor() : -1, POLLIN, 0},
+                               {guard_ && !draining_ ? guard_->descriptor() : -1, POLLIN, 0},
                                {output_.events().waits_for(), POLLOUT, 0},
                                {output_.errors().waits_for(), POLLOUT, 0},
                                {manager_.waits_for(), POLLOUT, 0}}};
@@ -76,7 +75,7 @@ void RunSession::wait() {
         pause =
             std::min(pause, std::max<Duration>(until_stopped / 3, std::chrono::milliseconds(1)));
     }
-    if (guard_ && !guard_->is_open()) pause = std::chrono::milliseconds(1);
+    if (draining_ || (guard_ && !guard_->is_open())) pause = std::chrono::milliseconds(1);
     const timespec timeout = to_timespec(pause);
     if (ppoll(all.data(), all.size(), &timeout, nullptr) <= 0) return;
     if (all[from_watchdog].revents != 0) manager_.show_life(groups_.all());
@@ -106,27 +105,33 @@ void RunSession::exit() {
 void RunSession::look_after_guard() {
     if (guard_) {
         if (guard_->is_open()) guard_seen_at_ = boot_time();
-        while (const auto report = guard_->hear<GuardReport>()) take(*report);
+        while (finish_draining()) {
+            const auto report = guard_->hear<GuardReport>();
+            if (!report) break;
+            take(*report);
+        }
         if (guard_->is_open() || !clear_up_after_guard()) return;
     }
     const bool wanted = plan_.owes_standby || (!exits_ && session().started());
     if (!wanted || boot_time() < next_guard_at_) return;
     const GroupStatus status = session().group().status();
-    plan_.group = session().group().name();
     plan_.member = status.id.hex();
     plan_.endpoint = status.endpoint;
-    guard_ = start_guard(plan_, output_.style() == Style::json);
+    StartedGuard started = start_guard(plan_, output_.style() == Style::json);
+    guard_ = std::move(started.line);
+    guard_pid_ = started.pid;
     next_guard_at_ = boot_time() + between_starts;
-    plan_.owes_standby = false;
+    // Should this guard die before it is ready, the next one runs --on-standby again.
+    plan_.cleans_up |= std::exchange(plan_.owes_standby, false);
     if (exits_) guard_->say(GuardOrder{GuardOrder::Kind::exit});
 }
 
 /// Its end has killed the program's group. Those who had left that are children of this process
 /// now. False: some are still there.
 bool RunSession::clear_up_after_guard() {
-    while (waitpid(-1, nullptr, WNOHANG) > 0) {
-    }
-    if (descendants_.kill_all() && boot_time() < guard_seen_at_ + longest_death) return false;
+    const bool some_are_left = descendants_.kill_all();
+    if (may_act()) connections_.reset();
+    if (some_are_left && boot_time() < guard_seen_at_ + longest_death) return false;
     guard_.reset();
     if (!exits_)
         output_.complain("the program's guard was killed, or held up for too long: it starts anew");
@@ -134,6 +139,45 @@ bool RunSession::clear_up_after_guard() {
     plan_.owes_standby = may_act() || turn_ == Turn::released;
     turn_ = Turn::no_guard;
     decline();
+    return true;
+}
+
+/// Reaps all children. As PID 1, these include the orphans of health probes and `docker exec`.
+void RunSession::reap_orphans() {
+    while (waitpid(-1, nullptr, WNOHANG) > 0) {
+    }
+    if (!guard_ || !guard_->is_open() || boot_time() < list_children_at_) return;
+    if (!descendants_.adopts_unrelated()) return;
+    list_children_at_ = boot_time() + between_child_lists;
+    // While the guard lives, it adopts the program's orphans, so all other children are unrelated
+    // and must survive its death. A dying guard closes its socket before it loses its children.
+    std::vector<pid_t> children = children_of(getpid());
+    std::erase(children, guard_pid_);
+    pollfd hung_up{guard_->descriptor(), 0, 0};
+    if (poll(&hung_up, 1, 0) == 0) descendants_.set_unrelated(std::move(children));
+}
+
+/// Decides about data that the stopped program has written and its peers have not acknowledged.
+/// After a failure it is discarded at once. After a planned stop it is left to the kernel, unless
+/// this host turns out to be cut off.
+void RunSession::begin_draining() {
+    if (hands_over_ || exits_ || program_succeeded_) {
+        draining_ = granted_.until;
+    } else {
+        connections_.reset();
+    }
+}
+
+/// Returns false while the data is neither acknowledged, nor have two renewals shown that this host
+/// is connected. Discards the data when the lease runs out.
+bool RunSession::finish_draining() {
+    if (!draining_) return true;
+    const bool connected = hands_over_ || granted_.until > *draining_ + timing_.heartbeat * 3 / 2;
+    if (!connections_.drained() && !connected) {
+        if (boot_time() < granted_.until - granted_.kill_within) return false;
+        connections_.reset();
+    }
+    draining_.reset();
     return true;
 }
 
@@ -151,12 +195,16 @@ void RunSession::take(const GuardReport& report) {
                                       ? Json{{"status", WEXITSTATUS(report.number)}}
                                       : Json{{"signal", WTERMSIG(report.number)}});
             program_ = 0;
+            program_succeeded_ = report.number == 0;
             return;
+        case GuardReport::Kind::stopped:
+            return begin_draining();
         case GuardReport::Kind::released:
             if (report.number != 0) note_failure();
             turn_ = Turn::released;
             return decline();
         case GuardReport::Kind::ready:
+            plan_.cleans_up = false;
             return apply_for_lease();
         case GuardReport::Kind::trouble:
             return output_.complain(report.sentence.data());
@@ -181,9 +229,13 @@ void RunSession::follow_lease() {
     granted_.stop_within = plan_.stop_within;
     granted_.kill_within = plan_.kill_within;
     if (turn_ == Turn::granted) {
-        const bool goes_on =
-            status.lease && status.epoch == granted_.epoch && status.term == granted_.term;
-        granted_.kind = goes_on ? GuardOrder::Kind::renew : GuardOrder::Kind::revoke;
+        const bool same_term = status.epoch == granted_.epoch && status.term == granted_.term;
+        const bool goes_on = status.lease && same_term;
+        hands_over_ = !goes_on && same_term && status.quorum && status.leader == status.id &&
+                      now < granted_.until - granted_.stop_within;
+        granted_.kind = goes_on       ? GuardOrder::Kind::renew
+                        : hands_over_ ? GuardOrder::Kind::hand_over
+                                      : GuardOrder::Kind::revoke;
         // A faster timing shortens the lease that is shown, not the one that is kept.
         if (goes_on) granted_.until = std::max(granted_.until, now + left);
         guard_->say(granted_);
@@ -195,6 +247,8 @@ void RunSession::follow_lease() {
             status.endpoint.copy(granted_.endpoint.data(), status.endpoint.size());
         }
         guard_->say(granted_);
+        connections_.start(guard_pid_);
+        hands_over_ = program_succeeded_ = false;
         granted_at_ = now;
         turn_ = Turn::granted;
     }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "member_groups.h"
+#include "run/connection_tracker.h"
 #include "run/processes.h"
 #include "run/run_options.h"
 #include "service_manager.h"
@@ -45,6 +46,9 @@ private:
     void tell_program(const char* state, const Json& more = Json::object());
     void look_after_guard();
     bool clear_up_after_guard();
+    void reap_orphans();
+    void begin_draining();
+    bool finish_draining();
     void follow_lease();
     void follow_timing(const Timing& timing, Duration lease_left);
     void decline();
@@ -56,13 +60,16 @@ private:
     const std::optional<Duration> stop_within_;  ///< as it was asked for
     Timing timing_;                              ///< that the plan is made for
     const int signals_;
+    ConnectionTracker connections_;  ///< before the member opens sockets of its own
     MemberOutput output_;
     MemberGroups groups_;
     ServiceManager manager_;
     Descendants descendants_;
 
     std::optional<GuardLine> guard_;  ///< closed: it is gone, and what it has left is being killed
+    pid_t guard_pid_ = 0;
     Duration guard_seen_at_{};
+    Duration list_children_at_{};
     Duration next_guard_at_{};
     pid_t program_ = 0;  ///< 0: none runs
     Turn turn_ = Turn::no_guard;
@@ -73,6 +80,12 @@ private:
     Duration not_preferred_for_{};
     Duration rests_until_{};  ///< after a failure
     bool exits_ = false;
+    bool hands_over_ = false;         ///< this turn ends by a planned transfer of leadership
+    bool program_succeeded_ = false;  ///< it has exited with status 0 in this turn
+
+    /// Set after a planned stop until the program's data is acknowledged: the lease's end at that
+    /// stop. The guard's reports stay unread meanwhile, so the member keeps the lease.
+    std::optional<Duration> draining_;
 };
 
 }  // namespace quorate::apps

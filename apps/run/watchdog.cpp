@@ -2,9 +2,14 @@
 
 #include <sys/un.h>
 
+#include <algorithm>
+#include <charconv>
+#include <csignal>
 #include <cstddef>
 #include <cstring>
 #include <sstream>
+
+#include "service_manager.h"
 
 namespace quorate::apps {
 
@@ -12,14 +17,35 @@ namespace {
 
 /// A flood must not keep the guard from its deadlines.
 constexpr int datagrams_at_once = 16;
+constexpr std::size_t deepest_sender = 32;
+/// A script may start a new process for each keep-alive.
+constexpr std::size_t senders_before_pruning = 256;
+/// Longer times are cut to this, so that adding them to boot_time() cannot overflow.
+constexpr std::chrono::microseconds longest_timeout = std::chrono::years(100);
 
 /// Anybody on this machine can reach the socket. The program may have become another user.
-bool is_of_the_program(msghdr& message) {
+std::optional<pid_t> sender_in_program(msghdr& message) {
     const cmsghdr* header = CMSG_FIRSTHDR(&message);
-    if (header == nullptr || header->cmsg_type != SCM_CREDENTIALS) return false;
+    if (header == nullptr || header->cmsg_type != SCM_CREDENTIALS) return std::nullopt;
     ucred sender{};
     std::memcpy(&sender, CMSG_DATA(header), sizeof sender);
-    return sender.uid == getuid() || (sender.pid > 0 && getsid(sender.pid) == getsid(0));
+    if (sender.uid == getuid() || (sender.pid > 0 && getsid(sender.pid) == getsid(0)))
+        return sender.pid;
+    return std::nullopt;
+}
+
+/// Returns the value of the first line that starts with `key`, or nothing if it is not a number.
+std::optional<Duration> microseconds_in(const std::vector<std::string>& lines,
+                                        std::string_view key) {
+    for (const std::string& line : lines) {
+        if (!line.starts_with(key)) continue;
+        const char* end = line.data() + line.size();
+        std::uint64_t count = 0;
+        const auto parsed = std::from_chars(line.data() + key.size(), end, count);
+        if (parsed.ec != std::errc() || parsed.ptr != end) break;
+        return std::chrono::microseconds(std::min<std::uint64_t>(count, longest_timeout.count()));
+    }
+    return std::nullopt;
 }
 
 }  // namespace
@@ -58,15 +84,91 @@ void Watchdog::listen() {
         message.msg_control = control.data();
         message.msg_controllen = control.size();
         if (recvmsg(socket_.get(), &message, 0) < 0) return;
-        if (!is_of_the_program(message)) continue;
-        std::istringstream lines(text.data());
-        for (std::string line; std::getline(lines, line);) {
-            if (line == "WATCHDOG=1" || line == "READY=1") deadline_ = boot_time() + alive_within_;
-            if (line != "WATCHDOG=trigger") continue;
-            deadline_ = boot_time();
-            return;
-        }
+        const std::optional<pid_t> sender = sender_in_program(message);
+        if (!sender) continue;
+        identify(*sender);
+        take(text.data());
     }
+}
+
+Duration Watchdog::deadline() const {
+    if (stopping_) return Duration::max();
+    return triggered_ ? Duration::zero() : deadline_;
+}
+
+void Watchdog::begin_stop() {
+    stopping_ = true;
+    extended_until_ = {};
+}
+
+/// A sender that has already exited has no known ancestors, and so is never a helper.
+void Watchdog::identify(pid_t pid) {
+    if (pid == sender_.sent_by) return;
+    sender_ = {pid, pid, boot_time(), {}};
+    std::optional<ProcessStatus> status = status_of(pid);
+    if (status && status->name == "systemd-notify" && status->parent != getpid()) {
+        sender_.process = status->parent;
+        status = status_of(status->parent);
+    }
+    if (status) sender_.started = status->started_by;
+    while (status && status->parent != getpid() && sender_.ancestors.size() < deepest_sender) {
+        sender_.ancestors.push_back(status->parent);
+        status = status_of(status->parent);
+    }
+}
+
+/// A wrapper that sent keep-alives only before it started its child has handed the watchdog over.
+/// A Quorate member also yields to processes beside it, as in `controller | quorate member`.
+bool Watchdog::is_helper(bool is_member) const {
+    if (is_member && !sender_.ancestors.empty() && own_keep_alive_at_ > sender_.started)
+        return true;
+    return std::ranges::any_of(sender_.ancestors, [&](pid_t ancestor) {
+        const auto found = keep_alive_at_.find(ancestor);
+        return found != keep_alive_at_.end() && found->second > sender_.started;
+    });
+}
+
+void Watchdog::take(const std::string& message) {
+    std::vector<std::string> lines;
+    std::istringstream stream(message);
+    for (std::string line; std::getline(stream, line);) lines.push_back(line);
+    const auto has = [&](std::string_view line) { return std::ranges::count(lines, line) > 0; };
+
+    triggered_ |= has("WATCHDOG=trigger");
+    const bool is_member = has(member_keep_alive_tag);
+    if (is_helper(is_member)) return;
+    if (const auto interval = microseconds_in(lines, "WATCHDOG_USEC=")) {
+        alive_within_ = *interval;
+        restart();
+    }
+    if (has("WATCHDOG=1")) note_keep_alive(is_member);
+    if (has("WATCHDOG=1") || has("READY=1")) restart();
+    if (const auto extension = microseconds_in(lines, "EXTEND_TIMEOUT_USEC=")) {
+        extended_until_ = boot_time() + *extension;
+        deadline_ = std::max(deadline_, extended_until_);
+    }
+    // The sender hands the watchdog over to another process.
+    if (std::ranges::any_of(lines, [&](const std::string& line) {
+            return line.starts_with("MAINPID=") &&
+                   line != "MAINPID=" + std::to_string(sender_.process);
+        })) {
+        keep_alive_at_.erase(sender_.process);
+        own_keep_alive_at_ = {};
+    }
+}
+
+void Watchdog::note_keep_alive(bool is_member) {
+    if (keep_alive_at_.size() >= senders_before_pruning) {
+        std::erase_if(keep_alive_at_, [](const auto& entry) {
+            return kill(entry.first, 0) != 0 && errno == ESRCH;
+        });
+    }
+    keep_alive_at_[sender_.process] = boot_time();
+    if (!is_member) own_keep_alive_at_ = boot_time();
+}
+
+void Watchdog::restart() {
+    deadline_ = alive_within_ == Duration::zero() ? Duration::max() : boot_time() + alive_within_;
 }
 
 }  // namespace quorate::apps

@@ -202,7 +202,7 @@ TEST_F(RunPair, commands_run_around_the_program_even_if_the_member_is_killed) {
         {"--on-active", "printf '%s%s\\n' u p", "--on-standby=echo down", "--stop-within", "850"});
     ASSERT_TRUE(first_->await_error("runs"));
     first_->kill();
-    EXPECT_EQ(first_->errors(), "up\nruns\nends\ndown\n");
+    EXPECT_EQ(first_->errors(), "down\nup\nruns\nends\ndown\n");
 }
 
 TEST_F(RunPair, what_a_command_has_left_running_ends_with_a_warm_turn) {
@@ -216,8 +216,11 @@ TEST_F(RunPair, what_a_command_has_left_running_ends_with_a_warm_turn) {
 }
 
 TEST_F(RunPair, a_member_takes_no_lease_while_its_command_runs) {
-    first_ = start(stubborn, {"--on-standby", "tail -f /dev/null"});
+    // It returns at start, when the folder is still empty.
+    first_ =
+        start(stubborn, {"--on-standby", "[ -e " + folder_ + "/output ] && tail -f /dev/null"});
     active_ = await_program(*first_, "active");
+    ASSERT_TRUE(first_->await_error("alone"));
     second_ = start("true");  // its turns are short, and it hands on after each
     kill(program(), SIGKILL);
     for (int turn = 0; turn < 4; ++turn) await_program(*second_, "ended");

@@ -1,0 +1,53 @@
+// Records the program's TCP connections during a turn, so that the member can reset them even after
+// the program has crashed or closed them, or the guard has died. The kernel no longer attributes
+// such a socket to a process. Uses sock_diag(7) and SOCK_DESTROY, which needs CAP_NET_ADMIN;
+// without that, the tracker does nothing.
+#pragma once
+
+#include <linux/inet_diag.h>
+
+#include <condition_variable>
+#include <map>
+#include <mutex>
+#include <thread>
+
+#include "run/connections.h"
+
+namespace quorate::apps {
+
+/// Scans on a thread of its own: on a host with many sockets, a scan would delay lease renewals.
+class ConnectionTracker {
+public:
+    /// Returns true if this process may use SOCK_DESTROY.
+    static bool is_permitted();
+
+    ConnectionTracker();
+    ~ConnectionTracker();
+    ConnectionTracker(const ConnectionTracker&) = delete;
+    ConnectionTracker& operator=(const ConnectionTracker&) = delete;
+
+    /// Forgets all connections, and records those of the guard's descendants from now on.
+    void start(pid_t guard);
+    /// Stops recording, and forgets each connection whose data the peer has acknowledged. Returns
+    /// true if none is left.
+    bool drained();
+    /// Stops recording, and resets each connection that holds unacknowledged data.
+    void reset();
+
+private:
+    using Table = std::map<ino_t, inet_diag_msg>;
+
+    void run();
+    Table scan(pid_t guard, Table known) const;
+
+    const SocketFinder finder_;
+    std::mutex mutex_;
+    std::condition_variable changed_;
+    Table table_;
+    pid_t guard_ = 0;          ///< 0: not recording
+    std::uint64_t phase_ = 0;  ///< a scan's result is discarded if this changed meanwhile
+    bool ends_ = false;
+    std::thread thread_;
+};
+
+}  // namespace quorate::apps

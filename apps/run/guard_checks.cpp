@@ -1,0 +1,60 @@
+#include "run/guard_checks.h"
+
+#include "run/connection_tracker.h"
+
+namespace quorate::apps {
+
+namespace {
+
+Finding examine_tcp_reset() {
+    if (ConnectionTracker::is_permitted()) {
+        return {"tcp_reset", Verdict::ok,
+                "quorate run can reset its program's TCP connections, also after a crash", "", ""};
+    }
+    if (Connections::are_reachable()) {
+        return {"tcp_reset", Verdict::ok,
+                "quorate run can reset the TCP connections that a program without extra privileges "
+                "has open; after a crash or a close, that needs SOCK_DESTROY (CAP_NET_ADMIN)",
+                "", ""};
+    }
+    return {"tcp_reset", Verdict::warning,
+            "quorate run cannot reset its program's TCP connections: neither pidfd_getfd nor "
+            "SOCK_DESTROY is permitted",
+            "After a partition, the program's last write can arrive when its successor is active.",
+            "Grant CAP_NET_ADMIN, or set SO_LINGER {1, 0} on the program's sockets."};
+}
+
+}  // namespace
+
+Finding examine_deadline(int guard_priority, int program_priority, const KillTimer& timer) {
+    const std::string guard =
+        "the guard of quorate run gets " +
+        (guard_priority > 0 ? "real-time priority " + std::to_string(guard_priority)
+                            : "no real-time priority");
+    if (timer.works() && !KillTimer::can_be_starved()) {
+        return {"guard", Verdict::ok,
+                guard + ", and a kernel timer kills a program that starves it", "", ""};
+    }
+    const std::string what =
+        guard + (timer.works()
+                     ? ", and a real-time program can delay this kernel's timers"
+                     : ", and its kernel timer does not work (it needs TCP on 127.0.0.1)");
+    const bool is_top = guard_priority == top_priority;
+    if (is_top && program_priority < top_priority) {
+        return {"guard", Verdict::ok, what + ": keep the program below priority 99", "", ""};
+    }
+    return {"guard", Verdict::warning, what,
+            "A program that busy-polls at the guard's priority or above can outlive its lease.",
+            is_top ? "Run the program below priority 99."
+                   : "Grant quorate CAP_SYS_NICE, or raise RLIMIT_RTPRIO (ulimit -r, LimitRTPRIO=) "
+                     "above the program's priority."};
+}
+
+std::vector<Finding> examine_guard() {
+    const Inheritance original = Inheritance::capture();
+    const int priority = take_highest_priority();
+    original.restore();
+    return {examine_deadline(priority, original.priority, KillTimer()), examine_tcp_reset()};
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,42 @@
+// The process attributes that member and guard change for their own purposes. They are captured at
+// start and restored in the program and the hooks, which then run as they would without
+// `quorate run`. All other attributes reach the children unchanged.
+#pragma once
+
+#include <array>
+#include <cstdint>
+
+namespace quorate::apps {
+
+/// The highest priority of SCHED_FIFO and SCHED_RR.
+inline constexpr int top_priority = 99;
+
+struct Inheritance {
+    /// Returns the attributes of the calling thread.
+    static Inheritance capture();
+    /// Applies them to the calling thread, as far as the kernel permits. SIGTERM always gets its
+    /// default action and is unblocked, because the guard stops the program with it.
+    void restore() const;
+
+    std::uint32_t policy = 0;
+    std::uint64_t scheduling_flags = 0;
+    int priority = 0;  ///< real-time priority; 0 for the other policies
+    int nice = 0;
+    std::array<std::uint64_t, 3> reservation{};  ///< SCHED_DEADLINE: runtime, deadline, period
+    std::uint64_t timer_slack = 0;
+    std::uint64_t blocked_signals = 0;  ///< bit N-1 stands for signal N
+    std::uint64_t ignored_signals = 0;
+    std::array<std::uint64_t, 3> soft_limits{};  ///< RLIMIT_NOFILE, RLIMIT_RTPRIO, RLIMIT_NICE
+    bool socket_activated = false;               ///< LISTEN_PID named this process
+};
+
+/// Raises the calling thread to SCHED_FIFO at `priority`, unless it is already as high. Returns
+/// false if the kernel refuses. Children inherit the result: an unprivileged child can always lower
+/// its priority, but could not regain one that was reset at fork.
+bool raise_priority_to(int priority);
+
+/// Raises the calling thread to the highest real-time priority that it is allowed, or else to the
+/// lowest nice value. Returns its real-time priority, or 0 if it has none.
+int take_highest_priority();
+
+}  // namespace quorate::apps

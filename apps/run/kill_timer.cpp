@@ -1,0 +1,191 @@
+#include "run/kill_timer.h"
+
+#include <fcntl.h>
+#include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/utsname.h>
+
+#include <algorithm>
+#include <csignal>
+#include <fstream>
+#include <string_view>
+
+namespace quorate::apps {
+
+namespace {
+
+/// The pacing rate: each byte sent delays the next segment by this time.
+constexpr Duration time_per_byte = std::chrono::microseconds(100);
+/// The padding for this delay must fit into one segment. A later deadline takes several restarts.
+constexpr Duration longest_delay = std::chrono::seconds(2);
+/// A shorter delay, or a smaller change of the deadline, is not worth a restart.
+constexpr Duration shortest_delay = std::chrono::milliseconds(2);
+constexpr Duration timer_precision = std::chrono::microseconds(500);
+constexpr Duration timer_retry_interval = std::chrono::seconds(1);
+/// The kernel does not pace the first segments of a connection.
+constexpr int unpaced_segments = 10;
+
+bool set_tcp_option(int socket, int level, int name, int value) {
+    return setsockopt(socket, level, name, &value, sizeof value) == 0;
+}
+
+/// Returns until when to wait for loopback traffic. A firewall may drop it, and must not make the
+/// guard miss `deadline`.
+Duration loopback_limit(Duration deadline) {
+    const Duration now = boot_time();
+    return now + std::min<Duration>(std::chrono::milliseconds(5), (deadline - now) / 16);
+}
+
+bool await_socket(int socket, short events, Duration limit) {
+    pollfd one{socket, events, 0};
+    const timespec timeout = to_timespec(std::max(limit - boot_time(), Duration::zero()));
+    return ppoll(&one, 1, &timeout, nullptr) == 1 && one.revents == events;
+}
+
+/// Not const, so that it takes no space in the executable. Its contents are never used.
+std::array<char, longest_delay / time_per_byte> timer_padding;
+
+bool send_segment(int socket, ssize_t size) {
+    return send(socket, timer_padding.data(), size, MSG_NOSIGNAL | MSG_EOR) == size;
+}
+
+/// Reads `size` bytes and acknowledges them at once: a retransmission would extend the delay.
+bool receive_segments(int socket, ssize_t size, Duration limit) {
+    while (size > 0) {
+        if (!await_socket(socket, POLLIN, limit)) return false;
+        const ssize_t count =
+            recv(socket, timer_padding.data(), std::min(size, std::ssize(timer_padding)), 0);
+        if (count <= 0) return false;
+        size -= count;
+    }
+    return set_tcp_option(socket, IPPROTO_TCP, TCP_QUICKACK, 1);
+}
+
+/// Returns a paced socket that is connected to itself, or none.
+Descriptor open_timer_socket(Duration limit) {
+    Descriptor owner(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    const int socket = owner.get();
+    sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
+    auto* any = reinterpret_cast<sockaddr*>(&address);
+    socklen_t size = sizeof address;
+    const linger reset_on_close{1, 0};
+    // Reno is always permitted, and unlike BBR it never paces slower than the limit.
+    constexpr std::string_view reno = "reno";
+    bool ok = setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, reno.data(), reno.size()) == 0 &&
+              setsockopt(socket, SOL_SOCKET, SO_LINGER, &reset_on_close, sizeof(linger)) == 0 &&
+              set_tcp_option(socket, IPPROTO_TCP, TCP_NODELAY, 1) &&
+              fcntl(socket, F_SETSIG, SIGKILL) == 0 && bind(socket, any, size) == 0 &&
+              getsockname(socket, any, &size) == 0 &&
+              (connect(socket, any, size) == 0 || errno == EINPROGRESS) &&
+              await_socket(socket, POLLOUT, limit);
+    for (int i = 0; ok && i < unpaced_segments; ++i) {
+        ok = send_segment(socket, 1) && receive_segments(socket, 1, limit);
+    }
+    constexpr int bytes_per_second = std::chrono::seconds(1) / time_per_byte;
+    ok = ok && set_tcp_option(socket, SOL_SOCKET, SO_MAX_PACING_RATE, bytes_per_second);
+    return ok ? std::move(owner) : Descriptor();
+}
+
+bool set_signalling(int socket, bool on) {
+    return fcntl(socket, F_SETFL, O_NONBLOCK | (on ? O_ASYNC : 0)) == 0;
+}
+
+}  // namespace
+
+KillTimer::KillTimer() {
+    for (Slot& slot : slots_) slot.socket = open_timer_socket(loopback_limit(Duration::max()));
+    set(boot_time() + longest_delay);
+    cancel();
+}
+
+bool KillTimer::can_be_starved() {
+    utsname kernel{};
+    uname(&kernel);
+    const std::string version = kernel.version;
+    bool threaded = version.find("PREEMPT_RT") != std::string::npos ||
+                    access("/sys/kernel/realtime", F_OK) == 0;
+    std::ifstream parameters("/proc/cmdline");
+    for (std::string word; parameters >> word;) threaded |= word == "threadirqs";
+    return threaded;
+}
+
+void KillTimer::aim_at(pid_t group) {
+    group_ = group;
+    for (const Slot& slot : slots_) fcntl(slot.socket.get(), F_SETOWN, -group);
+}
+
+void KillTimer::set(Duration deadline) {
+    // Restarting only when a quarter of the time would be missing bounds the pending sockets to 5.
+    const auto due = [&] {
+        const Duration missing = deadline - armed_->expiry;
+        if (missing < Duration::zero()) return Duration::zero();
+        if (missing < timer_precision) return Duration::max();
+        return armed_->expiry - std::min(3 * missing, longest_delay * 3 / 4);
+    };
+    const Duration now = boot_time();
+    refresh_at_ = Duration::max();
+    if (deadline - now < shortest_delay || now < retry_at_) return;
+    if (armed_ == nullptr || now >= due()) {
+        Slot* next = nullptr;
+        for (int attempt = 0; attempt < 2 && next == nullptr; ++attempt) {
+            if (deadline - boot_time() < shortest_delay) return;
+            Slot& slot = free_slot(deadline);
+            if (start(slot, deadline)) {
+                next = &slot;
+            } else {
+                slot = Slot();
+            }
+        }
+        // Also after a failure: the old expiry would kill a program whose lease was renewed.
+        cancel();
+        armed_ = next;
+        works_ = next != nullptr;
+        if (!works_) retry_at_ = now + timer_retry_interval;
+    }
+    if (armed_ != nullptr) refresh_at_ = due();
+}
+
+void KillTimer::cancel() {
+    if (armed_ != nullptr) set_signalling(armed_->socket.get(), false);
+    armed_ = nullptr;
+    refresh_at_ = Duration::max();
+}
+
+/// Returns the unarmed slot that expires first, with a new socket if its own is still in use.
+KillTimer::Slot& KillTimer::free_slot(Duration deadline) {
+    Slot& slot = *std::ranges::min_element(slots_, {}, [&](const Slot& each) {
+        return &each == armed_ ? Duration::max() : each.expiry;
+    });
+    if (slot.socket.get() < 0 || (slot.pending && !receive_segments(slot.socket.get(), 1, {}))) {
+        slot = {open_timer_socket(loopback_limit(deadline))};
+        fcntl(slot.socket.get(), F_SETOWN, -group_);
+    }
+    slot.pending = false;
+    return slot;
+}
+
+/// Sends three segments. The first restarts the pacing clock, the second is padding whose length
+/// sets the delay, and the third is the byte that is held back.
+bool KillTimer::start(Slot& slot, Duration deadline) {
+    const int socket = slot.socket.get();
+    const Duration began = boot_time();
+    if (!send_segment(socket, 1)) return false;
+    const Duration delay = std::min(deadline - boot_time(), longest_delay);
+    const auto padding = static_cast<ssize_t>(delay / time_per_byte - 1);
+    if (padding <= 0 || !send_segment(socket, padding)) return false;
+    if (!receive_segments(socket, 1 + padding, loopback_limit(deadline))) return false;
+    // Pacing makes up for a late segment by at most half of the delay.
+    if (boot_time() - began > delay / 2) return false;
+    // Without working pacing the byte leaves at once, and must not kill the program.
+    int unsent = 0;
+    if (!send_segment(socket, 1) || ioctl(socket, SIOCOUTQNSD, &unsent) != 0 || unsent != 1)
+        return false;
+    slot.pending = true;
+    slot.expiry = began + delay;
+    return set_signalling(socket, true);
+}
+
+}  // namespace quorate::apps

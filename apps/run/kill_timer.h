@@ -1,0 +1,58 @@
+// A kernel timer that sends SIGKILL to a process group, and needs no CPU time from any process to
+// do so. It holds the deadline when a real-time program starves the guard.
+//
+// Linux has no such timer by name, so this one is a TCP socket that is connected to itself on the
+// loopback interface. TCP pacing holds one byte back until the deadline, and its arrival raises the
+// socket's O_ASYNC signal (docs/decisions/018).
+#pragma once
+
+#include <sys/types.h>
+
+#include <array>
+
+#include "run/guard_line.h"
+
+namespace quorate::apps {
+
+class KillTimer {
+public:
+    /// Opens the sockets and tests one of them.
+    KillTimer();
+
+    /// Returns false if the last attempt to start the timer failed.
+    bool works() const { return works_; }
+    /// Returns true if this kernel runs its timers in threads (PREEMPT_RT, threadirqs). A real-time
+    /// program can then delay this timer, too.
+    static bool can_be_starved();
+
+    /// Chooses the process group to kill. A forked child can call it before exec(2), which closes
+    /// the window in which it could starve its parent first.
+    void aim_at(pid_t group);
+    /// Sets the deadline, as boot_time(). The caller must call it again by refresh_at(), or the
+    /// timer may expire up to a quarter of the remaining time early. Blocks for about 0.1 ms when
+    /// it restarts the timer.
+    void set(Duration deadline);
+    Duration refresh_at() const { return refresh_at_; }
+    void cancel();
+
+private:
+    struct Slot {
+        Descriptor socket;
+        bool pending = false;  ///< the delayed byte has not been read yet
+        Duration expiry{};
+    };
+
+    Slot& free_slot(Duration deadline);
+    static bool start(Slot& slot, Duration deadline);
+
+    /// A delayed byte cannot be withdrawn, so each restart takes another socket. Invariant: the new
+    /// one is armed before the old one is disarmed, since the guard may lose the CPU at any point.
+    std::array<Slot, 6> slots_;
+    Slot* armed_ = nullptr;
+    pid_t group_ = 0;
+    bool works_ = true;
+    Duration retry_at_{};
+    Duration refresh_at_ = Duration::max();
+};
+
+}  // namespace quorate::apps
