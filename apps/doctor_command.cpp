@@ -8,6 +8,7 @@
 #include "manual.h"
 #include "member_options.h"
 #include "option_words.h"
+#include "run/guard_checks.h"
 #include "subcommand.h"
 
 namespace quorate::apps {
@@ -47,7 +48,9 @@ public:
             return examined_of(each.first) == examined_of(options.member);
         });
         if (same != done_.end()) return same->second;
-        return done_.emplace_back(options.member, examine(options)).second;
+        std::vector<Finding> findings = examine(options);
+        for (Finding& finding : examine_guard()) findings.push_back(std::move(finding));
+        return done_.emplace_back(options.member, std::move(findings)).second;
     }
 
 private:
