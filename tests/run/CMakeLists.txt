@@ -1,0 +1,17 @@
+# What `quorate run` does to its program. Tests that need root are skipped without it.
+# No sanitizer for the program: it reports its own process attributes, and runs with file capabilities.
+add_executable(run_subject subject.cpp)
+target_link_libraries(run_subject PRIVATE ${CMAKE_DL_LIBS})
+
+add_library(test_run INTERFACE)
+target_link_libraries(test_run INTERFACE test_process)
+target_compile_definitions(test_run INTERFACE RUN_SUBJECT="$<TARGET_FILE:run_subject>"
+                                              RUN_UNIT="${PROJECT_SOURCE_DIR}/packaging/quorate-run@.service")
+
+quorate_test(run_program SOURCES inheritance_test.cpp lifecycle_test.cpp watchdog_test.cpp LINK test_run LABELS blackbox)
+# These occupy a core at a real-time priority.
+quorate_test(run_deadline SOURCES deadline_test.cpp LINK test_run LABELS blackbox SERIAL)
+quorate_test(run_connections SOURCES connections_test.cpp LINK test_run quorate_hosts LABELS netns.slow)
+foreach(test run_program run_deadline run_connections)
+  add_dependencies(${test} quorate_cli run_subject)
+endforeach()

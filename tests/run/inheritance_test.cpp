@@ -1,0 +1,61 @@
+// The program and the hooks get the process attributes that they would have without `quorate run`.
+#include "shell.h"
+
+namespace quorate::blackbox {
+namespace {
+
+/// Returns the first report of `$subject attributes`.
+std::string attributes_from(const std::string& command) {
+    Process process(shell(command));
+    EXPECT_TRUE(process.await_error("\n>\n")) << command;
+    process.send_signal(SIGTERM);
+    const std::string all = process.errors();
+    const std::size_t begin = std::min(all.find("<\n"), all.size());
+    return all.substr(begin, all.find("\n>\n") - begin);
+}
+
+/// `prefix` ends with a command that executes its arguments.
+void expect_inherited(const std::string& prefix, const std::string& options = "") {
+    const std::string run = prefix + " $quorate run $alone " + options;
+    EXPECT_EQ(attributes_from(run + " -- $subject attributes"),
+              attributes_from(prefix + " $subject attributes"));
+    const std::string in_shell = attributes_from(prefix + " sh -c '$subject attributes'");
+    EXPECT_EQ(attributes_from(run + " --on-active '$subject attributes' -- true"), in_shell);
+    EXPECT_EQ(attributes_from(run + " --on-standby '$subject attributes' -- true"), in_shell);
+}
+
+TEST(RunInheritance, KeepsUnprivilegedAttributes) {
+    expect_inherited(
+        "cd /usr; umask 027; ulimit -Sn 500; echo 300 >/proc/$$/oom_score_adj; "
+        "echo 123456 >/proc/$$/timerslack_ns; exec 7</dev/null; "
+        "exec nice -n 3 chrt -b 0 ionice -c 2 -n 6 taskset -c " +
+        std::to_string(sched_getcpu()) +
+        " env --ignore-signal=PIPE,CHLD,TTOU,HUP --block-signal=USR2,INT");
+}
+
+TEST(RunInheritance, KeepsRealTimeSchedulingAndNegativeNice) {
+    if (!succeeds("chrt -f 50 true")) GTEST_SKIP() << "needs CAP_SYS_NICE";
+    expect_inherited("exec chrt -f 50");
+    expect_inherited("exec nice -n -10");
+}
+
+TEST(RunInheritance, KeepsPriorityThatCannotBeRegained) {
+    const std::string prefix = "exec chrt -r 50 " + without_capabilities;
+    if (!succeeds(prefix + "true")) GTEST_SKIP() << "needs root";
+    expect_inherited(prefix);
+}
+
+TEST(RunInheritance, DoesNotPassOnTheMembersOwnPriority) {
+    if (!succeeds("chrt -f 50 true")) GTEST_SKIP() << "needs CAP_SYS_NICE";
+    expect_inherited("exec nice -n -5", "--rt-priority 20");
+}
+
+TEST(RunInheritance, PassesSocketActivationOn) {
+    EXPECT_NE(attributes_from("exec 3</dev/null; export LISTEN_FDS=1 LISTEN_PID=$$; "
+                              "exec $quorate run $alone -- $subject attributes")
+                  .find("socket-activated"),
+              std::string::npos);
+}
+
+}  // namespace
+}  // namespace quorate::blackbox

@@ -1,0 +1,67 @@
+// Starts `quorate run` from shell command lines, as a user would.
+#pragma once
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <thread>
+
+#include "process.h"
+
+namespace quorate::blackbox {
+
+/// `$quorate` and `$subject` name the two executables, also in nested shells. `$alone` holds the
+/// options of a group of one, with a lease that is long enough for a busy machine.
+inline Process::Program shell(const std::string& command) {
+    return {"/usr/bin/env",
+            {std::string("quorate=") + QUORATE_EXECUTABLE, std::string("subject=") + RUN_SUBJECT,
+             std::string("alone=--group test.A --size 1 --beacon off --json --election-min-ms 600 "
+                         "--election-max-ms 700 --peer-timeout-ms 4000"),
+             "sh", "-c", command}};
+}
+
+inline bool succeeds(const std::string& command) {
+    return Process(shell(command)).await_exit() == 0;
+}
+
+/// A prefix for a command that root runs as an ordinary user would, but with access to its files.
+inline const std::string without_capabilities =
+    "setpriv --securebits +noroot --inh-caps -all --ambient-caps -all ";
+
+/// Returns the next `program` event with that state, or null.
+inline Json program_event(Process& run, const std::string& state, Duration limit = patience) {
+    return run.await(
+        [&](const Json& json) { return json["event"] == "program" && json["state"] == state; },
+        limit);
+}
+
+/// Returns false if `condition` does not come true in time.
+inline bool eventually(const std::function<bool()>& condition) {
+    const auto deadline = std::chrono::steady_clock::now() + patience;
+    while (!condition()) {
+        if (std::chrono::steady_clock::now() > deadline) return false;
+        std::this_thread::sleep_for(Duration(5));
+    }
+    return true;
+}
+
+inline std::string contents_of(const std::string& file) {
+    std::string all;
+    std::getline(std::ifstream(file), all, '\0');
+    return all;
+}
+
+/// A temporary directory.
+struct Scratch {
+    Scratch() { std::filesystem::create_directory(path); }
+    ~Scratch() {
+        std::error_code ignored;
+        std::filesystem::remove_all(path, ignored);
+    }
+    const std::string path = testing::TempDir() + "quorate-scratch-" + std::to_string(getpid());
+};
+
+}  // namespace quorate::blackbox

@@ -1,0 +1,107 @@
+// --alive-within: which processes may feed the watchdog, and the messages of sd_notify(3).
+#include "shell.h"
+
+namespace quorate::blackbox {
+namespace {
+
+/// A bash script under a watchdog of 400 ms. `$member` starts a member of another group.
+class Watched {
+public:
+    explicit Watched(const std::string& script, const std::string& prefix = "")
+        : run(shell(
+              "export member=\"$quorate member --group other.A --size 1 --beacon off\"; exec " +
+              prefix + "$quorate run $alone --alive-within 400 --start-within 10000 -- bash -c '" +
+              script + "'")) {
+        EXPECT_FALSE(program_event(run, "active").is_null());
+    }
+    bool is_killed() {
+        return program_event(run, "ended", Duration(8000))["signal"] == SIGKILL &&
+               run.await_error("WATCHDOG=1");
+    }
+    bool stays_alive() { return program_event(run, "ended", Duration(2500)).is_null(); }
+
+    Process run;
+};
+
+const std::string feeds_then_hangs =
+    "exec $subject notify 200 WATCHDOG=1 100 WATCHDOG=1 100 WATCHDOG=1 60000";
+
+TEST(RunWatchdog, KillsHungControllerWithMemberAsCoprocess) {
+    EXPECT_TRUE(Watched("exec 8> >($member); " + feeds_then_hangs).is_killed());
+}
+
+TEST(RunWatchdog, KillsControllerThatHangsRightAfterStartingItsCoprocess) {
+    EXPECT_TRUE(Watched("$subject notify READY=1; coproc $member; sleep 60; exit").is_killed());
+}
+
+TEST(RunWatchdog, KillsHungControllerThatIsPipedIntoMember) {
+    EXPECT_TRUE(Watched("(" + feeds_then_hangs + ") | $member").is_killed());
+}
+
+TEST(RunWatchdog, KillsHungControllerWhoseChildUsesLibsystemd) {
+    if (succeeds("$subject daemon; [ $? = 77 ]")) GTEST_SKIP() << "needs libsystemd";
+    EXPECT_TRUE(Watched("$subject daemon & " + feeds_then_hangs).is_killed());
+}
+
+TEST(RunWatchdog, AcceptsSystemdNotifyFromScriptUntilItHangs) {
+    if (!succeeds("command -v systemd-notify")) GTEST_SKIP() << "needs systemd-notify";
+    // Only with privileges does systemd-notify send under its parent's process id.
+    for (const std::string& prefix : {std::string(), without_capabilities}) {
+        if (!succeeds(prefix + "true")) continue;
+        Watched script(
+            "$member --hold & for i in {1..20}; do systemd-notify WATCHDOG=1; sleep 0.05; done; "
+            "echo hangs; wait",
+            prefix);
+        EXPECT_TRUE(script.is_killed());
+        EXPECT_TRUE(script.run.await_error("hangs", Duration(1)));
+    }
+}
+
+TEST(RunWatchdog, AcceptsMemberUnderWrapperWithoutExec) {
+    for (const char* wrapper : {"$member --hold; exit", "sleep 60 | $member; exit"}) {
+        Watched script(std::string("$subject notify READY=1 EXTEND_TIMEOUT_USEC=2000000; ") +
+                       wrapper);
+        EXPECT_TRUE(script.stays_alive()) << wrapper;
+    }
+}
+
+TEST(RunWatchdog, AcceptsLibsystemdProgramUnderWrapperThatFedDuringSetup) {
+    if (succeeds("$subject daemon; [ $? = 77 ]") || !succeeds("command -v systemd-notify"))
+        GTEST_SKIP() << "needs libsystemd and systemd-notify";
+    EXPECT_TRUE(Watched("systemd-notify WATCHDOG=1; $subject daemon; exit").stays_alive());
+}
+
+TEST(RunWatchdog, FollowsNewIntervalAndExtension) {
+    for (const std::string message : {"WATCHDOG_USEC=1500000", "EXTEND_TIMEOUT_USEC=1500000"}) {
+        Watched script("$subject notify READY=1 " + message + " 800; echo survived; sleep 60");
+        EXPECT_TRUE(script.is_killed()) << message;
+        EXPECT_TRUE(script.run.await_error("survived", Duration(1))) << message;
+    }
+}
+
+TEST(RunWatchdog, IsDisabledByZeroOrInfiniteIntervalButStillTriggered) {
+    for (const std::string interval : {"0", "18446744073709551615"}) {
+        Watched script("$subject notify READY=1 WATCHDOG_USEC=" + interval +
+                       " 800; echo survived; $subject notify WATCHDOG=trigger WATCHDOG=1 60000");
+        EXPECT_TRUE(script.is_killed()) << interval;
+        EXPECT_TRUE(script.run.await_error("survived", Duration(1))) << interval;
+    }
+}
+
+TEST(RunWatchdog, IgnoresInvalidTimes) {
+    EXPECT_TRUE(Watched("$subject notify READY=1 WATCHDOG_USEC= WATCHDOG_USEC=-1 WATCHDOG_USEC=0s "
+                        "EXTEND_TIMEOUT_USEC=99999999999999999999 60000")
+                    .is_killed());
+}
+
+TEST(RunWatchdog, ExtendsPlannedStop) {
+    Watched script(
+        "stop() { $subject notify EXTEND_TIMEOUT_USEC=10000000 1300; exit 7; }; trap stop TERM; "
+        "sleep 60 & echo ready; wait");
+    ASSERT_TRUE(script.run.await_error("ready"));
+    script.run.send_signal(SIGTERM);
+    EXPECT_EQ(program_event(script.run, "ended")["status"], 7);
+}
+
+}  // namespace
+}  // namespace quorate::blackbox
