@@ -93,16 +93,16 @@ void Sizes::consider_greater(const wire::HelloReply& reply) {
 }
 
 void Sizes::consider_former(MemberId from, const wire::HelloReply& reply) {
-    const std::uint32_t size = reply.spec.size;
+    const wire::Standing& theirs = reply.standing;
+    // While its group grows, a leader admits only newcomers that have the new size.
+    const std::uint32_t size = std::max(reply.spec.size, theirs.other_size);
     if (group_.raft || size == context_.options.spec.size) return;
     if (size != former_ && size != configured_) return;
-    const wire::Standing& theirs = reply.standing;
     if (!theirs.quorum || !theirs.lease || theirs.leader != from) return;
-    if (theirs.other_size == context_.options.spec.size) return;  // it is being agreed on there
     context_.set_size(size);
     former_.reset();
     context_.status_changed();
-    context_.story("returns to size " + std::to_string(size) + ", which the leader uses");
+    context_.story("returns to size " + std::to_string(size) + ", which the leader requires");
 }
 
 }  // namespace quorate::group

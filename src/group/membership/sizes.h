@@ -50,7 +50,7 @@ public:
     /// Another that is outside went with a greater size, and this member has the former one of it:
     /// so that they don't wait for each other for ever, it takes the greater one as well.
     void consider_greater(const wire::HelloReply& reply);
-    /// Returns to a size that this member had before, if a leader uses that size under a lease:
+    /// Returns to a size that this member had before, if a leader under a lease requires it:
     /// the size before a growth that was never agreed, or the configured size that the data
     /// directory of an abandoned incarnation has overridden.
     void consider_former(MemberId from, const wire::HelloReply& reply);

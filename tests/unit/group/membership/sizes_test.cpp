@@ -69,6 +69,17 @@ TEST(Sizes, ReturnsToTheConfiguredSizeAfterAbandoningAStoredIncarnation) {
     }
 }
 
+TEST(Sizes, ReturnsToTheConfiguredSizeWhileTheGroupGrowsToIt) {
+    Outside here;
+    here.sizes.came_back(2);
+    here.answer.standing.quorum = here.answer.standing.lease = true;
+    here.answer.standing.leader = consensus::member(2);
+    here.answer.spec.size = 2;
+    here.answer.standing.other_size = 3;
+    here.sizes.consider_former(consensus::member(2), here.answer);
+    EXPECT_EQ(here.size(), 3u);
+}
+
 TEST(Sizes, InsideTheAgreedOneHolds) {
     Outside here;
     here.context.options.spec.size = 5;
