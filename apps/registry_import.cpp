@@ -20,7 +20,7 @@ namespace {
 
 struct ImportedNode {
     std::string path;
-    std::optional<std::string> data;  ///< nothing: the node keeps its data, or is created empty
+    std::optional<std::string> data;  ///< if absent, an existing node keeps its data
 };
 
 /// A full registry's export: it is longer than its data, which may be written in base64.
@@ -101,11 +101,6 @@ private:
     Result<> read_all() {
         TextLines lines(std::cin, longest_node_line);
         std::string line;
-        struct Definition {
-            std::size_t line;
-            std::size_t index;  ///< in `nodes_`
-        };
-        std::map<std::string, Definition> with_data;  // by path
         for (std::size_t number = 1; lines.next(line); ++number) {
             if (lines.bytes_read() > most_bytes_read) {
                 return Error{ErrorCode::bad_argument, "standard input is longer than 16 GiB"};
@@ -117,15 +112,6 @@ private:
             }
             auto node = parse_node(line);
             if (!node) return Error{node.error().code, where + ": " + node.error().message};
-            if (node->data) {
-                const auto [first, is_new] =
-                    with_data.emplace(node->path, Definition{number, nodes_.size()});
-                if (!is_new && nodes_[first->second.index].data != node->data) {
-                    return Error{ErrorCode::bad_argument,
-                                 where + ": " + node->path + " has different data in line " +
-                                     std::to_string(first->second.line) + ": keep one of them"};
-                }
-            }
             nodes_.push_back(std::move(*node));
         }
         if (std::ferror(stdin) != 0) {

@@ -34,7 +34,6 @@ TEST_F(RegistryImportInput, NamesTheCauseOfABadLineAndChangesNothing) {
         {"{\"path\":\"/k\",\"data\":\"caf\xE9\"}", "Latin-1"},
         {R"({"path":"/k","data":"new","data":""})", R"(duplicate key "data")"},
         {R"({"path":"/k","data":{"base64":"AA==","base64":""}})", R"(duplicate key "base64")"},
-        {R"({"path":"/first","data":"2"})", "different data in line 1"},
         {R"({"data":"new"})", R"("path" is missing)"},
         {R"({"path":1})", R"("path" must be a string)"},
         {R"({"path":"k"})", "begins with /"},
@@ -59,6 +58,13 @@ TEST_F(RegistryImportInput, KeepsTheDataOfANodeWhoseLineHasNone) {
     EXPECT_EQ(registry({"tree"}).output, "/\n/k  old\n/new\n");
     EXPECT_EQ(registry({"import"}, R"({"path":"/k","data":""})").status, 0);
     EXPECT_EQ(registry({"tree"}).output, "/\n/k\n/new\n");
+}
+
+TEST_F(RegistryImportInput, UsesTheLastLineOfARepeatedPath) {
+    const std::string defaults = R"({"path":"/k","data":"default"})";
+    const std::string overrides = R"({"path":"/k","data":"site"})";
+    EXPECT_EQ(registry({"import"}, defaults + '\n' + overrides).status, 0);
+    EXPECT_EQ(registry({"get", "/k"}).output, "site\n");
 }
 
 TEST_F(RegistryImportInput, AcceptsRepeatedExportsAndTheOutputOfTree) {
