@@ -134,6 +134,14 @@ std::string host_for_clients(const std::string& host) {
     return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
 }
 
+/// An empty value is refused: with the default, the server could open a plaintext port unasked.
+void take_port(ZooSettings& settings, const std::string& name, std::uint16_t& port) {
+    if (settings.has(name) && settings.rest().at(name).empty()) {
+        settings.refuse(name, "is empty: give it a port number, or remove the line");
+    }
+    settings.take(name, port);
+}
+
 /// It may stand in the server's own line as well.
 void take_client_port(ZooSettings& settings, ZooConfig& config) {
     const auto found = config.ensemble.servers.find(config.id);
@@ -142,7 +150,7 @@ void take_client_port(ZooSettings& settings, ZooConfig& config) {
     ServeOptions& serve = config.serve;
     serve.tls.alone = !settings.has("clientPort") && own.client_port == 0;
     if (own.client_port != 0) serve.port = own.client_port;
-    settings.take("clientPort", serve.port);
+    take_port(settings, "clientPort", serve.port);
     const std::string other =
         "differs from server." + std::to_string(config.id) + ": keep one of both";
     if (own.client_port != 0 && serve.port != own.client_port) settings.refuse("clientPort", other);
@@ -162,7 +170,7 @@ std::string take_password(ZooSettings& settings, const std::string& store) {
 
 void take_tls(ZooSettings& settings, ServeTls& tls) {
     using Certificates = ServeTls::Certificates;
-    settings.take("secureClientPort", tls.port);
+    take_port(settings, "secureClientPort", tls.port);
     tls.host = host_for_clients(settings.take("secureClientPortAddress"));
     if (tls.port == 0) return;
     tls.key_file = settings.take("ssl.keyStore.location");

@@ -86,8 +86,9 @@ constexpr std::array unobeyed_settings = std::to_array<Unobeyed>({
     {"ssl.ciphersuites", never_harmless, "OpenSSL's own configuration chooses the ciphers here"},
 });
 
-/// The obeyed settings that define the ensemble, its data, its addresses and who may connect. A
-/// name that ends with a point is a prefix.
+/// The obeyed settings that define the ensemble, its data or its addresses, or that restrict
+/// access. A name that ends with a dot is a prefix. Settings that only grant access, such as
+/// skipACL, are not listed: ignoring a near miss of one is safe.
 constexpr std::array critical_settings = std::to_array<std::string_view>({
     "server.",
     "dynamicConfigFile",
@@ -105,8 +106,6 @@ constexpr std::array critical_settings = std::to_array<std::string_view>({
     "ssl.trustStore.password",
     "ssl.trustStore.passwordPath",
     "ssl.clientAuth",
-    "DigestAuthenticationProvider.superDigest",
-    "skipACL",
     "enforce.auth.enabled",
     "enforce.auth.schemes",
 });
@@ -171,6 +170,17 @@ bool is_exact_setting(const std::string& name) {
            std::ranges::find(critical_settings, name) != critical_settings.end();
 }
 
+/// Returns why `name` is not recognized as the setting `intended`.
+std::string explain_near_miss(const std::string& name, std::string_view intended) {
+    if (std::ranges::any_of(name, [](unsigned char c) { return c >= 0x80; })) {
+        return " (it has a non-ASCII character, which may be invisible)";
+    }
+    if (name.starts_with("zookeeper.")) return " (omit the prefix \"zookeeper.\" in this file)";
+    const bool differs_in_case =
+        in_lower_case(name).starts_with(in_lower_case(intended)) && !name.starts_with(intended);
+    return differs_in_case ? " (names are case-sensitive)" : "";
+}
+
 }  // namespace
 
 void refuse_misspelled_settings(ZooSettings& settings) {
@@ -184,13 +194,9 @@ void refuse_misspelled_settings(ZooSettings& settings) {
             intended = "server.";
         }
         if (intended.empty() || is_without_effect(settings, intended, value)) continue;
-        const bool is_ascii = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; });
         settings.refuse(quoted(without_controls(name)),
-                        std::string("is not a setting (") +
-                            (is_ascii ? "names must match exactly, including their case"
-                                      : "it has a non-ASCII character, which may be invisible") +
-                            "); did you mean " + std::string(intended) +
-                            (intended.ends_with('.') ? "N?" : "?"));
+                        "is not a setting" + explain_near_miss(name, intended) + "; did you mean " +
+                            std::string(intended) + (intended.ends_with('.') ? "N?" : "?"));
     }
     for (const std::string& name : settings.overridden()) {
         if (!name.starts_with("server.")) continue;

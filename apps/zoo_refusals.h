@@ -10,9 +10,9 @@ namespace quorate::apps {
 /// `serves_tls`: without it, settings of TLS concern nobody.
 void refuse_what_cannot_be_obeyed(ZooSettings& settings, bool serves_tls);
 
-/// Refuses a name that is a near miss of a setting that defines the ensemble, its data, its
-/// addresses or who may connect, unless that setting would have no effect. Also refuses a server
-/// that is defined twice. Call it before any setting is taken.
+/// Refuses a name that is a near miss of a setting that defines the ensemble, its data or its
+/// addresses, or that restricts access, unless that setting would have no effect. Also refuses a
+/// server that is defined twice. Call it before any setting is taken.
 void refuse_misspelled_settings(ZooSettings& settings);
 
 }  // namespace quorate::apps

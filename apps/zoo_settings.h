@@ -48,9 +48,8 @@ public:
     // These leave `into` as it is where the setting isn't there.
     template <class Number>
     void take(std::string_view name, Number& into) {
-        if (!has(name)) return;
         const std::string text = take(name);
-        if (text.empty()) return refuse(name, "is empty: give it a number, or remove the line");
+        if (text.empty()) return;
         // Apache's own documents give jute.maxbuffer so.
         const bool is_hex = text.starts_with("0x");
         const char* const last = text.data() + text.size();

@@ -49,7 +49,6 @@ TEST_F(ZooConfigInput, RefusesNearMissesOfCriticalSettings) {
         {"client_port=2182", "clientPort"},
         {"clientPortAdress=127.0.0.1", "clientPortAddress"},
         {"SecureClientPort=2281", "secureClientPort"},
-        {"zookeeper.skipACL=yes", "skipACL"},
         {"enforce.auth.enable=true", "enforce.auth.enabled"},
         {"sslquorum=true", "sslQuorum"},
         {"Group.1=1:2", "group.N"},
@@ -59,6 +58,9 @@ TEST_F(ZooConfigInput, RefusesNearMissesOfCriticalSettings) {
         EXPECT_TRUE(fails_with(read(line), "did you mean " + meant + '?')) << line;
     }
     EXPECT_TRUE(fails_with(parse_zoo_config("datadir=/d", ""), "did you mean dataDir?"));
+    EXPECT_TRUE(fails_with(read("Server.1=a:1:2"), "case-sensitive"));
+    EXPECT_TRUE(fails_with(read("zookeeper.clientPort=2182"), "omit the prefix"));
+    EXPECT_TRUE(fails_with(read("sever.1=a:1:2"), "is not a setting; did you mean"));
 }
 
 TEST_F(ZooConfigInput, AcceptsApachesOtherSettingsAndNearMissesWithoutEffect) {
@@ -72,6 +74,22 @@ TEST_F(ZooConfigInput, AcceptsApachesOtherSettingsAndNearMissesWithoutEffect) {
         const auto config = read(line);
         EXPECT_TRUE(config) << config.error().message;
     }
+}
+
+TEST_F(ZooConfigInput, OnlyWarnsOfNearMissesThatWouldGrantAccess) {
+    const auto config =
+        read("zookeeper.skipACL=yes\nzookeeper.DigestAuthenticationProvider.superDigest=super:x");
+    ASSERT_TRUE(config) << config.error().message;
+    EXPECT_FALSE(config->serve.skips_access_lists);
+    EXPECT_EQ(config->serve.super_digest, "");
+    EXPECT_EQ(config->unknown.size(), 2U);
+}
+
+TEST_F(ZooConfigInput, UsesTheDefaultForAnEmptyLimit) {
+    const auto config = read("maxClientCnxns=\njute.maxbuffer=\nminSessionTimeout=");
+    ASSERT_TRUE(config) << config.error().message;
+    EXPECT_EQ(config->serve.most_per_address, read("")->serve.most_per_address);
+    EXPECT_EQ(config->serve.most_request_bytes, read("")->serve.most_request_bytes);
 }
 
 TEST_F(ZooConfigInput, RefusesConflictingServersAndReportsOtherDuplicates) {
