@@ -145,15 +145,19 @@ void Observation::log_drops() {
     }
 }
 
-/// A member that has not joined sends Hellos to all members, so followers know of it too.
+/// A member that has not joined sends Hellos to all members, so followers know of it too. The
+/// strings are reused, because a spare member may wait for as long as the group runs.
 void Observation::list_newcomers(std::vector<std::string>& names) const {
-    names.clear();
+    // Without a roster, every established member would look like a newcomer.
+    if (!group_.raft) return names.clear();
     const Nanos heard_since = context_.now() - 2 * context_.timing().election_max;
+    std::size_t count = 0;
     for (const auto& [id, peer] : peers_.all()) {
-        if (!peer.dead && peer.heard_at >= heard_since && !group_.has(id)) {
-            names.push_back(peer.intro.name);
-        }
+        if (peer.dead || peer.heard_at < heard_since || group_.has(id)) continue;
+        if (count == names.size()) names.emplace_back();
+        names[count++] = peer.intro.name;
     }
+    names.resize(count);
 }
 
 void Observation::publish_metrics() {
