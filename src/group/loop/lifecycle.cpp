@@ -212,6 +212,8 @@ void GroupLoop::Impl::become_another() {
     links_.begin_anew();
     messages_.begin_anew();
     detection_.forget_all();
+    // The group may continue from backups, whose runs are lower than those seen so far.
+    if (context_.run == 0) peers_.forget_runs();
 }
 
 /// Before a word goes out by which others may have leadership, or its locks.
@@ -239,10 +241,7 @@ bool GroupLoop::Impl::is_overruled() {
 /// The group goes on without what this member holds to be agreed. Nobody goes on from a disk in a
 /// volatile group, so that comes about in durable ones alone.
 void GroupLoop::Impl::give_way_to(MemberId leader) {
-    if (context_.run == 0) {
-        peers_.forget_runs();
-        return give_up("its leader contradicts what was agreed");
-    }
+    if (context_.run == 0) return give_up("its leader contradicts what was agreed");
     refuse(
         "what its data directory holds as agreed contradicts the group: directories were put back "
         "from copies of an earlier day, this one or those of the others. Run `quorate repair` on "
