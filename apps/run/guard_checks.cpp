@@ -36,9 +36,10 @@ Finding examine_deadline(int guard_priority, int program_priority, const KillTim
                 guard + ", and a kernel timer kills a program that starves it", "", ""};
     }
     const std::string what =
-        guard + (timer.works()
-                     ? ", and a real-time program can delay this kernel's timers"
-                     : ", and its kernel timer does not work (it needs TCP on 127.0.0.1)");
+        guard +
+        (timer.works()
+             ? ", and a real-time program can delay this kernel's timers"
+             : ", and its kernel timer does not work (it needs Linux 5, and TCP on 127.0.0.1)");
     const bool is_top = guard_priority == top_priority;
     if (is_top && program_priority < top_priority) {
         return {"guard", Verdict::ok, what + ": keep the program below priority 99", "", ""};

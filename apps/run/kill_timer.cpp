@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <fstream>
 #include <string_view>
 
@@ -17,10 +18,17 @@ namespace quorate::apps {
 
 namespace {
 
-/// The pacing rate: each byte sent delays the next segment by this time.
-constexpr Duration time_per_byte = std::chrono::microseconds(100);
-/// The padding for this delay must fit into one segment. A later deadline takes several restarts.
-constexpr Duration longest_delay = std::chrono::seconds(2);
+constexpr Duration one_second = std::chrono::seconds(1);
+/// The pacing rate in bytes per second. A long delay takes a lower rate, because its padding must
+/// fit into one segment.
+constexpr int usual_pacing_rate = 10'000;
+constexpr int longest_padding = 20'000;
+/// TCP's probe timer sends the held byte after the maximum retransmission timeout at the latest. A
+/// sysctl can lower that to 1 s, which TCP_RTO_MAX_MS (Linux 6.15) overrides for one socket.
+constexpr int tcp_rto_max_ms = 44;
+constexpr int default_rto_max_ms = 120'000;
+/// A later deadline takes several restarts.
+constexpr Duration longest_delay = std::chrono::seconds(100);
 /// A shorter delay, or a smaller change of the deadline, is not worth a restart.
 constexpr Duration shortest_delay = std::chrono::milliseconds(2);
 constexpr Duration timer_precision = std::chrono::microseconds(500);
@@ -46,7 +54,7 @@ bool await_socket(int socket, short events, Duration limit) {
 }
 
 /// Not const, so that it takes no space in the executable. Its contents are never used.
-std::array<char, longest_delay / time_per_byte> timer_padding;
+std::array<char, longest_padding> timer_padding;
 
 bool send_segment(int socket, ssize_t size) {
     return send(socket, timer_padding.data(), size, MSG_NOSIGNAL | MSG_EOR) == size;
@@ -64,14 +72,27 @@ bool receive_segments(int socket, ssize_t size, Duration limit) {
     return set_tcp_option(socket, IPPROTO_TCP, TCP_QUICKACK, 1);
 }
 
+/// Older kernels run TCP's probe timer regardless of pacing, and would send the byte after 200 ms.
+bool kernel_holds_paced_data() {
+    utsname kernel{};
+    uname(&kernel);
+    return std::strtol(kernel.release, nullptr, 10) >= 5;
+}
+
+bool set_pacing_rate(int socket, int bytes_per_second) {
+    return set_tcp_option(socket, SOL_SOCKET, SO_MAX_PACING_RATE, bytes_per_second);
+}
+
 /// Returns a paced socket that is connected to itself, or none.
 Descriptor open_timer_socket(Duration limit) {
+    if (!kernel_holds_paced_data()) return Descriptor();
     Descriptor owner(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     const int socket = owner.get();
     sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
     auto* any = reinterpret_cast<sockaddr*>(&address);
     socklen_t size = sizeof address;
     const linger reset_on_close{1, 0};
+    set_tcp_option(socket, IPPROTO_TCP, tcp_rto_max_ms, default_rto_max_ms);
     // Reno is always permitted, and unlike BBR it never paces slower than the limit.
     constexpr std::string_view reno = "reno";
     bool ok = setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, reno.data(), reno.size()) == 0 &&
@@ -84,9 +105,7 @@ Descriptor open_timer_socket(Duration limit) {
     for (int i = 0; ok && i < unpaced_segments; ++i) {
         ok = send_segment(socket, 1) && receive_segments(socket, 1, limit);
     }
-    constexpr int bytes_per_second = std::chrono::seconds(1) / time_per_byte;
-    ok = ok && set_tcp_option(socket, SOL_SOCKET, SO_MAX_PACING_RATE, bytes_per_second);
-    return ok ? std::move(owner) : Descriptor();
+    return ok && set_pacing_rate(socket, usual_pacing_rate) ? std::move(owner) : Descriptor();
 }
 
 bool set_signalling(int socket, bool on) {
@@ -97,7 +116,7 @@ bool set_signalling(int socket, bool on) {
 
 KillTimer::KillTimer() {
     for (Slot& slot : slots_) slot.socket = open_timer_socket(loopback_limit(Duration::max()));
-    set(boot_time() + longest_delay);
+    set(boot_time() + one_second);
     cancel();
 }
 
@@ -174,9 +193,14 @@ bool KillTimer::start(Slot& slot, Duration deadline) {
     const Duration began = boot_time();
     if (!send_segment(socket, 1)) return false;
     const Duration delay = std::min(deadline - boot_time(), longest_delay);
-    const auto padding = static_cast<ssize_t>(delay / time_per_byte - 1);
-    if (padding <= 0 || !send_segment(socket, padding)) return false;
+    if (delay <= Duration::zero()) return false;
+    const auto rate = static_cast<int>(
+        std::min<std::int64_t>(usual_pacing_rate, longest_padding * one_second / delay));
+    const auto padding = static_cast<ssize_t>(delay * rate / one_second - 1);
+    if (padding <= 0 || !set_pacing_rate(socket, rate) || !send_segment(socket, padding))
+        return false;
     if (!receive_segments(socket, 1 + padding, loopback_limit(deadline))) return false;
+    if (!set_pacing_rate(socket, usual_pacing_rate)) return false;  // the delay is fixed by now
     // Pacing makes up for a late segment by at most half of the delay.
     if (boot_time() - began > delay / 2) return false;
     // Without working pacing the byte leaves at once, and must not kill the program.

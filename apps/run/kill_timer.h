@@ -25,8 +25,8 @@ public:
     /// program can then delay this timer, too.
     static bool can_be_starved();
 
-    /// Chooses the process group to kill. A forked child can call it before exec(2), which closes
-    /// the window in which it could starve its parent first.
+    /// Chooses the process group to kill; 0: none. A forked child can call it before exec(2), which
+    /// closes the window in which it could starve its parent first.
     void aim_at(pid_t group);
     /// Sets the deadline, as boot_time(). The caller must call it again by refresh_at(), or the
     /// timer may expire up to a quarter of the remaining time early. Blocks for about 0.1 ms when

@@ -14,12 +14,15 @@
 namespace quorate::blackbox {
 
 /// `$quorate` and `$subject` name the two executables, also in nested shells. `$alone` holds the
-/// options of a group of one, with a lease that is long enough for a busy machine.
+/// options of a group of one, with a lease that is long enough for a busy machine. `$long_lease` is
+/// the same with a lease of 6 s.
 inline Process::Program shell(const std::string& command) {
     return {"/usr/bin/env",
             {std::string("quorate=") + QUORATE_EXECUTABLE, std::string("subject=") + RUN_SUBJECT,
              std::string("alone=--group test.A --size 1 --beacon off --json --election-min-ms 600 "
                          "--election-max-ms 700 --peer-timeout-ms 4000"),
+             std::string("long_lease=--group test.A --size 1 --beacon off --json "
+                         "--election-min-ms 6000 --election-max-ms 6100 --peer-timeout-ms 24000"),
              "sh", "-c", command}};
 }
 
