@@ -90,6 +90,7 @@ private:
         turn_ = *std::exchange(next_turn_, std::nullopt);
         if (!may_act()) return report(Report::released);
         resets_connections_ = false;
+        kill_timer_.aim_at(0);  // the id of an earlier job may have been reused
         set_in_charge(true);
         const bool prepared = prepare();
         if (prepared && may_act()) act();
