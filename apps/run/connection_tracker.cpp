@@ -23,6 +23,11 @@ Duration thread_cpu_time() {
     return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
 }
 
+/// Returns true for a socket of the kill timer, which the guard's child holds until its exec(2).
+bool is_connected_to_itself(const inet_diag_sockid& id) {
+    return id.idiag_sport == id.idiag_dport && std::ranges::equal(id.idiag_src, id.idiag_dst);
+}
+
 /// Requests about the TCP sockets of this network namespace. A socket's id includes its cookie, so
 /// a request never hits a later socket with the same addresses.
 class SocketDiagnostics {
@@ -186,7 +191,8 @@ ConnectionTracker::Table ConnectionTracker::scan(pid_t guard, Table known) const
     for (const std::uint8_t family : {AF_INET, AF_INET6}) {
         if (std::ranges::all_of(open, [&](ino_t inode) { return known.contains(inode); })) break;
         kernel.list(family, [&](const inet_diag_msg& socket) {
-            if (open.contains(socket.idiag_inode)) known[socket.idiag_inode] = socket;
+            if (open.contains(socket.idiag_inode) && !is_connected_to_itself(socket.id))
+                known[socket.idiag_inode] = socket;
         });
     }
     return known;
