@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstring>
 #include <sstream>
+#include <utility>
 
 #include "service_manager.h"
 
@@ -35,17 +36,24 @@ std::optional<pid_t> sender_in_program(msghdr& message) {
 }
 
 /// Returns the value of the first line that starts with `key`, or nothing if it is not a number.
-std::optional<Duration> microseconds_in(const std::vector<std::string>& lines,
-                                        std::string_view key) {
+std::optional<std::uint64_t> number_after_key(const std::vector<std::string>& lines,
+                                              std::string_view key) {
     for (const std::string& line : lines) {
         if (!line.starts_with(key)) continue;
         const char* end = line.data() + line.size();
         std::uint64_t count = 0;
         const auto parsed = std::from_chars(line.data() + key.size(), end, count);
         if (parsed.ec != std::errc() || parsed.ptr != end) break;
-        return std::chrono::microseconds(std::min<std::uint64_t>(count, longest_timeout.count()));
+        return count;
     }
     return std::nullopt;
+}
+
+std::optional<Duration> microseconds_in(const std::vector<std::string>& lines,
+                                        std::string_view key) {
+    const auto count = number_after_key(lines, key);
+    if (!count) return std::nullopt;
+    return std::chrono::microseconds(std::min<std::uint64_t>(*count, longest_timeout.count()));
 }
 
 }  // namespace
@@ -83,7 +91,11 @@ void Watchdog::listen() {
         message.msg_iovlen = 1;
         message.msg_control = control.data();
         message.msg_controllen = control.size();
-        if (recvmsg(socket_.get(), &message, 0) < 0) return;
+        const Duration now = boot_time();
+        if (recvmsg(socket_.get(), &message, 0) < 0) {
+            empty_at_ = now;
+            return;
+        }
         const std::optional<pid_t> sender = sender_in_program(message);
         if (!sender) continue;
         identify(*sender);
@@ -135,26 +147,29 @@ void Watchdog::take(const std::string& message) {
     const auto has = [&](std::string_view line) { return std::ranges::count(lines, line) > 0; };
 
     triggered_ |= has("WATCHDOG=trigger");
+    // Also from a helper: `systemd-notify --pid=N` sends in the name of N if it is privileged.
+    const auto main_process = number_after_key(lines, "MAINPID=");
+    if (main_process) hand_over();
     const bool is_member = has(member_keep_alive_tag);
     if (is_helper(is_member)) return;
     if (const auto interval = microseconds_in(lines, "WATCHDOG_USEC=")) {
         alive_within_ = *interval;
         restart();
     }
-    if (has("WATCHDOG=1")) note_keep_alive(is_member);
+    const bool yields = main_process && std::cmp_not_equal(*main_process, sender_.process);
+    if (has("WATCHDOG=1") && !yields) note_keep_alive(is_member);
     if (has("WATCHDOG=1") || has("READY=1")) restart();
     if (const auto extension = microseconds_in(lines, "EXTEND_TIMEOUT_USEC=")) {
         extended_until_ = boot_time() + *extension;
         deadline_ = std::max(deadline_, extended_until_);
     }
-    // The sender hands the watchdog over to another process.
-    if (std::ranges::any_of(lines, [&](const std::string& line) {
-            return line.starts_with("MAINPID=") &&
-                   line != "MAINPID=" + std::to_string(sender_.process);
-        })) {
-        keep_alive_at_.erase(sender_.process);
-        own_keep_alive_at_ = {};
-    }
+}
+
+/// Forgets the keep-alives of the sender and its ancestors, so that their descendants count again.
+void Watchdog::hand_over() {
+    keep_alive_at_.erase(sender_.process);
+    for (const pid_t ancestor : sender_.ancestors) keep_alive_at_.erase(ancestor);
+    own_keep_alive_at_ = {};
 }
 
 void Watchdog::note_keep_alive(bool is_member) {
@@ -163,8 +178,10 @@ void Watchdog::note_keep_alive(bool is_member) {
             return kill(entry.first, 0) != 0 && errno == ESRCH;
         });
     }
-    keep_alive_at_[sender_.process] = boot_time();
-    if (!is_member) own_keep_alive_at_ = boot_time();
+    // The earliest time at which it can have been sent. If the guard reads a wrapper's last
+    // keep-alive late, the child that was started meanwhile must not become a helper.
+    keep_alive_at_[sender_.process] = empty_at_;
+    if (!is_member) own_keep_alive_at_ = empty_at_;
 }
 
 void Watchdog::restart() {

@@ -40,6 +40,7 @@ private:
     void identify(pid_t pid);
     bool is_helper(bool is_member) const;
     void take(const std::string& message);
+    void hand_over();
     void note_keep_alive(bool is_member);
     void restart();
 
@@ -48,6 +49,7 @@ private:
     Duration alive_within_;  ///< zero: the program has disabled the watchdog
     Duration deadline_;
     Duration extended_until_{};
+    Duration empty_at_{};  ///< when the socket last had no message
     bool triggered_ = false;
     bool stopping_ = false;
 

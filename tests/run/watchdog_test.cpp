@@ -71,6 +71,28 @@ TEST(RunWatchdog, AcceptsLibsystemdProgramUnderWrapperThatFedDuringSetup) {
     EXPECT_TRUE(Watched("systemd-notify WATCHDOG=1; $subject daemon; exit").stays_alive());
 }
 
+TEST(RunWatchdog, AcceptsChildAfterMainpid) {
+    if (!succeeds("command -v systemd-notify")) GTEST_SKIP() << "needs systemd-notify";
+    for (const std::string& prefix : {std::string(), without_capabilities}) {
+        if (!succeeds(prefix + "true")) continue;
+        Watched script(
+            "$subject notify $(printf \"WATCHDOG=1 50 %.0s\" {1..600}) & sleep 0.3; "
+            "systemd-notify WATCHDOG=1 EXTEND_TIMEOUT_USEC=1500000; systemd-notify --pid=$!; wait",
+            prefix);
+        EXPECT_TRUE(script.stays_alive()) << prefix;
+    }
+}
+
+TEST(RunWatchdog, AcceptsChildThatStartedBeforeGuardReadWrappersLastKeepAlive) {
+    if (!succeeds("command -v systemd-notify")) GTEST_SKIP() << "needs systemd-notify";
+    Process run(
+        shell("exec $quorate run $long_lease --alive-within 800 --start-within 10000 -- bash -c '"
+              "kill -STOP $PPID; systemd-notify --no-block WATCHDOG=1; "
+              "$subject notify $(printf \"WATCHDOG=1 50 %.0s\" {1..600}) & "
+              "sleep 0.1; kill -CONT $PPID; sleep 1.5; echo survived; wait'"));
+    EXPECT_TRUE(run.await_error("survived"));
+}
+
 TEST(RunWatchdog, FollowsNewIntervalAndExtension) {
     for (const std::string message : {"WATCHDOG_USEC=1500000", "EXTEND_TIMEOUT_USEC=1500000"}) {
         Watched script("$subject notify READY=1 " + message + " 800; echo survived; sleep 60");
