@@ -6,7 +6,8 @@ namespace {
 
 /// Returns the first report of `$subject attributes`.
 std::string attributes_from(const std::string& command) {
-    Process process(shell(command));
+    // A sanitizer in `quorate` turns core dumps off.
+    Process process(shell("ulimit -c 0; " + command));
     EXPECT_TRUE(process.await_error("\n>\n")) << command;
     process.send_signal(SIGTERM);
     const std::string all = process.errors();
