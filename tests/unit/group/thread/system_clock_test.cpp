@@ -35,14 +35,14 @@ TEST(SystemClock, ReadsTheClockThatNobodySlews) {
 
 /// Readings of several clocks are not of one moment: between two of the one, so long may pass that
 /// a busy machine holds a thread up.
-constexpr Nanos held_up = 5s;
+constexpr Nanos reading_delay = 5s;
 
 /// False where age is not the raw clock and what CLOCK_BOOTTIME is ahead of CLOCK_MONOTONIC.
 bool counts_sleep() {
     SystemClock clock;
     const Nanos ahead = ask(CLOCK_BOOTTIME) - ask(CLOCK_MONOTONIC);
     const base::Moment now = clock.now();
-    return std::chrono::abs(now.elapsed - now.raw - ahead) < held_up;
+    return std::chrono::abs(now.elapsed - now.raw - ahead) < reading_delay;
 }
 
 TEST(SystemClock, CountsWhatTheMachineHasSlept) {
