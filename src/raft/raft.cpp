@@ -157,7 +157,9 @@ void Raft::persisted(Moment now, Index last_persisting, Term term) {
     if (done == persisting_.end()) return;
     // Outputs reach the disk in their order, so the earlier ones are there too.
     persisted_ = last_persisting;
-    persisting_.erase(persisting_.begin(), done + 1);
+    const bool stays = done->idle_outputs > 1;
+    if (stays) --done->idle_outputs;
+    persisting_.erase(persisting_.begin(), stays ? done : done + 1);
     // What a later output takes back doesn't count, though it is on disk at the moment.
     for (const Persisting& later : persisting_) persisted_ = std::min(persisted_, later.keeps);
     if (truncate_from_) persisted_ = std::min(persisted_, *truncate_from_ - 1);
@@ -209,7 +211,9 @@ void Raft::give_out_log(Moment now, Output& out, std::size_t most_committed) {
     record.hard_state = out.hard_state.has_value();
     const bool empty =
         !out.hard_state && !out.snapshot && !out.truncate_from && out.entries.empty();
-    if (!empty || !persisting_.empty()) persisting_.push_back(record);
+    if (empty && persisting_.empty()) return;
+    if (!empty || persisting_.back().idle_outputs == 0) persisting_.push_back(record);
+    if (empty) ++persisting_.back().idle_outputs;
 }
 
 /// A leader's requests need not wait for its own disk (section 10.2.1), but they do for its term

@@ -483,6 +483,9 @@ private:
         Index keeps = 0;  ///< what was on disk stays valid up to here
         bool hard_state = false;
         Nanos since{};  ///< CLOCK_MONOTONIC: when it was given out
+        /// If not 0, the record stands for this many consecutive outputs with nothing to persist. A
+        /// long write outlasts thousands of them, and every output scans all records.
+        std::size_t idle_outputs = 0;
     };
 
     Options options_;

@@ -232,6 +232,7 @@ struct Fingerprinting {
             digest.add(record.last);
             digest.add(record.keeps);
             digest.add(record.hard_state);
+            digest.add(record.idle_outputs);
         }
         digest.add(raft.disk_is_slow(now));
         return digest.sum();
