@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <cstring>
 
+#include "net/box_stream.h"
+
 namespace quorate::net {
 
 namespace {
 
 using namespace std::string_view_literals;
-using Nonce = std::array<unsigned char, crypto_box_NONCEBYTES>;
+using Nonce = BoxStream::Nonce;
 
 constexpr std::size_t key_bytes = 32;
 constexpr std::size_t number_bytes = 8;
@@ -29,6 +31,8 @@ constexpr std::string_view ready_command = "\5READY"sv;
 constexpr std::string_view message_command = "\7MESSAGE"sv;
 constexpr std::string_view error_command = "\5ERROR"sv;
 constexpr std::string_view not_let_in = "\5ERROR\003400"sv;
+/// The bytes of a frame that precede its ciphertext.
+constexpr std::size_t frame_head_bytes = message_command.size() + number_bytes + mac_bytes;
 
 // ---- what each nonce begins with ----
 constexpr std::string_view hello_purpose = "CurveZMQHELLO---";
@@ -109,6 +113,16 @@ std::optional<std::string> unbox(std::string_view sealed, const Nonce& nonce,
 
 }  // namespace
 
+struct ConnectionKey::LongFrame {
+    LongFrame(std::string_view number, const SecretKey& key)
+        : box(nonce_of(frame_purpose, number), key) {}
+    BoxStream box;
+    std::size_t text_at = 0;  ///< sealing: where the ciphertext starts in the caller's buffer
+    std::string head;         ///< unsealing: a copy, because the plaintext overwrites its end
+};
+
+ConnectionKey::~ConnectionKey() = default;
+
 ConnectionKey::ConnectionKey() {
     crypto_box_keypair(public_key_.bytes.data(), secret_.bytes.data());
 }
@@ -150,17 +164,23 @@ std::optional<std::string> ConnectionKey::unseal(std::string_view purpose,
     return text;
 }
 
+/// Appends the header, the frame's number, room for the MAC, and the flags, which are the first of
+/// the `text_bytes`. Returns the number.
+std::string ConnectionKey::append_frame_head(std::size_t text_bytes, std::string& into) {
+    char header[zmtp::longest_header];
+    into.append(header, zmtp::write_header(header, frame_head_bytes + text_bytes));
+    into += message_command;
+    std::string number = text_of(++said_);
+    into += number;
+    into.append(mac_bytes + 1, '\0');
+    return number;
+}
+
 /// In place, so that a long frame is copied once.
 void ConnectionKey::seal_frame(std::string_view frame, std::string_view proof, std::string& into) {
     const std::size_t text_bytes = 1 + frame.size() + proof.size();  // behind flags: none are set
-    char header[zmtp::longest_header];
-    into.append(header, zmtp::write_header(header, message_command.size() + number_bytes +
-                                                       mac_bytes + text_bytes));
-    into += message_command;
-    const std::string number = text_of(++said_);
-    into += number;
-    const std::size_t at = into.size();
-    into.append(mac_bytes + 1, '\0');
+    const std::string number = append_frame_head(text_bytes, into);
+    const std::size_t at = into.size() - mac_bytes - 1;
     into += frame;
     into += proof;
     auto* const sealed = reinterpret_cast<unsigned char*>(into.data()) + at;
@@ -168,7 +188,52 @@ void ConnectionKey::seal_frame(std::string_view frame, std::string_view proof, s
                             nonce_of(frame_purpose, number).data(), shared_.bytes.data());
 }
 
+void ConnectionKey::begin_seal(std::size_t text_bytes, std::string& into) {
+    long_frame_ = std::make_unique<LongFrame>(append_frame_head(1 + text_bytes, into), shared_);
+    long_frame_->text_at = into.size() - 1;
+}
+
+void ConnectionKey::seal_appended(std::string& into) {
+    BoxStream& box = long_frame_->box;
+    box.encrypt(std::span(into).subspan(long_frame_->text_at + box.done()));
+}
+
+void ConnectionKey::end_seal(std::string& into) {
+    seal_appended(into);
+    const BoxStream::Mac mac = long_frame_->box.finish();
+    std::memcpy(into.data() + long_frame_->text_at - mac_bytes, mac.data(), mac_bytes);
+    long_frame_.reset();
+}
+
+void ConnectionKey::unseal_arrived(std::span<char> arrived) {
+    if (arrived.size() <= frame_head_bytes) return;
+    if (!long_frame_) {
+        const std::string_view head(arrived.data(), frame_head_bytes);
+        long_frame_ =
+            std::make_unique<LongFrame>(head.substr(message_command.size(), number_bytes), shared_);
+        long_frame_->head = head;
+    }
+    const std::span<char> piece = arrived.subspan(frame_head_bytes + long_frame_->box.done());
+    long_frame_->box.decrypt(piece);
+    // Moved back by the flags byte, the frame starts on a word boundary and is read without a copy.
+    std::memmove(piece.data() - 1, piece.data(), piece.size());
+}
+
+std::optional<std::span<char>> ConnectionKey::finish_unseal(std::span<char> sealed) {
+    unseal_arrived(sealed);
+    const std::unique_ptr<LongFrame> frame = std::move(long_frame_);
+    const std::string_view head = frame->head;
+    const BoxStream::Mac mac = frame->box.finish();
+    const bool genuine =
+        crypto_verify_16(mac.data(), bytes_of(head.substr(frame_head_bytes - mac_bytes))) == 0 &&
+        head.starts_with(message_command) &&
+        follows(number_in(head.substr(message_command.size(), number_bytes)));
+    if (!genuine || sealed[frame_head_bytes - 1] != 0) return std::nullopt;
+    return sealed.subspan(frame_head_bytes, sealed.size() - frame_head_bytes - 1);
+}
+
 std::optional<std::span<char>> ConnectionKey::unseal_frame(std::span<char> sealed) {
+    if (long_frame_) return finish_unseal(sealed);
     const std::string_view text(sealed.data(), sealed.size());
     if (!text.starts_with(message_command) ||
         text.size() < message_command.size() + number_bytes + mac_bytes + 1) {
@@ -248,6 +313,22 @@ void CurveDialler::seal(std::string_view frame, std::string& into) {
     const std::string_view proof(own_.own_proof().data(), own_.own_proof().size());
     cipher_ ? cipher_->seal_frame(frame, proof, into) : key_->seal_frame(frame, proof, into);
     sealed_bytes_ += into.size() - before;
+}
+
+void CurveDialler::begin_seal(std::size_t frame_bytes, std::string& into) {
+    begun_at_ = into.size();
+    const std::size_t text_bytes = frame_bytes + own_.own_proof().size();
+    cipher_ ? cipher_->begin_seal(text_bytes, into) : key_->begin_seal(text_bytes, into);
+}
+
+void CurveDialler::seal_appended(std::string& into) {
+    cipher_ ? cipher_->seal_appended(into) : key_->seal_appended(into);
+}
+
+void CurveDialler::end_seal(std::string& into) {
+    into.append(own_.own_proof().data(), own_.own_proof().size());
+    cipher_ ? cipher_->end_seal(into) : key_->end_seal(into);
+    sealed_bytes_ += into.size() - begun_at_;
 }
 
 zmtp::Mechanism::Step CurveListener::take(std::string_view command, std::string& answer) {

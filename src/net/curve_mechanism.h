@@ -21,6 +21,7 @@ namespace quorate::net {
 class ConnectionKey {
 public:
     ConnectionKey();
+    ~ConnectionKey();
     ConnectionKey(const ConnectionKey&) = delete;
     ConnectionKey& operator=(const ConnectionKey&) = delete;
 
@@ -37,6 +38,11 @@ public:
 
     void seal_frame(std::string_view frame, std::string_view proof, std::string& into);
     std::optional<std::span<char>> unseal_frame(std::span<char> sealed);
+    /// The same in steps, as FrameCipher has them.
+    void begin_seal(std::size_t text_bytes, std::string& into);
+    void seal_appended(std::string& into);
+    void end_seal(std::string& into);
+    void unseal_arrived(std::span<char> arrived);
 
     /// A number for what this side says by another key.
     std::uint64_t count() { return ++said_; }
@@ -44,11 +50,16 @@ public:
     bool follows(std::uint64_t number);
 
 private:
+    struct LongFrame;
+    std::string append_frame_head(std::size_t text_bytes, std::string& into);
+    std::optional<std::span<char>> finish_unseal(std::span<char> sealed);
+
     PublicKey public_key_;
     SecretKey secret_;
     SecretKey shared_;
     std::uint64_t said_ = 0;
     std::uint64_t heard_ = 0;
+    std::unique_ptr<LongFrame> long_frame_;  ///< null unless a frame is partly processed
 };
 
 class CurveDialler final : public zmtp::Mechanism {
@@ -67,6 +78,9 @@ public:
     Step take(std::string_view command, std::string& answer) override;
     bool seals() const override { return true; }
     void seal(std::string_view frame, std::string& into) override;
+    void begin_seal(std::size_t frame_bytes, std::string& into) override;
+    void seal_appended(std::string& into) override;
+    void end_seal(std::string& into) override;
     bool is_worn_out() const override { return sealed_bytes_ >= most_bytes_; }
 
 private:
@@ -77,6 +91,7 @@ private:
     const FrameCipher::Names ciphers_;
     const std::uint64_t most_bytes_;
     std::uint64_t sealed_bytes_ = 0;
+    std::size_t begun_at_ = 0;             ///< where begin_seal() started in the caller's buffer
     std::optional<ConnectionKey> key_;     ///< drawn for whoever answers
     std::unique_ptr<FrameCipher> cipher_;  ///< one that both sides have
     bool welcome_ = false;
@@ -96,6 +111,9 @@ public:
     bool seals() const override { return true; }
     std::optional<std::span<char>> unseal(std::span<char> bytes) override {
         return cipher_ ? cipher_->unseal_frame(bytes) : key_->unseal_frame(bytes);
+    }
+    void unseal_arrived(std::span<char> arrived) override {
+        cipher_ ? cipher_->unseal_arrived(arrived) : key_->unseal_arrived(arrived);
     }
     /// Who dialled, once it has proven that.
     const PublicKey& sender() const { return sender_; }

@@ -121,39 +121,65 @@ bool FrameCipher::begin_next() {
     return EVP_CipherInit_ex(context_.get(), nullptr, nullptr, nullptr, nonce.data(), -1) == 1;
 }
 
+/// Encrypts or decrypts `buffer` in place, from done_ to its end.
+void FrameCipher::process(std::span<char> buffer) {
+    unsigned char* const text = octets(buffer.data()) + done_;
+    const auto bytes = static_cast<int>(buffer.size() - done_);
+    int written = 0;
+    failed_ = failed_ || EVP_CipherUpdate(context_.get(), text, &written, text, bytes) != 1;
+    done_ = buffer.size();
+}
+
 void FrameCipher::seal_frame(std::string_view frame, std::string_view proof, std::string& into) {
-    const std::size_t text_bytes = frame.size() + proof.size();
-    char header[zmtp::longest_header];
-    into.append(header, zmtp::write_header(header, tag_bytes + text_bytes));
-    const std::size_t at = into.size();
-    into.append(tag_bytes, '\0');
+    begin_seal(frame.size() + proof.size(), into);
     into += frame;
     into += proof;
-    unsigned char* const tag = octets(into.data()) + at;
-    unsigned char* const text = tag + tag_bytes;
-    int done = 0;
+    end_seal(into);
+}
+
+void FrameCipher::begin_seal(std::size_t text_bytes, std::string& into) {
+    char header[zmtp::longest_header];
+    into.append(header, zmtp::write_header(header, tag_bytes + text_bytes));
+    tag_at_ = into.size();
+    into.append(tag_bytes, '\0');
+    done_ = into.size();
+    failed_ = !begin_next();
+}
+
+void FrameCipher::seal_appended(std::string& into) {
+    process(into);
+}
+
+void FrameCipher::end_seal(std::string& into) {
+    process(into);
+    unsigned char* const bytes = octets(into.data());
+    int written = 0;
     const bool sealed =
-        begin_next() &&
-        EVP_EncryptUpdate(context_.get(), text, &done, text, static_cast<int>(text_bytes)) == 1 &&
-        EVP_EncryptFinal_ex(context_.get(), text + done, &done) == 1 &&
-        EVP_CIPHER_CTX_ctrl(context_.get(), EVP_CTRL_AEAD_GET_TAG, tag_bytes, tag) == 1;
+        !failed_ && EVP_EncryptFinal_ex(context_.get(), bytes + into.size(), &written) == 1 &&
+        EVP_CIPHER_CTX_ctrl(context_.get(), EVP_CTRL_AEAD_GET_TAG, tag_bytes, bytes + tag_at_) == 1;
     QUORATE_CHECK(sealed, "nothing may leave that is not sealed");
     ++count_;
 }
 
+void FrameCipher::unseal_arrived(std::span<char> arrived) {
+    if (arrived.size() < tag_bytes) return;
+    if (done_ == 0) {
+        done_ = tag_bytes;
+        failed_ = !begin_next() || EVP_CIPHER_CTX_ctrl(context_.get(), EVP_CTRL_AEAD_SET_TAG,
+                                                       tag_bytes, arrived.data()) != 1;
+    }
+    process(arrived);
+}
+
 std::optional<std::span<char>> FrameCipher::unseal_frame(std::span<char> sealed) {
     if (sealed.size() < tag_bytes) return std::nullopt;
-    const std::span<char> frame = sealed.subspan(tag_bytes);
-    unsigned char* const text = octets(frame.data());
-    int done = 0;
-    const bool genuine =
-        begin_next() &&
-        EVP_CIPHER_CTX_ctrl(context_.get(), EVP_CTRL_AEAD_SET_TAG, tag_bytes, sealed.data()) == 1 &&
-        EVP_DecryptUpdate(context_.get(), text, &done, text, static_cast<int>(frame.size())) == 1 &&
-        EVP_DecryptFinal_ex(context_.get(), text + done, &done) == 1;
-    if (!genuine) return std::nullopt;
+    unseal_arrived(sealed);
+    done_ = 0;
+    int written = 0;
+    unsigned char* const end = octets(sealed.data()) + sealed.size();
+    if (failed_ || EVP_DecryptFinal_ex(context_.get(), end, &written) != 1) return std::nullopt;
     ++count_;
-    return frame;
+    return sealed.subspan(tag_bytes);
 }
 
 #else
@@ -165,6 +191,10 @@ std::unique_ptr<FrameCipher> FrameCipher::make(std::string_view, const SecretKey
     return nullptr;
 }
 void FrameCipher::seal_frame(std::string_view, std::string_view, std::string&) {}
+void FrameCipher::begin_seal(std::size_t, std::string&) {}
+void FrameCipher::seal_appended(std::string&) {}
+void FrameCipher::end_seal(std::string&) {}
+void FrameCipher::unseal_arrived(std::span<char>) {}
 std::optional<std::span<char>> FrameCipher::unseal_frame(std::span<char>) {
     return std::nullopt;
 }

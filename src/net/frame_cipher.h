@@ -42,6 +42,12 @@ public:
 
     /// Appends the frame as it is sent, with its header.
     void seal_frame(std::string_view frame, std::string_view proof, std::string& into);
+    /// The same in steps, as zmtp::Mechanism describes. `text_bytes` includes the proof.
+    void begin_seal(std::size_t text_bytes, std::string& into);
+    void seal_appended(std::string& into);
+    void end_seal(std::string& into);
+    /// Decrypts the start of the frame that unseal_frame() gets next.
+    void unseal_arrived(std::span<char> arrived);
     /// What was sealed, without the header: the frame and the proof, in place. Nothing: it is
     /// forged, or out of its order.
     std::optional<std::span<char>> unseal_frame(std::span<char> sealed);
@@ -52,9 +58,14 @@ private:
     static std::unique_ptr<FrameCipher> make(std::string_view name, const SecretKey& connection_key,
                                              bool seals);
     bool begin_next();
+    void process(std::span<char> buffer);
 
     Context context_;
     [[maybe_unused]] std::uint64_t count_ = 0;  ///< of frames so far
+    // The current frame, as offsets into the caller's buffer:
+    [[maybe_unused]] std::size_t tag_at_ = 0;
+    [[maybe_unused]] std::size_t done_ = 0;  ///< the end of what was processed; 0: not begun
+    [[maybe_unused]] bool failed_ = false;   ///< OpenSSL has rejected a step
 };
 
 }  // namespace quorate::net

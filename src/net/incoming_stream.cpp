@@ -15,6 +15,8 @@ namespace {
 
 /// So many times what has come of a frame there is room for.
 constexpr std::size_t growth = 4;
+/// A longer frame is decrypted as it arrives, and ends the reading for its turn.
+constexpr std::size_t longest_short_frame = 256 * 1024;
 /// Where memory is short, a frame has to come faster.
 constexpr std::size_t least_a_second = 16 * 1024;
 constexpr int most_silent_seconds = 30;
@@ -71,6 +73,9 @@ bool IncomingStream::read(std::span<char> scratch, Allowance& allowance,
         } else if (!take({into, bytes}, allowance, out)) {
             return false;
         }
+        if (frame_.size > longest_short_frame) {
+            opening_.mechanism().unseal_arrived({frame_.bytes.get(), frame_.filled});
+        }
         if (bytes < room) return true;  // that was all
     }
     return true;
@@ -105,6 +110,8 @@ bool IncomingStream::take(std::string_view bytes, Allowance& allowance,
 void IncomingStream::Frame::make_room(std::size_t coming) {
     if (filled + coming <= room) return;
     room = std::min(size, growth * (filled + coming));
+    // So that the last step copies no more than a quarter of the frame.
+    if (room < size) room = std::min(room, size / growth);
     const auto former = std::exchange(
         bytes, std::allocate_shared_for_overwrite<char[]>(base::RecyclingAllocator<char>{}, room));
     if (filled > 0) std::memcpy(bytes.get(), former.get(), filled);
@@ -155,6 +162,8 @@ bool IncomingStream::end_frame(Allowance& allowance, std::vector<io::TransportEv
     in_frame_ = false;
     --allowance.frames;
     Frame frame = std::exchange(frame_, {});
+    // Handling it may take a copy of it, so no second long frame is completed in this turn.
+    if (frame.size > longest_short_frame) allowance.bytes = 0;
     // Sealed, such a thing stands inside.
     if (opening_.mechanism().seals() && (frame.command || frame.more)) return false;
     if (frame.command) return true;

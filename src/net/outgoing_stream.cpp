@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <sys/uio.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <limits>
@@ -21,6 +22,9 @@ constexpr std::size_t frames_at_once = 128;
 constexpr std::size_t sealed_at_once = 64 * 1024;
 /// Each link keeps that: enough for short frames that are sealed together, as a string grows.
 constexpr std::size_t most_kept = 2 * sealed_at_once + 16 * 1024;
+constexpr std::size_t longest_sealed_whole = 256 * 1024;
+/// More than a mechanism adds to a frame: header, tag and proof.
+constexpr std::size_t sealing_overhead = 256;
 
 std::size_t length_of(const io::OutgoingFrame& frame) {
     std::array<char, zmtp::longest_header> header;
@@ -65,7 +69,8 @@ void OutgoingStream::hang_up() {
     state_ = State::resting;
     due_ = base::never;
     written_ = 0;
-    paused_ = false;
+    paused_ = backlogged_ = false;
+    sealed_of_long_ = 0;
     opening_.reset();
     base::empty_buffer(sealed_, 0);
     ends_.clear();
@@ -149,6 +154,7 @@ OutgoingStream::News OutgoingStream::read_opening() {
 void OutgoingStream::write(std::size_t most) {
     if (state_ != State::open) return;
     opening_->mechanism().seals() ? write_sealed(most) : write_plain(most);
+    backlogged_ = paused_;
 }
 
 void OutgoingStream::write_last_words(std::size_t most) {
@@ -179,14 +185,52 @@ void OutgoingStream::end() {
     due_ = io::read_monotonic() + open_within;
 }
 
+void OutgoingStream::seal_short_frames() {
+    for (const io::OutgoingFrame& frame : waiting_) {
+        if (sealed_.size() >= sealed_at_once || frame.size() > longest_sealed_whole) return;
+        opening_->mechanism().seal(frame.whole().view(), sealed_);
+        ends_.push_back(sealed_.size());
+    }
+}
+
+/// Encrypts up to `most` more bytes of the first frame, and returns whether that completed it. None
+/// of it can be sent earlier, because the authentication tag precedes the ciphertext.
+bool OutgoingStream::seal_long_frame(std::size_t most) {
+    const io::OutgoingFrame& frame = waiting_.front();
+    zmtp::Mechanism& mechanism = opening_->mechanism();
+    if (sealed_.empty()) {
+        sealed_.reserve(frame.size() + sealing_overhead);
+        mechanism.begin_seal(frame.size(), sealed_);
+    }
+    std::size_t skipped = sealed_of_long_;
+    for (const std::string_view part : frame.parts()) {
+        const std::size_t done = std::min(skipped, part.size());
+        const std::string_view piece = part.substr(done, most);
+        sealed_ += piece;
+        skipped -= done;
+        most -= piece.size();
+        sealed_of_long_ += piece.size();
+    }
+    if (sealed_of_long_ < frame.size()) {
+        mechanism.seal_appended(sealed_);
+        return false;
+    }
+    mechanism.end_seal(sealed_);
+    ends_.push_back(sealed_.size());
+    sealed_of_long_ = 0;
+    return true;
+}
+
 void OutgoingStream::write_sealed(std::size_t most) {
     while (!paused_ && !waiting_.empty()) {
         if (ends_.empty()) {
             if (opening_->mechanism().is_worn_out()) return end();
             written_ = 0;
-            for (std::size_t i = 0; i < waiting_.size() && sealed_.size() < sealed_at_once; ++i) {
-                opening_->mechanism().seal(waiting_[i].whole().view(), sealed_);
-                ends_.push_back(sealed_.size());
+            if (waiting_.front().size() <= longest_sealed_whole) {
+                seal_short_frames();
+            } else if (!seal_long_frame(most)) {
+                paused_ = true;
+                return;
             }
         }
         const std::size_t part = std::min(sealed_.size() - written_, most);
@@ -204,7 +248,7 @@ void OutgoingStream::write_sealed(std::size_t most) {
 void OutgoingStream::write_plain(std::size_t most) {
     while (!paused_ && !waiting_.empty()) {
         std::array<std::array<char, zmtp::longest_header>, frames_at_once> headers;
-        std::array<iovec, 3 * frames_at_once> parts;
+        std::array<iovec, 4 * frames_at_once> parts;
         std::size_t count = 0;
         std::size_t total = 0;
         std::size_t skipped = written_;
@@ -220,8 +264,7 @@ void OutgoingStream::write_plain(std::size_t most) {
         for (std::size_t i = 0; i < std::min(waiting_.size(), frames_at_once); ++i) {
             const io::OutgoingFrame& frame = waiting_[i];
             add(headers[i].data(), zmtp::write_header(headers[i].data(), frame.size()));
-            add(frame.beginning.view().data(), frame.beginning.size());
-            add(frame.rest.view().data(), frame.rest.size());
+            for (const std::string_view part : frame.parts()) add(part.data(), part.size());
         }
         msghdr message{};
         message.msg_iov = parts.data();

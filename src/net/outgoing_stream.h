@@ -46,8 +46,9 @@ public:
     /// Frames that the system has not taken whole.
     std::size_t waiting() const { return waiting_.size(); }
     std::size_t waiting_bytes() const { return waiting_bytes_; }
-    /// The system takes no more at the moment.
-    bool is_full() const { return paused_; }
+    /// Returns whether the last write() had to stop early. That holds until a write() empties the
+    /// queue, even if poll() has since reported room in the socket.
+    bool is_backlogged() const { return backlogged_; }
 
     static constexpr base::Nanos longest_dial = std::chrono::seconds(1);
     /// False: the system had no socket to give.
@@ -70,7 +71,7 @@ public:
     base::Nanos due() const { return due_; }
     News go_on(short revents, base::Nanos now);
     /// What waits, as far as the socket takes it, but `most` bytes at most: then poll() says at
-    /// once that it takes more.
+    /// once that it takes more. A long frame is encrypted over several calls, `most` bytes in each.
     void write(std::size_t most);
     /// The same, and more of it: nobody may come back for the rest.
     void write_last_words(std::size_t most);
@@ -84,6 +85,8 @@ private:
     News give_up(News news);
     void write_plain(std::size_t most);
     void write_sealed(std::size_t most);
+    void seal_short_frames();
+    bool seal_long_frame(std::size_t most);
     void pop();
     void take_note(ssize_t sent, std::size_t of, std::size_t& most);
 
@@ -95,9 +98,11 @@ private:
     std::size_t waiting_bytes_ = 0;
     std::size_t written_ = 0;  ///< bytes of the first one, with its header; or of what is sealed
     bool paused_ = false;      ///< until poll() says that the socket takes more
+    bool backlogged_ = false;
     // Where frames are sealed: the first ones that wait.
     std::string sealed_;
     base::RecyclingDeque<std::size_t> ends_;  ///< of each, in there
+    std::size_t sealed_of_long_ = 0;  ///< bytes of the first frame, while it is partly encrypted
 };
 
 }  // namespace quorate::net

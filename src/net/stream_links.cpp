@@ -66,9 +66,10 @@ bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
 
 bool StreamLinks::is_held_up(const std::string& endpoint) const {
     const auto found = links_.find(endpoint);
-    return found != links_.end() && found->second.stream.is_open() &&
-           found->second.stream.is_full() &&
-           found->second.stream.waiting_bytes() > short_wait_bytes;
+    if (found == links_.end() || !found->second.stream.is_open()) return false;
+    const OutgoingStream& stream = found->second.stream;
+    // A link that has kept up so far is held up only by more than its next write may take.
+    return stream.waiting_bytes() > (stream.is_backlogged() ? short_wait_bytes : share_of_each());
 }
 
 bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame frame) {

@@ -61,10 +61,19 @@ public:
     virtual bool seals() const { return false; }
     /// Appends the frame as it is sent, with its header.
     virtual void seal(std::string_view /*frame*/, std::string& /*into*/) {}
+    /// The same in steps, for a long frame: after begin_seal() the caller appends the frame's bytes
+    /// to `into`, and may call seal_appended() at any point to encrypt those that are there.
+    virtual void begin_seal(std::size_t /*frame_bytes*/, std::string& /*into*/) {}
+    virtual void seal_appended(std::string& /*into*/) {}
+    virtual void end_seal(std::string& /*into*/) {}
     /// Its key has sealed as much as it may: the next frame is for another connection.
     virtual bool is_worn_out() const { return false; }
     /// Makes a frame that came what it was: a part of `bytes`. Nothing: it is forged.
     virtual std::optional<std::span<char>> unseal(std::span<char> bytes) { return bytes; }
+    /// Decrypts in place the part of a long frame that has arrived, so that unseal() has little
+    /// left to do. The bytes are unauthenticated, and must not be used, until unseal() accepts
+    /// them. The caller may move them to another buffer between calls.
+    virtual void unseal_arrived(std::span<char> /*arrived*/) {}
 };
 
 /// Reads the other side's greeting and commands, in however many pieces they come.

@@ -165,6 +165,19 @@ TEST_F(Stream, CountsTheMemoryThatAFrameTakes) {
     EXPECT_EQ(stream_->needs(), 0u);
 }
 
+TEST_F(Stream, CopiesAtMostAQuarterOfAFrameWhenItsBufferGrows) {
+    constexpr std::size_t size = 1'600'000;
+    const std::string frame = frame_of(std::string(size, 'x'));
+    say(opening());
+    for (std::size_t at = 0; at < size / 2; at += 4096) {
+        say(std::string_view(frame).substr(at, 4096));
+        IncomingStream::Allowance allowance{1, size, size, dropped_};
+        ASSERT_TRUE(stream_->read(scratch_, allowance, events_));
+        const std::size_t room = size - stream_->needs();
+        ASSERT_TRUE(room == size || room <= size / 4) << room;
+    }
+}
+
 TEST_F(Stream, EndsWithItsOtherSide) {
     say(opening() + frame_of("last words"));
     sender_ = Fd();

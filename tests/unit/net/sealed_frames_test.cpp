@@ -58,6 +58,26 @@ protected:
         if (!text) return std::nullopt;
         return std::string(text->data(), text->size());
     }
+    static std::string sealed_in_pieces(Way& way, std::string_view text, std::size_t piece) {
+        std::string bytes;
+        way.sender->begin_seal(text.size(), bytes);
+        for (std::size_t at = 0; at < text.size(); at += piece) {
+            way.sender->seal_appended(bytes);
+            bytes += text.substr(at, piece);
+        }
+        way.sender->end_seal(bytes);
+        return bytes.substr(zmtp::read_header(bytes)->length);
+    }
+    /// The buffer grows with each piece, and so moves now and then.
+    static std::optional<std::string> unsealed_in_pieces(Way& way, std::string_view bytes,
+                                                         std::size_t piece) {
+        std::string arrived;
+        for (std::size_t at = 0; at < bytes.size(); at += piece) {
+            way.receiver->unseal_arrived(arrived);
+            arrived += bytes.substr(at, piece);
+        }
+        return unsealed(way, std::move(arrived));
+    }
 };
 
 using Ways = testing::Types<ByCipher<aes>, ByCipher<chacha>, ByBoxes>;
@@ -101,6 +121,31 @@ TYPED_TEST(SealedFrames, NoneIsRepeatedLeftOutOrOfAnotherConnection) {
     EXPECT_FALSE(this->unsealed(way, third));
     EXPECT_TRUE(this->unsealed(way, second));
     EXPECT_TRUE(this->unsealed(way, third));
+}
+
+/// Each side is checked against the one-step functions, which are what older members use.
+TYPED_TEST(SealedFrames, AreTheSameWhenProcessedInPieces) {
+    TypeParam way;
+    std::string frame;
+    for (int i = 0; frame.size() < 5000; ++i) frame += std::to_string(i);
+    for (const std::size_t piece : {1, 7, 31, 32, 33, 64, 100, 1024, 4999, 9000}) {
+        EXPECT_EQ(this->unsealed(way, this->sealed_in_pieces(way, frame, piece)), frame) << piece;
+        EXPECT_EQ(this->unsealed_in_pieces(way, this->sealed(way, frame), piece), frame + "proof")
+            << piece;
+    }
+}
+
+TYPED_TEST(SealedFrames, RejectTamperingAndReplayWhenDecryptedInPieces) {
+    TypeParam way;
+    const std::string bytes = this->sealed(way, std::string(100, 'x'));
+    for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
+        std::string other = bytes;
+        other[bit / 8] = static_cast<char>(other[bit / 8] ^ 1 << bit % 8);
+        EXPECT_FALSE(this->unsealed_in_pieces(way, other, 40)) << bit;
+    }
+    EXPECT_FALSE(this->unsealed_in_pieces(way, bytes.substr(0, bytes.size() - 1), 40));
+    EXPECT_TRUE(this->unsealed_in_pieces(way, bytes, 40));
+    EXPECT_FALSE(this->unsealed_in_pieces(way, bytes, 40));
 }
 
 TEST(FrameCipher, TheFastestThatBothHaveIsChosen) {
