@@ -28,8 +28,11 @@ struct DecodeError {
 
 /// The whole frame as bytes.
 Payload encode(const Frame& frame);
+/// Returns the same bytes as encode(), but refers to a long payload instead of copying it.
+base::OutgoingFrame encode_for_sending(const Frame& frame);
 
-/// One frame for several receivers: it is built once, and each gets a copy that names it.
+/// One frame for several receivers: it is built once, and each gets a copy that names it. A
+/// long payload at the end of the frame is referred to, not copied.
 class FrameEncoder {
 public:
     explicit FrameEncoder(const Frame& frame);
@@ -46,15 +49,20 @@ public:
     /// and its own tick, if the frame was given with one.
     base::OutgoingFrame append_for(MemberId receiver, std::uint32_t successor_rank,
                                    const std::optional<Tick>& tick = {});
-    /// The frame as it was given; nothing can be asked for after it.
-    Payload bytes() &&;
 
 private:
+    friend Payload encode(const Frame& frame);
+    friend base::OutgoingFrame encode_for_sending(const Frame& frame);
+    FrameEncoder();
+    void build(const Frame& frame);
+    base::OutgoingFrame with_tail(Payload built) const;
+
     /// As a unique_ptr's, but in a block that is used again.
     struct Release {
         void operator()(consensus::FlatBuilder* message) const;
     };
     std::unique_ptr<consensus::FlatBuilder, Release> message_;
+    Payload tail_;  ///< the long payload that follows the message; empty: there is none
 };
 
 /// Limits that decode() enforces.

@@ -9,6 +9,7 @@
 #include "consensus/schema_values.h"
 #include "wire/codec.h"
 #include "wire/inspection_writer.h"
+#include "wire/long_tail.h"
 #include "wire/prefix.h"
 
 namespace quorate::wire {
@@ -389,10 +390,21 @@ struct Writer {
 };
 }  // namespace
 
-FrameEncoder::FrameEncoder(const Frame& frame)
-    : message_(new (base::take_block(sizeof(consensus::FlatBuilder))) consensus::FlatBuilder(
-          frame_words + words_of(frame.header.group) + std::visit(Measure{}, frame.body),
-          prefix_bytes / consensus::word_bytes)) {
+FrameEncoder::FrameEncoder(const Frame& frame) {
+    const Payload* const tail = find_long_tail(frame.body);
+    if (tail == nullptr) {
+        build(frame);
+        return;
+    }
+    tail_ = *tail;
+    build({frame.header, without_tail(frame.body)});
+    point_to_tail(*message_, tail_.size());
+}
+
+void FrameEncoder::build(const Frame& frame) {
+    message_.reset(new (base::take_block(sizeof(consensus::FlatBuilder))) consensus::FlatBuilder(
+        frame_words + words_of(frame.header.group) + std::visit(Measure{}, frame.body),
+        prefix_bytes / consensus::word_bytes));
     auto root = message_->initRoot<capn::Frame>();
     root.setGroup(as_text(frame.header.group));
     write_id(root.getIncarnation(), frame.header.incarnation);
@@ -402,6 +414,8 @@ FrameEncoder::FrameEncoder(const Frame& frame)
     root.setReceiverRun(frame.header.receiver_run);
     std::visit(Writer{root.getBody()}, frame.body);
 }
+
+FrameEncoder::FrameEncoder() = default;
 FrameEncoder::~FrameEncoder() = default;
 
 void FrameEncoder::Release::operator()(consensus::FlatBuilder* message) const {
@@ -411,6 +425,11 @@ void FrameEncoder::Release::operator()(consensus::FlatBuilder* message) const {
 
 base::OutgoingFrame FrameEncoder::bytes_for(MemberId receiver) {
     write_id(message_->getRoot<capn::Frame>().getReceiver(), receiver);
+    if (tail_.size() > 0) {
+        // The tail is the shared part, so each receiver gets its own copy of all that precedes it.
+        const std::size_t built = message_->sizeInWords() * consensus::word_bytes;
+        return with_tail(message_->copy(prefix, built).first);
+    }
     auto [own, shared] = message_->copy(prefix, own_bytes);
     return {std::move(own), std::move(shared)};
 }
@@ -430,12 +449,20 @@ base::OutgoingFrame FrameEncoder::append_for(MemberId receiver, std::uint32_t su
     return bytes_for(receiver);
 }
 
-Payload FrameEncoder::bytes() && {
-    return message_->finish(prefix);
+base::OutgoingFrame FrameEncoder::with_tail(Payload built) const {
+    const std::size_t padded = consensus::words_for(tail_.size()) * consensus::word_bytes;
+    return {std::move(built), tail_, padded - tail_.size()};
 }
 
 Payload encode(const Frame& frame) {
-    return FrameEncoder(frame).bytes();
+    FrameEncoder encoder;
+    encoder.build(frame);
+    return encoder.message_->finish(prefix);
+}
+
+base::OutgoingFrame encode_for_sending(const Frame& frame) {
+    const FrameEncoder encoder(frame);
+    return encoder.with_tail(encoder.message_->finish(prefix));
 }
 
 }  // namespace quorate::wire

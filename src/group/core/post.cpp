@@ -28,7 +28,7 @@ bool Post::send(MemberId to, const std::string& endpoint, wire::Body body,
                 std::optional<IncarnationId> of) {
     if (endpoint.empty()) return false;
     const bool ahead = is_sign_of_life(body);
-    Payload frame = wire::encode(frame_to(to, std::move(body), of));
+    io::OutgoingFrame frame = wire::encode_for_sending(frame_to(to, std::move(body), of));
     return ahead ? note(transport_.send_ahead(endpoint, std::move(frame)))
                  : send_bytes(endpoint, std::move(frame));
 }

@@ -1,0 +1,24 @@
+// Lets a frame refer to a long payload instead of copying it. Senders close a batch after a long
+// payload, so it is the last object in its Cap'n Proto message: the frame is built without it, and
+// the payload follows on the wire. The bytes are the same as if it had been copied.
+//
+// Pure; any thread.
+#pragma once
+
+#include <cstddef>
+
+#include "consensus/flat_message.h"
+#include "wire/frame.h"
+
+namespace quorate::wire {
+
+/// Returns the long payload that ends `body`, or null if there is none. A payload without an owner
+/// does not count: its bytes may be gone before the frame is written.
+const Payload* find_long_tail(const Body& body);
+/// Returns `body` with that payload empty. find_long_tail() must have found one.
+Body without_tail(Body body);
+/// Makes the empty payload in `message`, built from without_tail(), point to `bytes` bytes that
+/// follow the message. The payload cannot be read through `message` afterwards.
+void point_to_tail(consensus::FlatBuilder& message, std::size_t bytes);
+
+}  // namespace quorate::wire
