@@ -40,25 +40,30 @@ constexpr Word again_bit = 1;
 constexpr Word as_leader_bit = 2;
 
 constexpr std::size_t head_bytes = sizeof beginning + sizeof(Fields);
+static_assert(head_bytes == ordered_head_bytes);
 
 }  // namespace
 
-Payload to_bytes(const OrderedMessage& message) {
-    const std::string_view data = message.data.view();
+void write_ordered_head(const OrderedMessage& message, char* at) {
     const Fields fields{message.from.high,
                         message.from.low,
                         message.request,
                         message.sent_ns,
                         message.settled_below,
                         (message.again ? again_bit : 0) | (message.as_leader ? as_leader_bit : 0),
-                        pointer_to_bytes(data.size())};
+                        pointer_to_bytes(message.data.size())};
+    std::memcpy(at, beginning.data(), sizeof beginning);
+    std::memcpy(at + sizeof beginning, &fields, sizeof fields);
+}
+
+Payload to_bytes(const OrderedMessage& message) {
+    const std::string_view data = message.data.view();
     const std::size_t count = words_for(head_bytes + data.size());
     auto words =
         std::allocate_shared_for_overwrite<Word[]>(base::RecyclingAllocator<Word>{}, count);
     words[count - 1] = 0;  // the data may end within it
     char* const at = reinterpret_cast<char*>(words.get());
-    std::memcpy(at, beginning.data(), sizeof beginning);
-    std::memcpy(at + sizeof beginning, &fields, sizeof fields);
+    write_ordered_head(message, at);
     if (!data.empty()) std::memcpy(at + head_bytes, data.data(), data.size());
     return Payload({at, count * word_bytes}, std::move(words));
 }

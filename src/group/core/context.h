@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/random.h"
+#include "group/core/copy_budget.h"
 #include "group/core/event_outbox.h"
 #include "group/core/measurements.h"
 #include "group/core/options.h"
@@ -87,6 +88,7 @@ struct Context {
     void look_at_seats() { looks_at_seats_ = true; }
     bool looks_at_seats() const { return looks_at_seats_; }
     void looked_at_seats() { looks_at_seats_ = false; }
+    CopyBudget copy_budget{options.copied_a_turn};  ///< renewed in each turn
     Nanos housekeeping_at{};
     void look_again_at(Nanos moment) { housekeeping_at = std::min(housekeeping_at, moment); }
 

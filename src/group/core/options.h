@@ -70,6 +70,9 @@ struct LoopOptions {
     /// As much of the log and of its state is sent in a turn, and a message to each follower more
     /// at most: likewise, for somebody who lacks a lot.
     std::size_t sent_a_turn = 512 * 1024;
+    /// Bytes of requests that a turn copies (copy_budget.h). A longer message is copied over
+    /// several turns.
+    std::size_t copied_a_turn = 1024 * 1024;
     /// How much differently two machines' raw clocks run at most (group_clock.h).
     std::int64_t raw_drift_ppm = base::raw_drift_ppm;
     /// A longer state of another member is not taken: whatever a group may agree on has room, the

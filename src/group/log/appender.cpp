@@ -74,10 +74,14 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
     if (is_too_early(command)) {
         if (early_in_ != group_.term()) early_.clear();
         early_in_ = group_.term();
-        if (bytes.size() == 0) bytes = consensus::encode(command);
+        if (bytes.size() == 0) bytes = context_.copy_budget.charged(consensus::encode(command));
         early_.push_back(bytes);
         return std::nullopt;
     }
+    return take_now(command, bytes);
+}
+
+std::optional<Error> Appender::take_now(consensus::Command& command, Payload& bytes) {
     if (const auto* vote = std::get_if<consensus::CastVote>(&command)) {
         polls_.collect(*vote);
         return std::nullopt;
@@ -89,7 +93,9 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
         return Error{ErrorCode::would_block,
                      "as many votes and actions are open as may be: wait for results"};
     }
-    if (put_time_on(command) || bytes.size() == 0) bytes = consensus::encode(command);
+    if (put_time_on(command) || bytes.size() == 0) {
+        bytes = context_.copy_budget.charged(consensus::encode(command));
+    }
     auto error = put_in(command, bytes);
     if (!error && asks) polls_.will_open();
     return error;
@@ -126,9 +132,11 @@ void Appender::take_early() {
     // In a later term whoever asked was told that nobody knows what became of it.
     if (!early_.empty() && early_in_ != group_.term()) early_.clear();
     if (early_.empty() || !group_.leads() || group_.raft->commit_index() == 0) return;
-    for (Payload& bytes : std::exchange(early_, {})) {
+    while (!early_.empty() && !context_.copy_budget.is_spent()) {
+        Payload bytes = std::move(early_.front());
+        early_.pop_front();
         // The log tells whoever asked, or nobody knows.
-        if (auto command = consensus::decode(bytes)) (void)take(*command, bytes);
+        if (auto command = consensus::decode(bytes)) (void)take_now(*command, bytes);
     }
 }
 
@@ -186,8 +194,10 @@ bool Forwarder::send(wire::Proposals together, bool has_room) {
     const MemberId leader = group_.leader();
     const wire::Frame frame = post_.frame_to(leader, std::move(together));
     const std::string& endpoint = post_.endpoint_of(leader);
-    if (has_room && !endpoint.empty() && post_.send_bytes(endpoint, wire::encode(frame)))
+    if (has_room && !endpoint.empty() &&
+        post_.send_bytes(endpoint, wire::encode_for_sending(frame))) {
         return true;
+    }
     for (const wire::Proposal& each : std::get<wire::Proposals>(frame.body).each) {
         stuck_(each.request);
     }

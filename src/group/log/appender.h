@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -45,6 +46,7 @@ public:
 
 private:
     bool is_too_early(const consensus::Command& command) const;
+    std::optional<Error> take_now(consensus::Command& command, Payload& bytes);
     bool put_time_on(consensus::Command& command) const;
     std::optional<Error> put_in(const consensus::Command& command, Payload bytes);
 
@@ -53,8 +55,8 @@ private:
     Post& post_;
     const ActionClocks& clocks_;
     PollKeeper& polls_;
-    std::vector<Payload> early_;  ///< encoded
-    raft::Term early_in_ = 0;     ///< the term that they were taken in
+    std::deque<Payload> early_;  ///< encoded
+    raft::Term early_in_ = 0;    ///< the term that they were taken in
 };
 
 /// Any other member's way: to the leader that it follows, all of a turn in one frame, unless that

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "consensus/ordered_bytes.h"
+
 namespace quorate::group {
 
 namespace {
@@ -50,12 +52,14 @@ std::optional<Error> Proposer::propose(consensus::Command command) {
     return propose(Asker{}, std::move(command));
 }
 
-void Proposer::send_ordered(io::SendOrdered& message, base::Nanos deadline) {
+void Proposer::send_ordered(io::SendOrdered& message, base::Nanos deadline, StagedCopy* staged) {
     const RequestId serial = message.request;
     consensus::OrderedMessage ordered{context_.self, serial, context_.message_time(),
                                       std::move(message.data), settled_below(serial)};
     ordered.as_leader = message.as_leader;
-    const auto error = propose({serial, serial, message.as_leader, deadline}, std::move(ordered));
+    if (staged != nullptr) ordered.data = staged->data();
+    const auto error =
+        propose({serial, serial, message.as_leader, deadline}, std::move(ordered), staged);
     if (error) context_.failed(serial, *error);
 }
 
@@ -96,7 +100,7 @@ void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline
 }
 
 void Proposer::go_on_with_changes() {
-    while (!changes_.empty()) {
+    while (!changes_.empty() && !context_.copy_budget.is_spent()) {
         const bool too_late = changes_.front().deadline <= context_.now();
         if (!too_late && has_to_wait()) return;
         WaitingChange next = std::move(changes_.front());
@@ -110,7 +114,15 @@ void Proposer::go_on_with_changes() {
     }
 }
 
-void Proposer::retry(const io::RetryOrdered& again) {
+Payload Proposer::message_to_retry(RequestId request) const {
+    const std::optional<RequestId> serial = inside_.retries.find(request);
+    consensus::OrderedMessage message;
+    const bool found =
+        serial && consensus::read_ordered_bytes(inside_.retries.at(*serial).command, message);
+    return found ? message.data : Payload();
+}
+
+void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     const std::optional<RequestId> serial = inside_.retries.find(again.of);
     if (!serial) {
         context_.failed(
@@ -136,7 +148,8 @@ void Proposer::retry(const io::RetryOrdered& again) {
     }
     if (auto* message = std::get_if<consensus::OrderedMessage>(&*command)) message->again = true;
     if (auto* change = std::get_if<consensus::ChangeRegistry>(&*command)) change->again = true;
-    const auto error = propose({*serial, again.request, unknown.as_leader}, std::move(*command));
+    const auto error =
+        propose({*serial, again.request, unknown.as_leader}, std::move(*command), staged);
     if (error) {
         inside_.retries.asked_again(*serial, context_.now());
         context_.failed(again.request, *error);
@@ -145,7 +158,8 @@ void Proposer::retry(const io::RetryOrdered& again) {
     }
 }
 
-std::optional<Error> Proposer::propose(const Asker& asker, consensus::Command command) {
+std::optional<Error> Proposer::propose(const Asker& asker, consensus::Command command,
+                                       StagedCopy* staged) {
     if (asker.serial != 0) {
         if (auto error = no_way_to_decide()) return error;
         if (requests_.size() >= context_.options.member.mailbox_commands) {
@@ -164,10 +178,15 @@ std::optional<Error> Proposer::propose(const Asker& asker, consensus::Command co
         asker.component_request, group_.term(), deadline, {}, asker.as_leader};
     const bool can_be_repeated = consensus::can_be_repeated(command);
     Payload bytes;
+    if (staged != nullptr) {
+        consensus::write_ordered_head(std::get<consensus::OrderedMessage>(command),
+                                      staged->header());
+        bytes = staged->padded();
+    }
     if (leads) {
         if (auto error = inside_.appender->take(command, bytes)) return error;
     } else {
-        bytes = consensus::encode(command);
+        if (staged == nullptr) bytes = context_.copy_budget.charged(consensus::encode(command));
         inside_.forwarder->add(asker.serial, bytes);
     }
     if (can_be_repeated) pending.command = std::move(bytes);

@@ -19,6 +19,7 @@
 #include <string_view>
 #include <vector>
 
+#include "group/core/staged_copy.h"
 #include "group/log/appender.h"
 #include "group/log/requests.h"
 #include "group/membership/quorum_watch.h"
@@ -43,11 +44,16 @@ public:
     // ---- the component ----
     /// `deadline`: that of a request which has waited; at most request_timeout from now.
     void ask(RequestId request, consensus::Command command, base::Nanos deadline = base::never);
-    void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never);
+    /// `staged`: null, or the message's data, with room for consensus::ordered_head_bytes.
+    void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
+                      StagedCopy* staged = nullptr);
     /// One that comes before this member is in, or between two leaders, waits: that is short, and
     /// most components could do nothing but ask again.
     void change_registry(io::SendTransaction& change);
-    void retry(const io::RetryOrdered& again);
+    /// `staged`: null, or a copy of message_to_retry(), as for send_ordered().
+    void retry(const io::RetryOrdered& again, StagedCopy* staged = nullptr);
+    /// Returns the data that a retry of `request` would send; empty if no ordered message is kept.
+    Payload message_to_retry(RequestId request) const;
     /// Why nothing can be decided now, if so.
     std::optional<Error> no_way_to_decide() const;
 
@@ -86,7 +92,9 @@ private:
         io::SendTransaction change;
         base::Nanos deadline{};
     };
-    std::optional<Error> propose(const Asker& asker, consensus::Command command);
+    /// `staged`: only with an OrderedMessage.
+    std::optional<Error> propose(const Asker& asker, consensus::Command command,
+                                 StagedCopy* staged = nullptr);
     void change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited);
     bool has_to_wait() const;
     void go_on_with_changes();

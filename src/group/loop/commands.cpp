@@ -2,6 +2,7 @@
 // once: here at once, or later when its entry is applied, its fate is decided, or its time is over.
 #include <algorithm>
 
+#include "consensus/ordered_bytes.h"
 #include "group/loop/loop_impl.h"
 #include "group/membership/outsiders.h"
 
@@ -38,6 +39,7 @@ bool waits_for_a_way_in(const io::Command& command) {
 /// Group has looked at how long they are.
 struct GroupLoop::Impl::Commands {
     Impl& loop;
+    StagedCopy* staged = nullptr;  ///< the data of a long one
     Nanos deadline = base::never;  ///< of one that has waited
     Context& context = loop.context_;
 
@@ -57,7 +59,7 @@ struct GroupLoop::Impl::Commands {
                            "log");
             return;
         }
-        loop.proposer_.send_ordered(command, deadline);
+        loop.proposer_.send_ordered(command, deadline, staged);
     }
 
     void operator()(io::SendToLeader& command) const {
@@ -96,7 +98,7 @@ struct GroupLoop::Impl::Commands {
             context.failed(command.request, ErrorCode::no_quorum, not_in_the_group);
             return;
         }
-        loop.news_.publish(command);
+        loop.news_.publish(command, staged);
     }
 
     void operator()(io::SendTransaction& command) const {
@@ -236,11 +238,55 @@ struct GroupLoop::Impl::Commands {
 
     void operator()(io::Subscribe& command) const { loop.news_.subscribe(command); }
     void operator()(io::SetProperty& command) const { loop.properties_.set(command); }
-    void operator()(io::RetryOrdered& command) const { loop.proposer_.retry(command); }
+    void operator()(io::RetryOrdered& command) const { loop.proposer_.retry(command, staged); }
 };
 
-void GroupLoop::Impl::on_command(io::Command& command) {
-    if (auto* woke = std::get_if<io::ActionWoke>(&command)) return Commands{*this}(*woke);
+/// Handles the backlog and then `commands`, in order, until the turn's copy budget is spent.
+void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
+    while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
+    for (io::Command& command : commands) {
+        if (auto* woke = std::get_if<io::ActionWoke>(&command)) {
+            Commands{*this}(*woke);  // not a request, so it need not wait for any
+        } else if (!backlog_.empty() || !try_command(command)) {
+            backlog_.push_back(std::move(command));
+        }
+    }
+}
+
+/// Returns false if the budget is spent. `command` must then be the next one to be tried.
+bool GroupLoop::Impl::try_command(io::Command& command) {
+    if (!finished_ && !context_.leaving) {
+        // Whatever still waits comes first: behind a later change, the group would take it for
+        // settled.
+        if (!early_requests_.empty()) go_on_with_requests();
+        if (context_.copy_budget.is_spent()) return false;
+        if (!staged_) stage_if_long(command);
+        if (staged_ && !staged_->advance(context_.copy_budget)) return false;
+    }
+    on_command(command, std::move(staged_));
+    return true;
+}
+
+/// Moves the command's data into staged_ if encoding it would copy more than a turn's budget. The
+/// other kinds of message are sent without a copy.
+void GroupLoop::Impl::stage_if_long(io::Command& command) {
+    const auto stage = [this](Payload& data, std::size_t header_bytes) {
+        if (data.size() <= context_.options.copied_a_turn) return;
+        staged_ = std::make_unique<StagedCopy>(std::exchange(data, {}), header_bytes);
+    };
+    if (auto* news = std::get_if<io::Publish>(&command)) {
+        stage(news->data, NewsDesk::header_bytes(*news));
+    }
+    if (!consensus::has_ordered_bytes) return;
+    if (auto* message = std::get_if<io::SendOrdered>(&command)) {
+        stage(message->data, consensus::ordered_head_bytes);
+    } else if (const auto* again = std::get_if<io::RetryOrdered>(&command)) {
+        Payload kept = proposer_.message_to_retry(again->of + context_.outbox.requests_before());
+        stage(kept, consensus::ordered_head_bytes);
+    }
+}
+
+void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCopy> staged) {
     // Each run of a member counts its requests from 1: the group tells them apart.
     std::visit([this](auto& each) { each.request += context_.outbox.requests_before(); }, command);
     if (auto* again = std::get_if<io::RetryOrdered>(&command)) {
@@ -257,14 +303,12 @@ void GroupLoop::Impl::on_command(io::Command& command) {
                         "Kind::coordinated has one");
         return;
     }
-    // Whatever still waits comes first: behind a later change, the group would take it for settled.
-    if (!early_requests_.empty()) go_on_with_requests();
     const bool waits = !early_requests_.empty() || is_on_its_way_in();
     if (waits && waits_for_a_way_in(command)) {
-        early_requests_.push_back({std::move(command), now() + request_timeout});
+        early_requests_.push_back({std::move(command), now() + request_timeout, std::move(staged)});
         return;
     }
-    std::visit(Commands{*this}, command);
+    std::visit(Commands{*this, staged.get()}, command);
 }
 
 /// Into its first group. Alone there is none to get into; who has just started doesn't know yet. A
@@ -283,12 +327,12 @@ bool GroupLoop::Impl::is_on_its_way_in() const {
 /// have been at first.
 void GroupLoop::Impl::go_on_with_requests() {
     if (!came_in_) came_in_ = !proposer_.no_way_to_decide();
-    while (!early_requests_.empty()) {
+    while (!early_requests_.empty() && !context_.copy_budget.is_spent()) {
         if (is_on_its_way_in() && now() < early_requests_.front().deadline) return;
         // It waits no more, whatever comes of it.
         EarlyRequest next = std::move(early_requests_.front());
         early_requests_.pop_front();
-        std::visit(Commands{*this, next.deadline}, next.command);
+        std::visit(Commands{*this, next.staged.get(), next.deadline}, next.command);
     }
 }
 

@@ -33,6 +33,9 @@ std::uint64_t GroupLoop::untold_losses() const {
 bool GroupLoop::finished() const {
     return impl_->finished();
 }
+bool GroupLoop::has_backlog() const {
+    return !impl_->backlog_.empty();
+}
 MemberId GroupLoop::id() const {
     return impl_->context_.self;
 }
@@ -98,7 +101,8 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
           [this](std::uint64_t request, consensus::Command& command) {
               Payload bytes;
               if (group_.leads()) return !inside_->appender.take(command, bytes);
-              inside_->forwarder.add(request, consensus::encode(command));
+              inside_->forwarder.add(request,
+                                     context_.copy_budget.charged(consensus::encode(command)));
               return inside_->forwarder.send_if_long();
           },
           [this](const wire::KeepClients& ask) {
@@ -133,7 +137,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     }
     if (finished_) {
         // Left may wait for room still: what is asked for now is answered before it.
-        for (io::Command& command : inputs.commands) on_command(command);
+        take_commands(inputs.commands);
         context_.outbox.flush();
         next_deadline_ = find_next_deadline();
         return;
@@ -141,6 +145,8 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     context_.outbox.flush();
     context_.measurements.turn_began(now(), next_deadline_);
     if (inside_) inside_->replica.begin_turn();
+    const bool interrupted = context_.copy_budget.is_spent();
+    context_.copy_budget = CopyBudget(context_.options.copied_a_turn);
     notice_lateness();
     leadership_.on_turn();
     for (const io::Written& written : inputs.written) {
@@ -158,12 +164,20 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         read_clock();
         take(event);
     }
-    for (io::Command& command : inputs.commands) on_command(command);
+    if (interrupted && !finished_) {
+        // Requests that the last turn had no budget for precede the new ones.
+        go_on_with_requests();
+        proposer_.on_turn();
+    }
+    take_commands(inputs.commands);
     for (io::ClientRequests& asked : inputs.clients) client_desk_.asked(asked);
     messages_.flush();
     read_clock();
     if (!finished_) settle();
-    if (finished_) context_.outbox.post(Left{});  // behind the answers to this turn's commands
+    if (finished_) {
+        take_commands({});             // fails the backlog
+        context_.outbox.post(Left{});  // behind the answers to this turn's commands
+    }
     last_turn_ = context_.time;
     next_deadline_ = find_next_deadline();
 }
@@ -320,6 +334,7 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
     if (finished_) {
         return context_.outbox.empty() ? base::never : now() + context_.timing().heartbeat;
     }
+    if (context_.copy_budget.is_spent()) return now();
     Nanos next = std::min({context_.housekeeping_at, introductions_.next_deadline(),
                            detection_.next_deadline(), joining_.next_deadline(),
                            leaving_.next_deadline(), questions_.next_deadline(),

@@ -45,6 +45,8 @@ public:
     base::Nanos next_deadline() const;
     /// The Left event was posted (or the bound on leaving passed, or the group refused us).
     bool finished() const;
+    /// Returns whether commands of an earlier turn are still waiting. New ones would queue up.
+    bool has_backlog() const;
 
     // ---- observations, for status and for the simulator's checkers ----
     MemberId id() const;

@@ -6,7 +6,9 @@
 #pragma once
 
 #include <deque>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -75,7 +77,10 @@ private:
     void connection_closed(io::ConnectionId connection);
 
     // ---- commands.cpp: what the component asks for ----
-    void on_command(io::Command& command);
+    void take_commands(std::span<io::Command> commands);
+    bool try_command(io::Command& command);
+    void stage_if_long(io::Command& command);
+    void on_command(io::Command& command, std::unique_ptr<StagedCopy> staged);
     struct Commands;
     bool is_on_its_way_in() const;
     void go_on_with_requests();
@@ -161,10 +166,14 @@ private:
         [this](const consensus::Command& command) { proposer_.propose(command); }};
     ClientDesk client_desk_;
     std::optional<Incarnation> inside_;
+    /// Commands that exceeded their turn's copy budget, in order. Empty unless the budget is spent.
+    std::deque<io::Command> backlog_;
+    std::unique_ptr<StagedCopy> staged_;  ///< the data of the first of them, if that is long
     /// Asked for on the way into a first group, where only a leader can help.
     struct EarlyRequest {
         io::Command command;
         Nanos deadline{};
+        std::unique_ptr<StagedCopy> staged;  ///< the data of a long one
     };
     std::deque<EarlyRequest> early_requests_;
     bool came_in_ = false;      ///< the group could decide something for this member, once

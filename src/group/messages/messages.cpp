@@ -51,6 +51,7 @@ void Messages::send(MemberId to, wire::AppMessage::Address address, RequestId re
         batch->to = to;
     }
     batch->bytes += data.size();
+    context_.copy_budget.charge(data.size());
     batch->requests.push_back(request);
     batch->messages.push_back({address, context_.message_time(), std::move(data)});
     if (batch->bytes >= batch_bytes) {
@@ -71,6 +72,7 @@ bool Messages::send_alone(MemberId to, wire::AppMessage message) {
         flush(*before);
         batches_.erase(before);
     }
+    context_.copy_budget.charge(message.data.size());
     wire::AppMessages alone = next_frame();
     alone.messages.push_back(std::move(message));
     peers_.sent_to(to, context_.now());

@@ -24,11 +24,16 @@ void NewsDesk::subscribe(const io::Subscribe& command) {
     context_.done(command.request);
 }
 
-void NewsDesk::publish(io::Publish& command) {
+void NewsDesk::publish(io::Publish& command, StagedCopy* staged) {
     std::string data = std::move(command.topic);
     data += end_of_topic;
-    data += command.data.view();
-    messages_.send({}, wire::AppMessage::Address::news, command.request, Payload(std::move(data)));
+    if (staged != nullptr) {
+        data.copy(staged->header(), data.size());
+    } else {
+        data += command.data.view();
+    }
+    messages_.send({}, wire::AppMessage::Address::news, command.request,
+                   staged != nullptr ? staged->whole() : Payload(std::move(data)));
 }
 
 void NewsDesk::arrived(MemberId from, const wire::AppMessage& message) {

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "group/core/staged_copy.h"
 #include "group/messages/messages.h"
 
 namespace quorate::group {
@@ -19,7 +20,10 @@ public:
     NewsDesk(Context& context, Messages& messages) : context_(context), messages_(messages) {}
 
     void subscribe(const io::Subscribe& command);
-    void publish(io::Publish& command);
+    /// `staged`: null, or the command's data, with room for header_bytes().
+    void publish(io::Publish& command, StagedCopy* staged = nullptr);
+    /// Returns the size of the topic and its terminator, which precede the data on the wire.
+    static std::size_t header_bytes(const io::Publish& command) { return command.topic.size() + 1; }
     void arrived(MemberId from, const wire::AppMessage& message);
 
 private:

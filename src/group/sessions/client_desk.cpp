@@ -189,20 +189,23 @@ void ClientDesk::on_turn() {
 }
 
 void ClientDesk::send() {
+    bool sent_any = false;
     while (!unsent_.empty()) {
         const std::uint64_t key = unsent_.front();
         const auto found = lines_.find(key);
-        if (found != lines_.end() && !send(key, found->second)) break;
+        if (found != lines_.end() && !send(key, found->second, sent_any)) break;
         unsent_.pop_front();
         if (found != lines_.end()) found->second.is_unsent = false;
     }
 }
 
 /// False: not all of it, for now.
-bool ClientDesk::send(std::uint64_t key, Line& line) {
+bool ClientDesk::send(std::uint64_t key, Line& line, bool& sent_any) {
     // What goes behind one that was lost is no progress.
     if (line.sent == 0) line.progress_at = context_.now();
     while (line.sent < line.waiting.size()) {
+        // One request is sent in any case, so that the component's own cannot starve the clients.
+        if (std::exchange(sent_any, true) && context_.copy_budget.is_spent()) return false;
         if (!propose_(desk_bit | key, line.waiting[line.sent])) {
             send_at_ = context_.now() + context_.timing().heartbeat / 4;
             return false;

@@ -78,7 +78,7 @@ private:
     void notice_losses();
     void notice_other_leader();
     void send();
-    bool send(std::uint64_t key, Line& line);
+    bool send(std::uint64_t key, Line& line, bool& sent_any);
     void ask_to_keep();
     void part_with(std::uint64_t session, std::uint64_t link, bool is_over);
 
