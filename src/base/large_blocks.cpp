@@ -16,6 +16,10 @@ constexpr unsigned smallest_large_bits = 12;  ///< 4 KiB
 constexpr std::size_t large_sizes = 10;
 static_assert(std::size_t{1} << (smallest_large_bits + large_sizes - 1) == longest_kept_block);
 constexpr Nanos idle_for = std::chrono::seconds(1);
+/// malloc reuses shorter blocks rather than returning them to the system.
+constexpr std::size_t shortest_released_gradually = 256 << 10;
+
+constinit thread_local GradualRelease* gradual_release = nullptr;
 
 struct Block {
     Block* next = nullptr;
@@ -80,17 +84,24 @@ void* take_from_system(std::size_t bytes) {
 
 }  // namespace
 
+/// Stored in the first bytes of the block itself.
+struct GradualRelease::Pending {
+    Pending* next = nullptr;
+    std::size_t bytes = 0;
+    bool mapped = false;  ///< by mmap, not by operator new
+};
+
 void* take_large_block(std::size_t bytes) {
     const std::size_t at = shelf_for(bytes);
-    if (at >= large_sizes) return take_from_system(bytes);
-    if (const Turn turn; turn) {
+    if (const Turn turn; turn && at < large_sizes) {
         Shelf& shelf = store.shelves[at];
         if (shelf.first != nullptr) {
             store.kept_bytes -= length_on(at);
             return take_from(shelf);
         }
     }
-    return ::operator new(length_on(at));
+    if (gradual_release != nullptr) gradual_release->release_some(bytes);
+    return at < large_sizes ? ::operator new(length_on(at)) : take_from_system(bytes);
 }
 
 std::size_t large_block_length(std::size_t bytes) {
@@ -100,18 +111,53 @@ std::size_t large_block_length(std::size_t bytes) {
 
 void give_large_block_back(void* block, std::size_t bytes) noexcept {
     const std::size_t at = shelf_for(bytes);
-    if (at >= large_sizes) {
-        munmap(block, bytes);
-        return;
-    }
-    if (const Turn turn; turn && store.kept_bytes + length_on(at) <= most_large_bytes) {
+    const bool mapped = at >= large_sizes;
+    if (const Turn turn; turn && !mapped && store.kept_bytes + length_on(at) <= most_large_bytes) {
         Shelf& shelf = store.shelves[at];
         shelf.first = new (block) Block{shelf.first};
         ++shelf.length;
         store.kept_bytes += length_on(at);
         return;
     }
-    ::operator delete(block);
+    if (GradualRelease* const later = gradual_release;
+        later != nullptr && bytes >= shortest_released_gradually) {
+        later->first_ = new (block) GradualRelease::Pending{later->first_, bytes, mapped};
+        later->pending_bytes_ += bytes;
+    } else if (mapped) {
+        munmap(block, bytes);
+    } else {
+        ::operator delete(block);
+    }
+}
+
+GradualRelease::GradualRelease() {
+    gradual_release = this;
+}
+
+GradualRelease::~GradualRelease() {
+    release_some(pending_bytes_);
+    gradual_release = nullptr;
+}
+
+void GradualRelease::release_some(std::size_t bytes) noexcept {
+    while (first_ != nullptr && bytes > 0) {
+        Pending* const block = first_;
+        const Pending was = *block;
+        // A mapping shrinks from its end, to a multiple of 2 MiB: that is a page boundary.
+        const std::size_t kept = was.mapped && was.bytes > bytes
+                                     ? (was.bytes - bytes) / longest_kept_block * longest_kept_block
+                                     : 0;
+        const std::size_t released = was.bytes - kept;
+        block->bytes = kept;
+        if (kept == 0) first_ = was.next;
+        if (was.mapped) {
+            munmap(reinterpret_cast<char*>(block) + kept, released);
+        } else {
+            ::operator delete(block);
+        }
+        pending_bytes_ -= released;
+        bytes -= std::min(bytes, released);
+    }
 }
 
 void let_go_of_idle_blocks(Nanos now) {

@@ -32,4 +32,27 @@ void let_go_of_idle_blocks(Nanos now);
 /// 0 as well while another thread is at them.
 std::size_t large_bytes_kept();
 
+/// While one exists, long blocks that its thread gives back are returned to the system gradually,
+/// by release_some(). Unmapping takes time in proportion to the bytes, and a log compaction frees
+/// hundreds of MiB at once. Taking a long block first releases as many bytes, so the delay does not
+/// raise the peak of memory use. At most one per thread.
+class GradualRelease {
+public:
+    GradualRelease();
+    /// Releases all that is pending.
+    ~GradualRelease();
+    GradualRelease(const GradualRelease&) = delete;
+    GradualRelease& operator=(const GradualRelease&) = delete;
+
+    /// Releases about `bytes`: at most longest_kept_block more, and less only if none then remain.
+    void release_some(std::size_t bytes) noexcept;
+    std::size_t pending_bytes() const { return pending_bytes_; }
+
+private:
+    friend void give_large_block_back(void* block, std::size_t bytes) noexcept;
+    struct Pending;
+    Pending* first_ = nullptr;
+    std::size_t pending_bytes_ = 0;
+};
+
 }  // namespace quorate::base

@@ -24,6 +24,9 @@ namespace quorate::group {
 
 namespace {
 
+/// Unmapping this much takes about half a millisecond without huge pages.
+constexpr std::size_t released_a_turn = 4 << 20;
+
 /// What the worker can't find out on its own thread.
 Result<> check_real_time(const RealTime& wanted) {
     for (const auto& [thread, name] : {std::pair(&wanted.io, "I/O"), {&wanted.action, "action"}}) {
@@ -111,7 +114,11 @@ public:
     /// Until the member is gone. Events that were lost, and that the component was not told of.
     std::uint64_t run() {
         try {
-            while (!loop_->finished() && read_monotonic() < leave_by_) turn();
+            base::GradualRelease freed;
+            while (!loop_->finished() && read_monotonic() < leave_by_) {
+                turn(freed.pending_bytes() > 0);
+                freed.release_some(released_a_turn);
+            }
             tell_last_action();
         } catch (const std::bad_alloc&) {
             // In the middle of a turn nothing else would be sound.
@@ -130,11 +137,12 @@ public:
     }
 
 private:
-    void turn() {
+    /// `busy`: the worker has other work left, and must not sleep.
+    void turn(bool busy) {
         const bool actions = actions_.used();
         const base::Nanos deadline =
             std::min({loop_->next_deadline(), leave_by_, write_delay_.until()});
-        const bool idle = mailbox_.may_sleep(write_delay_.enough()) &&
+        const bool idle = !busy && mailbox_.may_sleep(write_delay_.enough()) &&
                           (!actions || actions_.may_sleep()) && !(disk_ && disk_->has_news());
         wait(idle ? deadline : base::long_ago);
         mailbox_.woke_up();
@@ -146,7 +154,9 @@ private:
         }
         if (mailbox_.presses()) write_delay_.end();
         if (!write_delay_.goes_on(mailbox_.waiting(), read_monotonic())) {
-            mailbox_.take(inputs_, turn_inputs);
+            // Behind a backlog, requests stay in the mailbox: leave_by_ counts from when one is
+            // taken.
+            mailbox_.take(inputs_, loop_->has_backlog() ? 0 : turn_inputs);
         }
         if (leave_by_ == base::never && asks_to_leave(inputs_.commands)) {
             // Later than the loop's own bound, which is the one that should take effect.
