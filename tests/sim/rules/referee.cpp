@@ -118,6 +118,7 @@ void Referee::given(Process& process, const io::Command& command) {
     if (std::holds_alternative<io::Resign>(command) ||
         std::holds_alternative<io::LeaveGroup>(command)) {
         lease_.died(process.life);
+        watch(process).releases_lease = true;
         watch(process).lease_until = base::long_ago;
     }
     if (const auto* ordered = std::get_if<io::SendOrdered>(&command)) {

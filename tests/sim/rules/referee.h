@@ -99,6 +99,7 @@ private:
         raft::Index led_configuration = 0;  ///< the index of the latest, while it leads
         std::uint32_t led_seats = 0;        ///< and how many seats it has
         bool told_of_lease = false;
+        bool releases_lease = false;  ///< a Resign or LeaveGroup may still be in the backlog
         Nanos lease_until = base::long_ago;
         MemberId promised_to;
         const Process* process = nullptr;       ///< while it runs

@@ -264,9 +264,11 @@ void Referee::look_at_lease(Process& process) {
     if (!seen.may_miss && seen.told_of_lease != (process.clock.now().elapsed < until)) {
         broken("a component is told when its lease begins and ends", process.label() + " is not");
     }
+    const bool released = seen.releases_lease;
+    if (!process.loop->has_backlog()) seen.releases_lease = false;
     if (until == seen.lease_until) return;
     // Its component may act for as long as it was ever shown, unless it says that it doesn't.
-    if (profile_.member.keeps_lease && until < seen.lease_until) return;
+    if (profile_.member.keeps_lease && !released && until < seen.lease_until) return;
     seen.lease_until = until;
     lease_.holds(process.life, seen.incarnation, process.clock.when_elapsed(until),
                  scheduler_.now());
