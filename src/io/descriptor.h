@@ -1,12 +1,18 @@
 // A file descriptor with one owner, who closes it. It is never 0, 1 or 2 (standard_descriptors.h).
+// A child of fork() closes it at once (close_on_fork.h); there the owner is empty, so it never uses
+// or closes a number that the child has reused.
+//
+//   const Descriptor event([] { return eventfd(0, EFD_CLOEXEC); });
 #pragma once
 
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <concepts>
 #include <utility>
 
+#include "io/close_on_fork.h"
 #include "io/standard_descriptors.h"
 
 namespace quorate::io {
@@ -14,21 +20,39 @@ namespace quorate::io {
 class Descriptor {
 public:
     Descriptor() = default;
-    /// Negative: none, and errno says why.
-    explicit Descriptor(int fd) : fd_(above_standard(fd)) {}
-    ~Descriptor() {
-        if (fd_ >= 0) close(fd_);
+    /// Calls `open`, which returns a new descriptor or -1, such that no fork() comes between the
+    /// call and the registration. After a failure the object is empty, and errno has the reason.
+    template <std::invocable Open>
+    explicit Descriptor(const Open& open) {
+        const ForkDelay until_registered;
+        fd_ = above_standard(open());
+        if (fd_ >= 0) CloseOnFork::add(fd_);
     }
-    Descriptor(Descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+    /// Adopts `fd`. A child that was forked since `fd` was opened keeps it, unless the caller holds
+    /// a ForkDelay.
+    explicit Descriptor(int fd) : Descriptor([fd] { return fd; }) {}
+    ~Descriptor() {
+        if (get() < 0) return;
+        const ForkDelay until_closed;
+        close(release());
+    }
+    Descriptor(Descriptor&& other) noexcept
+        : fd_(std::exchange(other.fd_, -1)), fork_(other.fork_) {}
     Descriptor& operator=(Descriptor&& other) noexcept {
         std::swap(fd_, other.fd_);
+        std::swap(fork_, other.fork_);
         return *this;
     }
 
-    int get() const { return fd_; }
-    /// Somebody else closes it.
-    int release() { return std::exchange(fd_, -1); }
-    explicit operator bool() const { return fd_ >= 0; }
+    int get() const { return fork_.in_child() ? -1 : fd_; }
+    /// The caller closes it, and children inherit it.
+    int release() {
+        const int fd = get();
+        if (fd >= 0) CloseOnFork::remove(fd);
+        fd_ = -1;
+        return fd;
+    }
+    explicit operator bool() const { return get() >= 0; }
 
 private:
     static int above_standard(int fd) {
@@ -52,6 +76,7 @@ private:
     }
 
     int fd_ = -1;
+    ForkWatch fork_;
 };
 
 }  // namespace quorate::io

@@ -19,7 +19,7 @@ namespace quorate::io {
 inline Result<> try_descriptors(std::size_t count, const std::string& user) {
     std::vector<Descriptor> all;
     while (all.size() < count) {
-        all.emplace_back(eventfd(0, EFD_CLOEXEC));
+        all.emplace_back([] { return eventfd(0, EFD_CLOEXEC); });
         if (!all.back()) return no_descriptors(user);
     }
     return Done{};

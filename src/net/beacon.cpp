@@ -48,7 +48,8 @@ Beacon::Beacon(const BeaconPlace& place) : place_(place) {
 }
 
 bool Beacon::open() {
-    socket_ = Fd(socket(address_.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    socket_ = Fd(
+        [&] { return ::socket(address_.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
     if (!socket_) {
         fail("open a socket", errno);
         return false;

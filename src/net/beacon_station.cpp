@@ -69,7 +69,7 @@ void BeaconLine::collect(std::size_t max, std::vector<io::TransportEvent>& out) 
 // ---- the station ----
 
 std::shared_ptr<BeaconStation> BeaconStation::open(const BeaconPlace& place) {
-    Fd wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+    Fd wake([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); });
     if (!wake) return nullptr;
     return std::shared_ptr<BeaconStation>(new BeaconStation(place, std::move(wake)));
 }
@@ -77,6 +77,7 @@ std::shared_ptr<BeaconStation> BeaconStation::open(const BeaconPlace& place) {
 BeaconLine BeaconStation::connect(const std::shared_ptr<BeaconStation>& station,
                                   const std::string& group) {
     BeaconLine line;
+    const io::ForkDelay until_both_ends_are_owned;
     int ends[2];
     if (!station || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
         line.problem_ = "the beacon found no file descriptors; discovery works by seeds alone";

@@ -59,7 +59,7 @@ std::string default_interface() {
 }
 
 std::optional<SocketAddress> own_address_towards(const SocketAddress& there) {
-    const Fd fd(socket(there.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    const Fd fd([&] { return ::socket(there.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0); });
     const int one = 1;
     setsockopt(fd.get(), SOL_SOCKET, SO_BROADCAST, &one, sizeof one);
     if (connect(fd.get(), there.get(), there.length) != 0) return std::nullopt;

@@ -98,7 +98,8 @@ const char* why_no_token(std::string_view line) {
 
 /// Makes a file that was not there; 0, or why it couldn't.
 int write_new_file(const std::string& file, mode_t mode, const std::string& content) {
-    const Fd fd(open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
+    const Fd fd(
+        [&] { return ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode); });
     if (!fd) return errno;
     const ssize_t written = write(fd.get(), content.data(), content.size());
     const bool whole = written == static_cast<ssize_t>(content.size()) && fsync(fd.get()) == 0;
@@ -208,7 +209,7 @@ std::optional<std::string> find_value(std::string_view content, std::string_view
 
 std::optional<std::string> read_small_file(const std::string& file) {
     // Without waiting: a pipe that lies there must not hold anybody up.
-    const Fd fd(open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    const Fd fd([&] { return ::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK); });
     struct stat state {};
     if (!fd || fstat(fd.get(), &state) != 0 || !S_ISREG(state.st_mode)) return std::nullopt;
     std::string content(max_file_bytes + 1, '\0');

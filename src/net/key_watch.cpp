@@ -34,7 +34,7 @@ std::vector<std::string> WatchedKeys::take_problems() {
 }
 
 Result<std::shared_ptr<KeyWatch>> KeyWatch::open() {
-    Fd stop(eventfd(0, EFD_CLOEXEC));
+    Fd stop([] { return eventfd(0, EFD_CLOEXEC); });
     if (!stop) return io::no_descriptors("looking at keys");
     try {
         return std::shared_ptr<KeyWatch>(new KeyWatch(std::move(stop)));

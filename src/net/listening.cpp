@@ -63,7 +63,8 @@ Result<Fd> listen_on(const std::string& listen) {
 Result<Fd> listen_on(const HostPort& where, const Given& given) {
     const auto address = find_own_address(where, given);
     if (!address) return address.error();
-    Fd socket(::socket(address->family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    Fd socket(
+        [&] { return ::socket(address->family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
     if (!socket) return cannot_bind(given, errno);
     const int on = 1;
     const int off = 0;

@@ -7,7 +7,9 @@
 namespace quorate::net {
 
 NetworkChanges::NetworkChanges()
-    : socket_(socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE)) {
+    : socket_([] {
+          return ::socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE);
+      }) {
     sockaddr_nl wanted{};
     wanted.nl_family = AF_NETLINK;
     wanted.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_IFADDR |

@@ -48,7 +48,8 @@ void Prober::dial(Probe& probe) {
 }
 
 void Prober::dial(Probe& probe, const SocketAddress& address) {
-    Fd tried(socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    Fd tried(
+        [&] { return ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
     const bool done = tried && connect(tried.get(), address.get(), address.length) == 0;
     if (!done && tried && (errno == EINPROGRESS || errno == EINTR)) {
         probe.dials.push_back(std::move(tried));

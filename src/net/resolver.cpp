@@ -150,7 +150,7 @@ bool Resolver::make_room() {
 void Resolver::ask(const std::string& host, Name& name) {
     if (threads_ >= max_threads) return;
     name.asked = io::read_monotonic();
-    if (!shared_->wake) shared_->wake = Fd(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
+    if (!shared_->wake) shared_->wake = Fd([] { return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); });
     if (!shared_->wake) return;  // as without a thread
     try {
         // Detached, because getaddrinfo can't be interrupted and nobody may wait for it.

@@ -114,7 +114,7 @@ Result<std::unique_ptr<PortShare>> SharedPorts::share(const std::string& listen,
     const auto address = find_own_address(*given, {listen});
     if (!address) return address.error();
     const HostPort where{address->host(), address->port()};
-    Fd bell(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+    Fd bell([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); });
     if (!bell) return cannot_bind({listen}, errno);
 
     std::shared_ptr<SharedPort>& port = ports_[where.endpoint()];

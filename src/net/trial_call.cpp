@@ -25,7 +25,9 @@ constexpr int longest_long_packet = 16'000;
 TrialCall::TrialCall(const std::vector<SocketAddress>& addresses, base::Nanos now)
     : due_(now + patience) {
     for (const SocketAddress& address : addresses) {
-        Fd dial(socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+        Fd dial([&] {
+            return ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        });
         if (dial &&
             (connect(dial.get(), address.get(), address.length) == 0 || errno == EINPROGRESS)) {
             dials_.push_back(std::move(dial));

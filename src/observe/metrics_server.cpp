@@ -23,6 +23,7 @@
 #include "net/address.h"
 #include "net/listening.h"
 #include "net/resolver.h"
+#include "observe/foreign_port.h"
 #include "observe/metrics_text.h"
 
 namespace quorate {
@@ -126,8 +127,9 @@ private:
         constexpr auto pause = std::chrono::milliseconds(5);
         std::unique_lock lock(mutex_);
         while (!ended_) {
-            const net::Fd socket(
-                ::socket(where_.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+            const net::Fd socket([&] {
+                return ::socket(where_.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+            });
             if (socket) (void)connect(socket.get(), where_.get(), where_.length);
             changed_.wait_for(lock, pause, [this] { return ended_; });
         }
@@ -166,6 +168,7 @@ public:
             where_.port = static_cast<std::uint16_t>(ports.front());
             address_ = net::with_port(address_, where_.port);
         }
+        port_.emplace(address_);
     }
     bool in_child() const { return fork_.in_child(); }
     std::string url() const { return "http://" + where_.text() + "/metrics"; }
@@ -179,6 +182,7 @@ private:
     prometheus::Exposer exposer_;
     base::HostPort where_;  ///< as it was given
     net::SocketAddress address_;
+    std::optional<observe::ForeignPort> port_;
 };
 
 Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& address,
@@ -190,6 +194,7 @@ Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& a
     }
     const auto addresses = net::resolve_all_blocking(*where);
     if (addresses.empty()) return find_why_not(*where);
+    const io::ForkDelay until_the_port_is_registered;
     const HostsSignals stay_as_they_are;
     if (auto threads = io::try_threads(workers + 1, "MetricsServer::start"); !threads) {
         return threads.error();
@@ -208,6 +213,7 @@ MetricsServer::~MetricsServer() {
     if (impl_->in_child()) {
         io::leave_to_parent(std::move(impl_));
     } else {
+        const io::ForkDelay until_the_port_is_closed;
         const Visitor visitor(impl_->address());
         impl_.reset();
     }

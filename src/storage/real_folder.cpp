@@ -133,7 +133,8 @@ Result<> make_folders(const std::filesystem::path& path) {
                      "can't make the data directory " + path.string() + ": " + refused.message()};
     }
     for (const std::filesystem::path& above : naming) {
-        const Descriptor folder(::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+        const Descriptor folder(
+            [&] { return ::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
         if (folder.get() < 0 || fsync(folder.get()) != 0) return problem("can't sync", above);
     }
     return Done{};
@@ -143,24 +144,26 @@ Result<> make_folders(const std::filesystem::path& path) {
 
 Result<std::unique_ptr<RealFolder>> RealFolder::lock(const std::string& path) {
     if (auto made = make_folders(path); !made) return made.error();
-    Descriptor folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    Descriptor folder([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     if (folder.get() < 0) return problem("can't open the data directory", path);
-    Descriptor held(openat(folder.get(), lock_name, O_RDWR | O_CREAT | O_CLOEXEC, for_its_user));
+    Descriptor held([&] {
+        return openat(folder.get(), lock_name, O_RDWR | O_CREAT | O_CLOEXEC, for_its_user);
+    });
     if (held.get() < 0) return problem("can't write to the data directory", path);
     struct flock whole = whole_file();
     if (fcntl(held.get(), F_OFD_SETLK, &whole) != 0) {
-        return Error{ErrorCode::unusable_data,
-                     "the data directory " + path +
-                         " is in use by another member, or by a forked child that has outlived its "
-                         "member: end that process, or let it close what it has inherited"};
+        return Error{
+            ErrorCode::unusable_data,
+            "the data directory " + path +
+                " is in use by another member: stop that process, or use another directory"};
     }
     return std::unique_ptr<RealFolder>(new RealFolder(path, std::move(folder), std::move(held)));
 }
 
 Result<std::unique_ptr<RealFolder>> RealFolder::look(const std::string& path) {
-    Descriptor folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    Descriptor folder([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     if (folder.get() < 0) return problem("can't open the data directory", path);
-    Descriptor lock(openat(folder.get(), lock_name, O_RDONLY | O_CLOEXEC));
+    Descriptor lock([&] { return openat(folder.get(), lock_name, O_RDONLY | O_CLOEXEC); });
     struct flock whole = whole_file();
     const bool in_use =
         lock.get() >= 0 && fcntl(lock.get(), F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
@@ -172,7 +175,8 @@ Result<std::unique_ptr<RealFolder>> RealFolder::look(const std::string& path) {
 
 Result<std::vector<std::string>> RealFolder::names() const {
     // Not by its path: the program may have gone elsewhere since.
-    Descriptor again(openat(folder_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    Descriptor again(
+        [&] { return openat(folder_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     DIR* entries = again.get() < 0 ? nullptr : fdopendir(again.get());
     if (entries == nullptr) return problem("can't read", path_);
     (void)again.release();  // closed with them
@@ -194,9 +198,13 @@ Result<std::unique_ptr<File>> RealFolder::open_file(const std::string& name, int
     const std::string path = path_ + "/" + name;
     const int access = only_read_ ? O_RDONLY : O_RDWR;
     io::hold_standard_descriptors();  // what is printed must not get into it for a moment either
-    Descriptor file(unless_short(when_short_, [&] {
-        return openat(folder_.get(), name.c_str(), access | O_CLOEXEC | flags, for_its_user);
-    }));
+    Descriptor file;
+    unless_short(when_short_, [&] {
+        file = Descriptor([&] {
+            return openat(folder_.get(), name.c_str(), access | O_CLOEXEC | flags, for_its_user);
+        });
+        return file.get();
+    });
     struct stat about {};
     if (file.get() < 0 || fstat(file.get(), &about) != 0) return problem("can't open", path);
     return std::unique_ptr<File>(std::make_unique<RealFile>(

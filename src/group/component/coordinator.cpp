@@ -193,6 +193,7 @@ std::size_t Coordinator::Impl::dispatch_all() {
     std::size_t handled = 0;
     // By number: handlers may join further groups meanwhile.
     for (std::size_t i = 0; i < groups_.size(); ++i) handled += groups_[i]->impl_->dispatch();
+    if (in_child()) return handled;  // a handler has forked
     for (const auto& [group, served] : served_) served->turn();
     return handled;
 }

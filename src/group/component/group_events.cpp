@@ -36,14 +36,14 @@ void Group::Impl::show_life(bool waits) {
 }
 
 std::size_t Group::Impl::dispatch() {
-    if (pulled_) return 0;
+    if (pulled_ || in_child()) return 0;
     const ShowAtEnd show_at_end{*this};
     collect();
     // What an event tells of is in the registry by now, and whoever looks at it is told first.
     std::size_t handled = registry_.tell();
     // What waits now, not what comes of it: a handler that answers each event with a request must
     // not keep dispatch() from returning.
-    for (std::size_t left = pending_.size(); left > 0; --left) {
+    for (std::size_t left = pending_.size(); left > 0 && !in_child(); --left) {
         std::optional<Taken> taken = take_next();
         if (!taken) break;
         ++handled;
@@ -80,6 +80,8 @@ bool Group::Impl::pulled_events_wait() {
 }
 
 void Group::Impl::collect() {
+    // A handler has forked, and the child has returned from it. libzmq reports EINTR forever there.
+    if (in_child()) return;
     if (thread_) {
         const std::size_t before = pending_.size();
         thread_->mailbox().collect(pending_, mutex_);

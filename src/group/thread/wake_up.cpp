@@ -5,23 +5,36 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "group/thread/system_clock.h"
 #include "io/timespec.h"
 
 namespace quorate::group {
 
-DescriptorSet::DescriptorSet() : epoll_(epoll_create1(EPOLL_CLOEXEC)) {}
+namespace {
+int open_inheritable_epoll() {
+    return Descriptor([] { return epoll_create1(EPOLL_CLOEXEC); }).release();
+}
+}  // namespace
+
+DescriptorSet::DescriptorSet() : epoll_(open_inheritable_epoll()) {}
+
+DescriptorSet::~DescriptorSet() {
+    if (!used_ && epoll_ >= 0) close(epoll_);
+}
 
 bool DescriptorSet::add(int fd) {
-    if (epoll_.get() < 0) epoll_ = Descriptor(epoll_create1(EPOLL_CLOEXEC));
+    if (epoll_ < 0) epoll_ = open_inheritable_epoll();
+    if (epoll_ < 0) return false;
+    if (!std::exchange(used_, true)) owner_ = Descriptor(epoll_);
     epoll_event event{};
     event.events = EPOLLIN;
     event.data.fd = fd;
-    return epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) == 0;
+    return epoll_ctl(owner_.get(), EPOLL_CTL_ADD, fd, &event) == 0;
 }
 
-WakeFlag::WakeFlag() : event_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+WakeFlag::WakeFlag() : event_([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); }) {}
 
 // Each step reads and writes raised_ at once: so whoever lowers the flag sees what was there before
 // it was raised, or finds it raised again.

@@ -15,16 +15,23 @@ namespace quorate::group {
 using io::Descriptor;
 
 /// A set of descriptors that is itself one: readable while any of them is. Any thread.
+/// A child of fork() inherits an empty set, because a program may construct its Coordinator before
+/// it daemonizes. From the first add() on, a child closes it like any Descriptor.
 class DescriptorSet {
 public:
     DescriptorSet();
+    ~DescriptorSet();
+    DescriptorSet(const DescriptorSet&) = delete;
+    DescriptorSet& operator=(const DescriptorSet&) = delete;
     /// False: the machine refuses to watch one more.
     bool add(int fd);
     /// -1: there was none to be had, neither at first nor at the last add().
-    int get() const { return epoll_.get(); }
+    int get() const { return epoll_; }
 
 private:
-    Descriptor epoll_;
+    int epoll_;
+    Descriptor owner_;  ///< owns epoll_ from the first add() on
+    bool used_ = false;
 };
 
 /// A flag that poll() can see. Any thread raises it, one lowers it; neither blocks.

@@ -48,22 +48,17 @@ TEST_F(InATemporaryFolder, IsMadeWithAllThatItStandsIn) {
         << in_a_file.error().message;
 }
 
-TEST_F(InATemporaryFolder, StaysLockedByAForkedChildAndTellsSo) {
+TEST_F(InATemporaryFolder, AForkedChildNeitherKeepsNorReleasesTheLock) {
     auto folder = RealFolder::lock(path_);
     ASSERT_TRUE(folder) << folder.error().message;
     const pid_t child = fork();
-    if (child == 0) {
-        pause();
-        _exit(0);
-    }
+    if (child == 0) _exit(raise(SIGSTOP));
+    waitpid(child, nullptr, WUNTRACED);
+    EXPECT_FALSE(RealFolder::lock(path_));
     folder->reset();
-    const auto refused = RealFolder::lock(path_);
+    EXPECT_TRUE(RealFolder::lock(path_));
     kill(child, SIGKILL);
     waitpid(child, nullptr, 0);
-    ASSERT_FALSE(refused);
-    EXPECT_NE(refused.error().message.find("forked child"), std::string::npos)
-        << refused.error().message;
-    EXPECT_TRUE(RealFolder::lock(path_));
 }
 
 TEST_F(InATemporaryFolder, RemovesWhatSomebodyElseHasRemoved) {

@@ -129,13 +129,16 @@ protected:
         for (int step = 0;; ++step) {
             SCOPED_TRACE("step " + std::to_string(step));
             begin();
+            folder_.reset();  // a child does not inherit it
             const pid_t child = fork();
             if (child == 0) {
+                folder_ = std::move(*RealFolder::lock(path_));
                 Interrupted folder(*folder_, step, [] { _exit(1); });
                 _exit(act(folder) ? 0 : 2);
             }
             int status = 0;
             ASSERT_EQ(waitpid(child, &status, 0), child);
+            folder_ = std::move(*RealFolder::lock(path_));
             if (status == 0) {
                 EXPECT_GT(step, 8);
                 return;

@@ -1,0 +1,144 @@
+// The set of descriptors that a child of fork() closes before fork() returns, so that it cannot
+// keep its parent's port, connections or directory lock. Descriptor (descriptor.h) maintains the
+// set.
+//
+// The kernel's descriptor table and the set must agree when fork() copies them. A thread therefore
+// changes both under a ForkDelay. Using a descriptor needs no ForkDelay.
+#pragma once
+
+#include <linux/futex.h>
+#include <pthread.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <bit>
+#include <cerrno>
+#include <climits>
+#include <cstdint>
+#include <ctime>
+#include <new>
+
+#include "io/fork_watch.h"
+
+namespace quorate::io {
+
+/// While an instance lives, fork() waits, for about a second at most. Instances may nest, and never
+/// wait for each other. The constructor waits only for a fork() that is already copying the
+/// process. Preserves errno.
+class ForkDelay {
+public:
+    ForkDelay() {
+        const int saved = errno;
+        // Counted before the wait, so that a series of forks cannot starve this thread.
+        for (std::uint32_t state = ++state_; state >= one_fork; state = state_.load()) {
+            syscall(SYS_futex, &state_, FUTEX_WAIT_PRIVATE, state, nullptr);
+        }
+        errno = saved;
+    }
+    ~ForkDelay() {
+        if (!fork_.in_child()) --state_;
+    }
+    ForkDelay(const ForkDelay&) = delete;
+    ForkDelay& operator=(const ForkDelay&) = delete;
+
+private:
+    friend class CloseOnFork;
+
+    /// Blocks nobody while it waits: a worker that dials must not wait for a slow disk by way of a
+    /// fork(). The time limit covers a hung file system, and a fork() in a signal handler; the
+    /// child may then keep the one descriptor that was being opened or closed.
+    static void before_fork() {
+        constexpr timespec pause{0, 1'000'000};
+        for (int attempt = 0; attempt < 1000; ++attempt) {
+            std::uint32_t state = state_.load();
+            if (state % one_fork == 0 && state_.compare_exchange_strong(state, state + one_fork)) {
+                return;
+            }
+            nanosleep(&pause, nullptr);
+        }
+        state_ += one_fork;
+    }
+    static void after_fork_in_parent() {
+        if ((state_ -= one_fork) != 0) syscall(SYS_futex, &state_, FUTEX_WAKE_PRIVATE, INT_MAX);
+    }
+
+    static constexpr std::uint32_t one_fork = 1U << 16;
+    /// The number of instances, plus one_fork for each fork() in progress.
+    inline static std::atomic<std::uint32_t> state_{0};
+    const ForkWatch fork_;
+};
+
+/// Any thread; lock-free. Callers hold a ForkDelay, except for a descriptor that stays open across
+/// the call.
+class CloseOnFork {
+public:
+    /// Allocates only for a number above 8,191. If that fails, a child inherits the descriptor.
+    static void add(int fd) {
+        if (Word* word = word_of(fd)) *word |= bit_of(fd);
+    }
+    static void remove(int fd) {
+        if (Word* word = word_of(fd)) *word &= ~bit_of(fd);
+    }
+
+    /// Registers the fork handlers. Called once, at load time.
+    static bool install() {
+        const ForkWatch registers_its_handler;
+        return pthread_atfork(ForkDelay::before_fork, ForkDelay::after_fork_in_parent,
+                              after_fork_in_child) == 0;
+    }
+
+private:
+    using Word = std::atomic<std::uint32_t>;
+    static constexpr int word_bits = 32;
+    static constexpr int page_words = 256;
+    /// One bit for each of 8,192 consecutive numbers. Pages are never freed.
+    struct Page {
+        std::array<Word, page_words> words;
+        std::atomic<Page*> next;
+    };
+
+    static Page& first_page() {
+        constinit static Page page{};
+        return page;
+    }
+    static std::uint32_t bit_of(int fd) { return 1U << (fd % word_bits); }
+    static Word* word_of(int fd) {
+        Page* page = &first_page();
+        int index = fd / word_bits;
+        for (; index >= page_words; index -= page_words) {
+            if (page->next.load() == nullptr) {
+                Page* const added = new (std::nothrow) Page{};
+                if (added == nullptr) return nullptr;
+                if (Page* none = nullptr; !page->next.compare_exchange_strong(none, added)) {
+                    delete added;
+                }
+            }
+            page = page->next;
+        }
+        return &page->words[static_cast<std::size_t>(index)];
+    }
+
+    /// Async-signal-safe. Only close(): shutdown() or an unlock would affect the parent, too.
+    static void after_fork_in_child() {
+        const int saved = errno;
+        int first = 0;
+        for (Page* page = &first_page(); page != nullptr; page = page->next) {
+            for (Word& word : page->words) {
+                for (std::uint32_t bits = word.exchange(0); bits != 0; bits &= bits - 1) {
+                    close(first + std::countr_zero(bits));
+                }
+                first += word_bits;
+            }
+        }
+        ForkDelay::state_ = 0;
+        errno = saved;
+    }
+};
+
+/// Prepare handlers run in reverse order of registration. Registering early lets the host's
+/// handlers take their locks first, which a thread may hold while it constructs a ForkDelay.
+inline const bool close_on_fork_installed = CloseOnFork::install();
+
+}  // namespace quorate::io

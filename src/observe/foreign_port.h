@@ -1,0 +1,31 @@
+// Closes another library's listening socket, and the connections that it has accepted, in a child
+// of fork(). civetweb does not expose its descriptors, so the child finds them by their local
+// address.
+#pragma once
+
+#include "net/address.h"
+
+namespace quorate::observe {
+
+/// Any thread. The caller holds an io::ForkDelay from before the port is bound until this object
+/// exists, and again from before its destruction until the port is closed.
+class ForeignPort {
+public:
+    /// `bound`: the TCP listener's address, possibly a wildcard, with its actual port.
+    explicit ForeignPort(const net::SocketAddress& bound);
+    ~ForeignPort();
+    ForeignPort(const ForeignPort&) = delete;
+    ForeignPort& operator=(const ForeignPort&) = delete;
+
+private:
+    static void after_fork_in_child();
+    static void close_if_registered(int fd);
+    bool owns(const net::SocketAddress& local) const;
+
+    static const bool installed_;
+    const net::SocketAddress bound_;
+    const bool is_wildcard_;
+    ForeignPort* next_ = nullptr;
+};
+
+}  // namespace quorate::observe
