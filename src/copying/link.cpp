@@ -97,8 +97,8 @@ void Link::dial() {
     std::vector<const addrinfo*> all;
     for (const addrinfo* each = found; each != nullptr; each = each->ai_next) all.push_back(each);
     const addrinfo& address = *all[round % all.size()];
-    socket_ =
-        io::Descriptor(socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    socket_ = io::Descriptor(
+        [&] { return ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
     if (!socket_ || (connect(socket_.get(), address.ai_addr, address.ai_addrlen) != 0 &&
                      errno != EINPROGRESS)) {
         return break_off(last_error());

@@ -400,7 +400,8 @@ void StreamInbox::make_room(std::vector<io::TransportEvent>& out) {
 
 void StreamInbox::accept_all(base::Nanos now, std::vector<io::TransportEvent>& out) {
     for (int count = 0; count < accepted_at_once; ++count) {
-        Fd socket(accept4(listener(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+        Fd socket(
+            [&] { return accept4(listener(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC); });
         if (!socket) {
             const bool none_left =
                 errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;

@@ -63,8 +63,8 @@ Error cannot_listen(const std::string& host, std::uint16_t port, const char* why
 Sockets::Sockets(Server& server, std::size_t most_per_address)
     : server_(server),
       most_per_address_(most_per_address),
-      epoll_(epoll_create1(EPOLL_CLOEXEC)),
-      timer_(timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)),
+      epoll_([] { return epoll_create1(EPOLL_CLOEXEC); }),
+      timer_([] { return timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC); }),
       scratch_(scratch_bytes) {
     watch(timer_.get(), timer_id, EPOLLIN, true);
 }
@@ -92,13 +92,15 @@ Result<std::uint16_t> Sockets::listen(const std::string& host, std::uint16_t por
     int failed = getaddrinfo(name, std::to_string(port).c_str(), &hints, &found);
     const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> addresses(found, &freeaddrinfo);
     if (failed != 0) return cannot_listen(host, port, gai_strerror(failed));
-    Descriptor socket(::socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    Descriptor socket(
+        [&] { return ::socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
     sockaddr_storage any_v4{};
     any_v4.ss_family = AF_INET;
     const sockaddr* address = found->ai_addr;
     socklen_t length = found->ai_addrlen;
     if (socket.get() < 0 && host.empty()) {
-        socket = Descriptor(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+        socket = Descriptor(
+            [] { return ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
         reinterpret_cast<sockaddr_in&>(any_v4).sin_port = htons(port);
         address = reinterpret_cast<const sockaddr*>(&any_v4);
         length = sizeof(sockaddr_in);
@@ -178,8 +180,10 @@ void Sockets::accept(const Listener& listener, base::Nanos now) {
     while (true) {
         sockaddr_storage from{};
         socklen_t length = sizeof from;
-        Descriptor socket(accept4(listener.socket.get(), reinterpret_cast<sockaddr*>(&from),
-                                  &length, SOCK_NONBLOCK | SOCK_CLOEXEC));
+        Descriptor socket([&] {
+            return accept4(listener.socket.get(), reinterpret_cast<sockaddr*>(&from), &length,
+                           SOCK_NONBLOCK | SOCK_CLOEXEC);
+        });
         if (socket.get() < 0) {
             if (errno == EINTR || errno == ECONNABORTED) continue;
             if (errno == EAGAIN || errno == EWOULDBLOCK) return;
