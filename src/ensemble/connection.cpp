@@ -6,11 +6,15 @@
 #include <utility>
 #include <vector>
 
+#include "io/spare.h"
 #include "io/standard_descriptors.h"
 
 namespace quorate::ensemble {
 
 namespace {
+
+/// The C library's two, and one for a trial thread that the kernel has not released yet.
+constexpr std::size_t library_threads = 3;
 
 /// Nothing: it was done.
 std::optional<ErrorCode> error_of(int code) {
@@ -96,6 +100,8 @@ Connection::Connection(Address address, base::Nanos timeout, Inbox& inbox, const
     : address_(std::move(address)), inbox_(inbox), own_(own), heard_(std::move(heard)) {
     const auto timeout_ms =
         static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count());
+    // The C library asserts that its threads start. Without a handle the client retries later.
+    if (!io::try_threads(library_threads, "a registry on an ensemble")) return;
     io::hold_standard_descriptors();
     handle_ = zookeeper_init2(address_.servers.c_str(), &Connection::watch, timeout_ms, nullptr,
                               this, ZOO_NO_LOG_CLIENTENV, &say_nothing);
