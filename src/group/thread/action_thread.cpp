@@ -132,7 +132,8 @@ const io::AlarmSetting* ActionThread::find_next() const {
 void ActionThread::run() {
     name_this_thread("q:actions");
     prctl(PR_SET_TIMERSLACK, 1UL, 0, 0, 0);  // by default the kernel rounds sleeps up by 50 us
-    (void)schedule_this_thread(scheduling_, "action");  // tried when the group was joined
+    // Tried when the group was joined.
+    (void)schedule_this_thread(scheduling_, "action", SeccompProbe::skip);
     std::unique_lock lock(mutex_);
     while (!ends_) {
         const io::AlarmSetting* next = find_next();

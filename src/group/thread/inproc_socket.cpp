@@ -1,10 +1,13 @@
 #include "group/thread/inproc_socket.h"
 
 #include <cerrno>
+#include <future>
+#include <system_error>
 #include <utility>
 #include <zmq.hpp>
 
 #include "base/check.h"
+#include "group/thread/scheduling_probe.h"
 #include "io/blocked_signals.h"
 #include "io/spare.h"
 #include "io/standard_descriptors.h"
@@ -32,19 +35,40 @@ auto undisturbed(Try attempt) {
     }
 }
 
+/// Returns a context whose thread runs, or null if that thread would end the process. May change
+/// the calling thread's scheduling policy, which libzmq's thread inherits.
+Result<std::unique_ptr<zmq::context_t>> start_libzmq(const std::string& user) {
+    if (!make_scheduling_reapplicable()) return std::unique_ptr<zmq::context_t>();
+    if (auto tried = io::try_descriptors(own_descriptors, user); !tried) return tried.error();
+    if (auto tried = io::try_threads(own_threads, user); !tried) return tried.error();
+    io::hold_standard_descriptors();
+    try {
+        auto context = std::make_unique<zmq::context_t>(0, most_sockets);
+        const zmq::socket_t first(*context, zmq::socket_type::pair);  // it starts the thread
+        return context;
+    } catch (const zmq::error_t&) {
+        return io::no_descriptors(user);
+    }
+}
+
 }  // namespace
 
 InprocSocket::InprocSocket(std::unique_ptr<zmq::socket_t> socket) : socket_(std::move(socket)) {}
+InprocSocket::InprocSocket(std::shared_ptr<InprocQueue> outgoing,
+                           std::shared_ptr<InprocQueue> incoming)
+    : outgoing_(std::move(outgoing)), incoming_(std::move(incoming)) {}
 InprocSocket::InprocSocket(InprocSocket&&) noexcept = default;
 InprocSocket::~InprocSocket() = default;
 
 void InprocSocket::send_bytes(const void* data, std::size_t size) {
+    if (!socket_) return outgoing_->push(data, size);
     const auto sent = undisturbed(
         [&] { return socket_->send(zmq::const_buffer(data, size), zmq::send_flags::dontwait); });
     QUORATE_CHECK(sent == size, "an inproc socket without a bound takes all");
 }
 
 void InprocSocket::receive_bytes(void* data, std::size_t size) {
+    if (!socket_) return incoming_->pop(data, size);
     const auto received = undisturbed(
         [&] { return socket_->recv(zmq::mutable_buffer(data, size), zmq::recv_flags::dontwait); });
     QUORATE_CHECK(received && received->size == size, "what was counted was sent before");
@@ -55,15 +79,13 @@ InprocContext::InprocContext(std::unique_ptr<zmq::context_t> context)
 
 Result<std::unique_ptr<InprocContext>> InprocContext::open(const std::string& user) {
     const io::BlockedSignals while_starting;  // libzmq's thread inherits what this one blocks
-    if (auto tried = io::try_descriptors(own_descriptors, user); !tried) return tried.error();
-    if (auto tried = io::try_threads(own_threads, user); !tried) return tried.error();
-    io::hold_standard_descriptors();
     try {
-        auto context = std::make_unique<zmq::context_t>(0, most_sockets);
-        const zmq::socket_t first(*context, zmq::socket_type::pair);  // it starts the thread
-        return std::unique_ptr<InprocContext>(new InprocContext(std::move(context)));
-    } catch (const zmq::error_t&) {
-        return io::no_descriptors(user);
+        // On a thread of its own, so that the caller's scheduling policy stays as it is.
+        auto context = std::async(std::launch::async, start_libzmq, user).get();
+        if (!context) return context.error();
+        return std::unique_ptr<InprocContext>(new InprocContext(std::move(*context)));
+    } catch (const std::system_error& error) {
+        return io::no_threads(user, error.code().message());
     }
 }
 
@@ -73,6 +95,11 @@ InprocContext::~InprocContext() {
 }
 
 Result<InprocEnds> InprocContext::connect(const std::string& user) {
+    if (!context_) {
+        const auto down = std::make_shared<InprocQueue>();
+        const auto up = std::make_shared<InprocQueue>();
+        return InprocEnds{InprocSocket(down, up), InprocSocket(up, down)};
+    }
     const io::BlockedSignals undisturbed;  // one would look like a want of descriptors
     const std::string name = "inproc://" + std::to_string(++connected_);
     io::hold_standard_descriptors();

@@ -3,11 +3,13 @@
 #include <pthread.h>
 #include <sched.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 
 #include <cerrno>
 #include <system_error>
 #include <thread>
 
+#include "group/thread/scheduling_probe.h"
 #include "io/blocked_signals.h"
 
 namespace quorate::group {
@@ -22,24 +24,33 @@ Error refused(const std::string& what, int error, const std::string& grant) {
             what + ": " + std::generic_category().message(error) + "; " + grant};
 }
 
-Result<> set_policy(const ThreadOptions& options, const std::string& thread) {
+bool may_call(long system_call, SeccompProbe probe) {
+    return probe == SeccompProbe::skip || survives_system_call(system_call).value_or(true);
+}
+
+Result<> set_policy(const ThreadOptions& options, const std::string& thread, SeccompProbe probe) {
     if (options.policy == Scheduling::inherited) return Done{};
     const int policy = options.policy == Scheduling::fifo ? SCHED_FIFO
                        : options.policy == Scheduling::rr ? SCHED_RR
                                                           : SCHED_OTHER;
     sched_param parameters{};
     parameters.sched_priority = options.priority;
-    const int error = pthread_setschedparam(pthread_self(), policy, &parameters);
+    const int error = may_call(SYS_sched_setscheduler, probe)
+                          ? pthread_setschedparam(pthread_self(), policy, &parameters)
+                          : EPERM;
     if (error == 0) return Done{};
-    return refused("ThreadOptions::policy " + std::string(to_string(options.policy)) +
-                       " with ThreadOptions::priority " + std::to_string(options.priority) +
-                       " is refused for the " + thread + " thread",
-                   error,
-                   "grant the process CAP_SYS_NICE, or raise its limit RLIMIT_RTPRIO (ulimit -r, "
-                   "LimitRTPRIO=) to that priority");
+    return refused(
+        "ThreadOptions::policy " + std::string(to_string(options.policy)) +
+            " with ThreadOptions::priority " + std::to_string(options.priority) +
+            " is refused for the " + thread + " thread",
+        error,
+        "grant the process CAP_SYS_NICE, or raise its limit RLIMIT_RTPRIO (ulimit -r, "
+        "LimitRTPRIO=) to that priority; a seccomp filter (SystemCallFilter=) must allow "
+        "sched_setscheduler");
 }
 
-Result<> set_processors(const ThreadOptions& options, const std::string& thread) {
+Result<> set_processors(const ThreadOptions& options, const std::string& thread,
+                        SeccompProbe probe) {
     if (options.cpus.empty()) return Done{};
     cpu_set_t wanted;
     CPU_ZERO(&wanted);
@@ -48,7 +59,13 @@ Result<> set_processors(const ThreadOptions& options, const std::string& thread)
         CPU_SET(static_cast<std::size_t>(cpu), &wanted);
         list += (list.empty() ? "" : ",") + std::to_string(cpu);
     }
-    const int error = pthread_setaffinity_np(pthread_self(), sizeof wanted, &wanted);
+    const int error = may_call(SYS_sched_setaffinity, probe)
+                          ? pthread_setaffinity_np(pthread_self(), sizeof wanted, &wanted)
+                          : EPERM;
+    if (error != 0 && error != EINVAL) {
+        return refused("ThreadOptions::cpus " + list + " is refused for the " + thread + " thread",
+                       error, "a seccomp filter (SystemCallFilter=) must allow sched_setaffinity");
+    }
     // The kernel leaves processors out that it has not, or that the cpuset forbids, as long as one
     // remains: that would be a silent fallback.
     cpu_set_t got;
@@ -65,9 +82,10 @@ Result<> set_processors(const ThreadOptions& options, const std::string& thread)
 
 }  // namespace
 
-Result<> schedule_this_thread(const ThreadOptions& options, const std::string& thread) {
-    if (auto placed = set_processors(options, thread); !placed) return placed;
-    return set_policy(options, thread);
+Result<> schedule_this_thread(const ThreadOptions& options, const std::string& thread,
+                              SeccompProbe probe) {
+    if (auto placed = set_processors(options, thread, probe); !placed) return placed;
+    return set_policy(options, thread, probe);
 }
 
 bool is_real_time() {

@@ -10,9 +10,13 @@
 
 namespace quorate::group {
 
+/// Whether to check first that no seccomp filter kills the process (scheduling_probe.h).
+enum class SeccompProbe { run, skip };
+
 /// Gives the calling thread its policy, priority and processors. `thread` names it in the sentence.
 /// Errors: not_permitted, with what to grant.
-Result<> schedule_this_thread(const ThreadOptions& options, const std::string& thread);
+Result<> schedule_this_thread(const ThreadOptions& options, const std::string& thread,
+                              SeccompProbe probe = SeccompProbe::run);
 
 /// Whether the calling thread goes before all ordinary ones.
 bool is_real_time();
