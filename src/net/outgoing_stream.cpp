@@ -34,10 +34,12 @@ std::size_t length_of(const io::OutgoingFrame& frame) {
 }  // namespace
 
 bool OutgoingStream::dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism,
-                          base::Nanos now, base::Nanos patience) {
+                          base::Nanos now, base::Nanos patience,
+                          const std::optional<AssignedAddress>& source) {
     hang_up();
-    Fd socket(::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    Fd socket([&] { return ::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
     if (!socket) return false;
+    if (source) bind_source(socket.get(), *source, to);
     take_over(std::move(socket), std::move(mechanism), now, patience);
     // Whatever comes of it, poll() tells.
     (void)connect(socket_.get(), to.get(), to.length);

@@ -22,6 +22,7 @@
 #include "base/time.h"
 #include "io/transport.h"
 #include "net/address.h"
+#include "net/assigned_addresses.h"
 #include "net/zmtp.h"
 #include "quorate/events.h"
 
@@ -53,7 +54,8 @@ public:
     static constexpr base::Nanos longest_dial = std::chrono::seconds(1);
     /// False: the system had no socket to give.
     bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
-              base::Nanos patience = longest_dial);
+              base::Nanos patience = longest_dial,
+              const std::optional<AssignedAddress>& source = {});
     /// As dial(), on a connection that is there (way_back.h).
     void take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
                    base::Nanos patience = longest_dial);

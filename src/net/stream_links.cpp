@@ -185,7 +185,8 @@ void StreamLinks::dial(Link& link, base::Nanos now) {
     auto mechanism = make_mechanism(link, now);
     if (mechanism == nullptr) return;  // there is no key to try now
     link.dialled_at = now;
-    if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now, patience_for(link))) {
+    if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now, patience_for(link),
+                          source_)) {
         link.dial_at = now + longest_pause;
     }
 }

@@ -66,6 +66,9 @@ public:
     bool has_news() const { return !news_.empty(); }
     void tell(std::vector<io::TransportEvent>& out);
 
+    /// Sets the source address that later connections prefer (bind_source()).
+    void dial_from(const std::optional<AssignedAddress>& source) { source_ = source; }
+
     // ---- ways back (way_back.h) ----
     /// Sends `offer` over a second connection to `endpoint`, if the first one is open.
     void offer_way_back(const std::string& endpoint, Payload offer);
@@ -137,6 +140,7 @@ private:
 
     LinkLimits limits_;
     Resolver& resolver_;
+    std::optional<AssignedAddress> source_;
     const Curve* const curve_;
     std::uint64_t generation_ = 0;  ///< of the keys
     std::shared_ptr<const AuthorizedKeys> keys_;
