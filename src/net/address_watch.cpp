@@ -55,7 +55,8 @@ void AddressWatch::run() {
     }
 }
 
-/// False: the kernel could not be asked.
+/// Returns false if it must be repeated soon: the kernel could not be queried, or a delay is
+/// running.
 bool AddressWatch::look() {
     const std::vector<Interface> present = interfaces();
     if (present.empty()) return false;
@@ -64,10 +65,11 @@ bool AddressWatch::look() {
         const std::lock_guard lock(mutex_);
         all = all_;
     }
+    bool settled = true;
     for (const auto& each : all) {
-        if (const auto endpoint = each.lock()) endpoint->look(present);
+        if (const auto endpoint = each.lock()) settled &= endpoint->look(present);
     }
-    return true;
+    return settled;
 }
 
 Result<std::shared_ptr<AddressWatch>> SharedAddressWatch::watch(
@@ -75,7 +77,7 @@ Result<std::shared_ptr<AddressWatch>> SharedAddressWatch::watch(
     const std::string user = "looking at this host's addresses";
     std::shared_ptr<AddressWatch> watch = watch_.lock();
     if (!watch) {
-        Fd bell(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
+        Fd bell([] { return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); });
         if (!bell) return io::no_descriptors(user);
         try {
             watch_ = watch = std::make_shared<AddressWatch>(std::move(bell));

@@ -26,7 +26,8 @@ std::optional<std::string> find_on_the_way(const Surroundings& surroundings, boo
     return std::nullopt;
 }
 
-/// `v6`: IPv6 is listened on, and IPv4 too.
+}  // namespace
+
 std::string choose_own_address(const Surroundings& surroundings, bool v6) {
     const auto all = interfaces();
     const auto find = [&](const std::string& interface, bool six) -> std::optional<std::string> {
@@ -53,7 +54,11 @@ std::string choose_own_address(const Surroundings& surroundings, bool v6) {
     return v6 ? "::1" : "127.0.0.1";  // a group on this host works without a network
 }
 
-}  // namespace
+FloatingAddresses present_floating_addresses() {
+    FloatingAddresses floating;
+    if (auto present = assigned_addresses()) floating.update(std::move(*present), base::Nanos{});
+    return floating;
+}
 
 Surroundings surroundings_of(const MemberOptions& member) {
     Surroundings surroundings{member.beacon_interface, {}};
@@ -79,6 +84,9 @@ Result<std::string> choose_advertised(const std::string& bound, const std::strin
     if (!where) return told;
     if (is_wildcard(where->host)) {
         where->host = choose_own_address(surroundings, where->ipv6());
+        if (const auto chosen = numeric_address(*where)) {
+            where->host = present_floating_addresses().own_for(*chosen).value_or(*chosen).host();
+        }
         return where->endpoint();
     }
     const auto digits = numeric_address({without_scope(where->host), where->port});

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "net/floating_addresses.h"
 #include "quorate/result.h"
 #include "quorate/spec.h"
 
@@ -16,6 +17,13 @@ struct Surroundings {
     std::vector<std::string> places = {};  ///< HOST:PORT; names are not looked up
 };
 Surroundings surroundings_of(const MemberOptions& member);
+
+/// Returns the address, in digits, that interfaces and routes select for a wildcard. It may be a
+/// floating address. `v6`: the wildcard accepts IPv6 as well as IPv4.
+std::string choose_own_address(const Surroundings& surroundings, bool v6);
+
+/// Classifies the addresses that the host has now, without a history.
+FloatingAddresses present_floating_addresses();
 
 /// `bound`: what the member listens on, with digits and a port; `advertise`: what the user wants
 /// the others to be told instead, or empty. A wildcard becomes an address of this host, and a

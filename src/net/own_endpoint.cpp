@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "io/monotonic_clock.h"
+
 namespace quorate::net {
 
 namespace {
@@ -17,22 +19,29 @@ SocketAddress address_in(const std::string& endpoint) {
 
 }  // namespace
 
-OwnEndpoint::OwnEndpoint(std::string wildcard, Surroundings surroundings, std::string chosen)
-    : wildcard_(std::move(wildcard)),
+OwnEndpoint::OwnEndpoint(const std::string& wildcard, Surroundings surroundings, std::string chosen)
+    : v6_(base::parse_endpoint(wildcard).value_or(HostPort{}).ipv6()),
+      port_(address_in(chosen).port()),
       surroundings_(std::move(surroundings)),
+      floating_(present_floating_addresses()),
       endpoint_(std::move(chosen)),
       address_(address_in(endpoint_)) {}
 
-void OwnEndpoint::look(const std::vector<Interface>& all) {
+bool OwnEndpoint::look(const std::vector<Interface>& all) {
+    const auto routed = numeric_address({choose_own_address(surroundings_, v6_), port_});
+    auto present = assigned_addresses();
+    if (!routed || !present) return false;
+    floating_.update(std::move(*present), io::read_monotonic());
     Seen seen;
-    const auto choice = choose_advertised(wildcard_, "", surroundings_);
-    if (!choice) return;
-    const std::string host = address_in(*choice).host();
+    seen.floating = floating_;
+    // No choice if the address is gone already, or is the loopback, or waits to replace its base.
+    const auto own = floating_.assigned(*routed) ? floating_.own_for(*routed) : std::nullopt;
+    const std::string host = own ? own->host() : "";
     const bool on_named = std::any_of(all.begin(), all.end(), [&](const Interface& each) {
-        return each.name == surroundings_.interface && each.address == host;
+        return own && each.name == surroundings_.interface && each.address == host;
     });
     was_on_named_ |= on_named;
-    if (!is_loopback(host) && on_named == was_on_named_) seen.choice = *choice;
+    if (own && on_named == was_on_named_) seen.choice = HostPort{host, port_}.endpoint();
     for (const Interface& each : all) {
         if (const auto address = numeric_address({each.address, 0})) {
             seen.addresses.push_back(*address);
@@ -41,6 +50,7 @@ void OwnEndpoint::look(const std::vector<Interface>& all) {
     const std::lock_guard lock(mutex_);
     std::swap(news_, seen);
     has_news_ = true;
+    return !floating_.waits();
 }
 
 void OwnEndpoint::hear_at(const std::string& host) {
@@ -50,8 +60,28 @@ void OwnEndpoint::hear_at(const std::string& host) {
     decide_at_ = base::long_ago;
 }
 
-std::optional<SocketAddress> OwnEndpoint::follow(base::Nanos now,
-                                                 const IsReachedAt& is_reached_at) {
+bool OwnEndpoint::has(const SocketAddress& address) const {
+    return std::any_of(seen_.addresses.begin(), seen_.addresses.end(),
+                       [&](const SocketAddress& each) { return same_host(each, address); });
+}
+
+/// Returns the endpoint that a start would choose now, or an empty string if there is none to move
+/// to.
+std::string OwnEndpoint::choose() const {
+    const auto heard = heard_at_.empty() ? std::nullopt : numeric_address({heard_at_, port_});
+    if (!heard || !has(*heard)) return seen_.choice;
+    const auto own = seen_.floating.own_for(*heard);
+    return own ? HostPort{own->host(), port_}.endpoint() : "";
+}
+
+bool OwnEndpoint::may_stay(const SocketAddress& choice, const IsReachedAt& is_reached_at) const {
+    const auto own = seen_.floating.own_for(address_);
+    const bool returns = (lost_ && same_host(*lost_, choice)) || (own && same_host(*own, choice));
+    return !returns && has(address_) && is_reached_at(address_);
+}
+
+std::optional<OwnEndpoint::Change> OwnEndpoint::follow(base::Nanos now,
+                                                       const IsReachedAt& is_reached_at) {
     if (has_news_.load(std::memory_order_relaxed)) {
         if (const std::unique_lock lock(mutex_, std::try_to_lock); lock) {
             std::swap(seen_, news_);
@@ -61,21 +91,36 @@ std::optional<SocketAddress> OwnEndpoint::follow(base::Nanos now,
     }
     if (now < decide_at_) return std::nullopt;
     decide_at_ = base::never;
-    const auto has = [this](const SocketAddress& address) {
-        return std::any_of(seen_.addresses.begin(), seen_.addresses.end(),
-                           [&](const SocketAddress& each) { return same_host(each, address); });
-    };
-    const HostPort heard{heard_at_, address_.port()};
-    const auto heard_address = heard_at_.empty() ? std::nullopt : numeric_address(heard);
-    const std::string choice =
-        heard_address && has(*heard_address) ? heard.endpoint() : seen_.choice;
-    if (choice.empty() || choice == endpoint_) return std::nullopt;
-    if (has(address_) && is_reached_at(address_)) {
+    if (seen_.addresses.empty()) return std::nullopt;  // look() has not run yet
+    const bool was_in_gap = std::exchange(in_gap_, !has(address_));
+    const std::string choice = choose();
+    bool moves = !choice.empty() && choice != endpoint_;
+    if (moves && may_stay(address_in(choice), is_reached_at)) {
         decide_at_ = now + decide_again_after;
-        return std::nullopt;
+        moves = false;
     }
-    endpoint_ = choice;
-    return std::exchange(address_, address_in(endpoint_));
+    if (!moves && (in_gap_ || !was_in_gap)) return std::nullopt;
+
+    Change change;
+    if (moves) {
+        const SocketAddress next = address_in(choice);
+        if (lost_ && same_host(*lost_, next)) {
+            lost_.reset();
+        } else if (in_gap_) {
+            lost_ = address_;
+        }
+        change.abandoned.push_back(std::exchange(address_, next));
+        endpoint_ = choice;
+        in_gap_ = !has(address_);
+    }
+    if (const AssignedAddress* const own = seen_.floating.assigned(address_)) {
+        change.source = *own;
+        // During the gap, connections may have been dialled from a floating address.
+        for (const SocketAddress& each : seen_.addresses) {
+            if (own->covers(each) && !same_host(each, address_)) change.abandoned.push_back(each);
+        }
+    }
+    return change;
 }
 
 }  // namespace quorate::net

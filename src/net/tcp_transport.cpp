@@ -26,6 +26,17 @@ constexpr std::size_t first_descriptors = 32;
 /// The longest single sleep; a later deadline is waited for in several.
 constexpr base::Nanos longest_sleep = std::chrono::hours(1);
 
+/// Returns nullopt unless `endpoint` has, in digits, an address of this host other than the
+/// loopback.
+std::optional<AssignedAddress> find_assigned(const std::string& endpoint) {
+    const auto where = base::parse_endpoint(endpoint);
+    const auto address = where ? numeric_address(*where) : std::nullopt;
+    if (!address || is_loopback(where->host)) return std::nullopt;
+    const FloatingAddresses present = present_floating_addresses();
+    const AssignedAddress* const found = present.assigned(*address);
+    return found == nullptr ? std::nullopt : std::optional(*found);
+}
+
 }  // namespace
 
 class TcpTransport::Impl {
@@ -109,11 +120,12 @@ bool TcpTransport::Impl::wait(base::Nanos timeout, std::span<const int> others) 
 void TcpTransport::Impl::follow_address() {
     const base::Nanos now = io::read_monotonic();
     own_->hear_at(beacon_.heard_at());
-    const auto former =
+    const auto change =
         own_->follow(now, [this](const SocketAddress& at) { return inbox_.is_reached_at(at); });
-    if (!former) return;
+    if (!change) return;
     advertised_ = own_->get();
-    links_.break_off_those_from(*former, now);
+    links_.dial_from(change->source);
+    for (const SocketAddress& each : change->abandoned) links_.break_off_those_from(each, now);
 }
 
 void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
@@ -164,6 +176,7 @@ Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& optio
         choose_advertised(impl->inbox_.bound_endpoint(), options.advertise, options.surroundings);
     if (!advertised) return advertised.error();
     impl->advertised_ = std::move(*advertised);
+    impl->links_.dial_from(find_assigned(impl->advertised_));
     const std::string& told =
         options.advertise.empty() ? impl->inbox_.bound_endpoint() : options.advertise;
     const auto where = base::parse_endpoint(told);

@@ -172,5 +172,91 @@ TEST_F(MovingHosts, a_program_that_is_started_after_a_move_is_told_the_new_endpo
     EXPECT_TRUE(run.await_error("at " + at(address(0, 77))));
 }
 
+/// Two members on one cable. The first host also holds a floating address.
+class FloatingAddress : public MovingHosts {
+protected:
+    void SetUp() override {
+        MovingHosts::SetUp();
+        if (IsSkipped()) return;
+        network_->join_by_cable(0, 1, "cable");
+        ASSERT_TRUE(run_on_first("echo 1 > /proc/sys/net/ipv4/conf/cable/promote_secondaries"));
+    }
+    bool run_on_first(const std::string& script) const {
+        const std::string all = "ip netns exec " + network_->space(0) + " sh -c '" + script + "'";
+        return std::system(all.c_str()) == 0;
+    }
+    void start_both(const std::string& listen, const std::string& first,
+                    const std::string& second) {
+        start({"--size", "2", "--listen", listen, "--seed", at(second)});
+        start({"--size", "2", "--listen", at(second), "--seed", at(first)});
+        ASSERT_TRUE(all_are_at({first, second}));
+    }
+    /// Whether the first host has dialled a connection from `address`.
+    bool has_connection_from(const std::string& address) const {
+        return run_on_first("ss -Htn state established src \"" + address +
+                            "\" dport :5600 | grep -q .");
+    }
+    bool first_moves_to(const std::string& address, blackbox::Duration limit = blackbox::patience) {
+        return members_[0]->process.await_error(" to " + at(address), limit);
+    }
+
+    const std::string own_ = "10.98.0.1";
+    const std::string peer_ = "10.98.0.2";
+    const std::string floating_ = "10.98.0.9";
+};
+
+TEST_F(FloatingAddress, IsNotAdvertisedDuringAShortGap) {
+    ip(0, "address add " + floating_ + "/24 dev cable");
+    start_both("tcp://*:5600", own_, peer_);
+    ip(0, "address del " + own_ + "/24 dev cable");
+    EXPECT_FALSE(first_moves_to(floating_, blackbox::Duration(300)));
+    ip(0, "address add " + own_ + "/24 dev cable");
+    EXPECT_TRUE(all_are_at({own_, peer_}));
+    EXPECT_TRUE(all_hear_each_other("send-ordered"));
+}
+
+TEST_F(FloatingAddress, IsLeftWhenTheOwnAddressReturnsAfterALongGap) {
+    ip(0, "address add " + floating_ + "/24 dev cable");
+    start_both("tcp://*:5600", own_, peer_);
+    ip(0, "address del " + own_ + "/24 dev cable");
+    ASSERT_TRUE(all_are_at({floating_, peer_}));
+    ip(0, "address add " + own_ + "/24 dev cable");
+    ASSERT_TRUE(all_are_at({own_, peer_}));
+    EXPECT_TRUE(all_hear_each_other("send-ordered"));
+    // The floating address is the primary now, which the kernel prefers as a source.
+    EXPECT_TRUE(watch_.until([&] { return !has_connection_from(floating_); }));
+}
+
+TEST_F(FloatingAddress, YieldsToANewLease) {
+    start_both("tcp://*:5600", own_, peer_);
+    ip(0, "address add " + floating_ + "/24 dev cable");
+    ip(0, "address add 10.98.0.77/24 dev cable valid_lft 600 preferred_lft 600");
+    ip(0, "address del " + own_ + "/24 dev cable");
+    EXPECT_TRUE(all_are_at({"10.98.0.77", peer_}));
+    EXPECT_FALSE(first_moves_to(floating_, blackbox::Duration(1)));
+}
+
+TEST_F(FloatingAddress, WithAHostPrefixIsNotChosenAtTheStart) {
+    ip(0, "address del " + own_ + "/24 dev cable");
+    ip(0, "address add " + floating_ + "/32 dev cable");
+    ip(0, "address add " + own_ + "/24 dev cable");
+    EXPECT_EQ(start({"--listen", "tcp://*:5600", "--beacon-interface", "cable"}).endpoint,
+              at(own_));
+}
+
+// The kernel prefers the newest IPv6 address as a source.
+TEST_F(FloatingAddress, OfIpv6IsNeitherAdvertisedNorASource) {
+    ip(1, "address add fd00::2/64 dev cable nodad");
+    ip(0, "address add fd00::100/64 dev cable nodad");
+    ip(0, "address add fd00::900/64 dev cable nodad");
+    for (const std::string listen : {"tcp://[::]:5600", "tcp://[fd00::100]:5600"}) {
+        start_both(listen, "[fd00::100]", "[fd00::2]");
+        EXPECT_TRUE(has_connection_from("[fd00::100]")) << listen;
+        EXPECT_TRUE(watch_.until([&] { return !has_connection_from("[fd00::900]"); })) << listen;
+        for (const auto& member : members_) watch_.drop(*member);
+        members_.clear();
+    }
+}
+
 }  // namespace
 }  // namespace quorate::netns
