@@ -46,7 +46,7 @@ public:
 private:
     friend class CloseOnFork;
 
-    /// Blocks nobody while it waits: a worker that dials must not wait for a slow disk by way of a
+    /// Blocks no thread as it waits: a worker that dials must not wait for a slow disk by way of a
     /// fork(). The time limit covers a hung file system, and a fork() in a signal handler; the
     /// child may then keep the one descriptor that was being opened or closed.
     static void before_fork() {
