@@ -1,6 +1,7 @@
 #include "net/box_stream.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <cstring>
 
 namespace quorate::net {

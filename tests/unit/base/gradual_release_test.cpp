@@ -1,6 +1,6 @@
 // A worker returns long blocks to the system in bounded steps.
 #include <gtest/gtest.h>
-#include <sys/mman.h>
+#include <unistd.h>
 
 #include <thread>
 
@@ -11,8 +11,13 @@ namespace {
 
 constexpr std::size_t release_step = 4 << 20;
 
+/// write() fails with EFAULT on an unmapped address, also under an emulator that keeps it reserved.
 bool is_mapped(void* block, std::size_t offset) {
-    return msync(static_cast<char*>(block) + offset, 1, MS_ASYNC) == 0;
+    int ends[2] = {-1, -1};
+    EXPECT_EQ(pipe(ends), 0);
+    const bool readable = write(ends[1], static_cast<char*>(block) + offset, 1) == 1;
+    for (const int end : ends) close(end);
+    return readable;
 }
 
 TEST(GradualRelease, UnmapsALongBlockInSteps) {
