@@ -183,7 +183,11 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         order_.add_lost(from.sender, lost + messages.messages.size());
         return;
     }
-    waiting_.push_back({from, messages, lost, context_.now() + context_.timing().peer_timeout});
+    // Frames expire in order of arrival, even after a change to a faster timing. Otherwise a loss
+    // would be reported before an earlier message.
+    Nanos until = context_.now() + context_.timing().peer_timeout;
+    if (!waiting_.empty()) until = std::max(until, waiting_.back().until);
+    waiting_.push_back({from, messages, lost, until});
     waiting_bytes_ += bytes_of(messages);
     if (acquainted) admit_waiting();
 }

@@ -64,6 +64,20 @@ TEST(Messages, WaitForTheirSendersAdmission) {
     EXPECT_EQ(messages[0].from, member(4));
 }
 
+TEST(Messages, DoNotExpireBeforeEarlierOnesWhenThePeerTimeoutShrinks) {
+    Talker here;
+    here.context.options.spec.timing.peer_timeout = 4s;
+    here.messages.arrived(here.from(4), Talker::frame(1, 0, "one"));
+    here.context.options.spec.timing.peer_timeout = 1s;
+    here.messages.arrived(here.from(4), Talker::frame(2, 1, "two"));
+    here.pass(2s);
+    here.messages.on_heartbeat();
+    here.known.machine->apply(1, consensus::encode(consensus::Leave{member(3), Departure::lost}));
+    here.known.machine->apply(2, consensus::encode(consensus::Join{consensus::record(4)}));
+    here.messages.admit_waiting();
+    EXPECT_EQ(here.told<Message>().size(), 2u);
+}
+
 TEST(Messages, WhatIsMissingIsToldBeforeTheNext) {
     Talker here;
     here.messages.arrived(here.from(2), Talker::frame(1, 0, "one"));
