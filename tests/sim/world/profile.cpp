@@ -162,6 +162,8 @@ Profile draw_profile(std::uint64_t seed) {
     if (seed % 6 == 3) profile.applied_a_turn = 1 + seed % 100;
     // One seed in eight sends a message or two with entries a turn.
     if (seed % 8 == 6) profile.sent_a_turn = 1 + seed % 1000;
+    // One seed in 23 has so small a copy budget that requests wait for later iterations.
+    if (seed % 23 == 11) profile.copied_a_turn = 100 + seed % 100;
     // One seed in sixteen is about votes that take nearly as long as the promise with them lasts,
     // for candidates that nobody hears from then on.
     if (seed % 16 == 5) {

@@ -55,6 +55,7 @@ struct Profile {
     std::size_t busy_rate = group::LoopOptions{}.busy_rate;
     std::size_t applied_a_turn = group::LoopOptions{}.applied_a_turn;
     std::size_t sent_a_turn = group::LoopOptions{}.sent_a_turn;
+    std::size_t copied_a_turn = group::LoopOptions{}.copied_a_turn;
     std::uint32_t machines = 0;   ///< spec.size, or one too many, and the observers
     std::uint32_t resize_to = 0;  ///< an operator makes it this size meanwhile; 0: never
     std::uint32_t witnesses = 0;  ///< nodes 1 to this one

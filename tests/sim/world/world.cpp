@@ -75,6 +75,7 @@ group::LoopOptions World::loop_options(Node node, Process& process) {
     options.busy_rate = profile_.busy_rate;
     options.applied_a_turn = profile_.applied_a_turn;
     options.sent_a_turn = profile_.sent_a_turn;
+    options.copied_a_turn = profile_.copied_a_turn;
     if (!profile_.usual_clocks) {
         const double error = profile_.rate_error();
         options.raw_drift_ppm = static_cast<std::int64_t>(1e6 * 2 * error / (1 - error)) + 1;
