@@ -25,17 +25,13 @@
 namespace quorate::io {
 
 /// While an instance lives, fork() waits, for about a second at most. Instances may nest, and never
-/// wait for each other. The constructor waits only for a fork() that is already copying the
-/// process. Preserves errno.
+/// wait for each other. The constructor waits only for a fork() that is already in progress, and
+/// also for about a second at most. Preserves errno.
 class ForkDelay {
 public:
     ForkDelay() {
-        const int saved = errno;
         // Counted before the wait, so that a series of forks cannot starve this thread.
-        for (std::uint32_t state = ++state_; state >= one_fork; state = state_.load()) {
-            syscall(SYS_futex, &state_, FUTEX_WAIT_PRIVATE, state, nullptr);
-        }
-        errno = saved;
+        if (++state_ >= one_fork) await_fork();
     }
     ~ForkDelay() {
         if (!fork_.in_child()) --state_;
@@ -46,10 +42,26 @@ public:
 private:
     friend class CloseOnFork;
 
+    /// A fork handler that the host registered before this library was loaded runs while the fork()
+    /// is in progress. It may wait for a lock that this thread holds, or call the library itself.
+    /// After one timeout, no thread waits for that fork() again.
+    static void await_fork() {
+        const int saved = errno;
+        constexpr long pause[2] = {0, 10'000'000};  // SYS_futex takes longs, whatever time_t is
+        for (int attempt = 0; !fork_is_overdue_; ++attempt) {
+            const std::uint32_t state = state_.load();
+            if (state < one_fork) break;
+            syscall(SYS_futex, &state_, FUTEX_WAIT_PRIVATE, state, pause);
+            if (attempt == 100) fork_is_overdue_ = true;
+        }
+        errno = saved;
+    }
+
     /// Blocks no thread as it waits: a worker that dials must not wait for a slow disk by way of a
     /// fork(). The time limit covers a hung file system, and a fork() in a signal handler; the
     /// child may then keep the one descriptor that was being opened or closed.
     static void before_fork() {
+        fork_is_overdue_ = false;
         constexpr timespec pause{0, 1'000'000};
         for (int attempt = 0; attempt < 1000; ++attempt) {
             std::uint32_t state = state_.load();
@@ -67,6 +79,7 @@ private:
     static constexpr std::uint32_t one_fork = 1U << 16;
     /// The number of instances, plus one_fork for each fork() in progress.
     inline static std::atomic<std::uint32_t> state_{0};
+    inline static std::atomic<bool> fork_is_overdue_{false};
     const ForkWatch fork_;
 };
 

@@ -93,5 +93,26 @@ TEST(CloseOnFork, BlockedOpenStopsNeitherForkNorOtherThreads) {
     forked.set_value();
 }
 
+/// Runs while a fork() is in progress, like the handler of a host that loads the library later.
+void (*early_fork_handler)() = nullptr;
+
+__attribute__((constructor(101))) void register_early_fork_handler() {
+    pthread_atfork(
+        [] {
+            if (early_fork_handler != nullptr) early_fork_handler();
+        },
+        nullptr, nullptr);
+}
+
+TEST(CloseOnFork, AnEarlierForkHandlerMayOpenDescriptors) {
+    EXPECT_TRUE(holds_in_forked_child([] {
+        alarm(30);
+        early_fork_handler = [] {
+            for (int i = 0; i < 100; ++i) open_datagram_socket();
+        };
+        return holds_in_forked_child([] { return true; });
+    }));
+}
+
 }  // namespace
 }  // namespace quorate::io
