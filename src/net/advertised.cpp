@@ -28,7 +28,7 @@ std::optional<std::string> find_on_the_way(const Surroundings& surroundings, boo
 
 }  // namespace
 
-std::string choose_own_address(const Surroundings& surroundings, bool v6) {
+SelectedAddress choose_own_address(const Surroundings& surroundings, bool v6) {
     const auto all = interfaces();
     const auto find = [&](const std::string& interface, bool six) -> std::optional<std::string> {
         for (const Interface& each : all) {
@@ -44,14 +44,14 @@ std::string choose_own_address(const Surroundings& surroundings, bool v6) {
         return found ? found : find(interface, false);
     };
     if (!surroundings.interface.empty()) {
-        if (const auto named = find_either(surroundings.interface)) return *named;
+        if (const auto named = find_either(surroundings.interface)) return {*named};
     }
-    if (const auto seen = find_on_the_way(surroundings, v6)) return *seen;
+    if (const auto seen = find_on_the_way(surroundings, v6)) return {*seen, SelectedBy::route};
     if (const std::string name = default_interface(); !name.empty()) {
-        if (const auto usual = find_either(name)) return *usual;
+        if (const auto usual = find_either(name)) return {*usual};
     }
-    if (const auto any = find_either("")) return *any;
-    return v6 ? "::1" : "127.0.0.1";  // a group on this host works without a network
+    if (const auto any = find_either("")) return {*any};
+    return {v6 ? "::1" : "127.0.0.1"};  // a group on this host works without a network
 }
 
 FloatingAddresses present_floating_addresses() {
@@ -83,9 +83,11 @@ Result<std::string> choose_advertised(const std::string& bound, const std::strin
     auto where = base::parse_endpoint(told);
     if (!where) return told;
     if (is_wildcard(where->host)) {
-        where->host = choose_own_address(surroundings, where->ipv6());
+        const SelectedAddress selected = choose_own_address(surroundings, where->ipv6());
+        where->host = selected.host;
         if (const auto chosen = numeric_address(*where)) {
-            where->host = present_floating_addresses().own_for(*chosen).value_or(*chosen).host();
+            const auto own = present_floating_addresses().own_for(*chosen, selected.by);
+            where->host = own.value_or(*chosen).host();
         }
         return where->endpoint();
     }

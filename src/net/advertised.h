@@ -18,9 +18,13 @@ struct Surroundings {
 };
 Surroundings surroundings_of(const MemberOptions& member);
 
-/// Returns the address, in digits, that interfaces and routes select for a wildcard. It may be a
-/// floating address. `v6`: the wildcard accepts IPv6 as well as IPv4.
-std::string choose_own_address(const Surroundings& surroundings, bool v6);
+struct SelectedAddress {
+    std::string host;  ///< in digits
+    SelectedBy by = SelectedBy::interface;
+};
+/// Returns the address that interfaces and routes select for a wildcard. It may be a floating
+/// address. `v6`: the wildcard accepts IPv6 as well as IPv4.
+SelectedAddress choose_own_address(const Surroundings& surroundings, bool v6);
 
 /// Classifies the addresses that the host has now, without a history.
 FloatingAddresses present_floating_addresses();

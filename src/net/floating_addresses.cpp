@@ -13,11 +13,15 @@ bool is_static_host_only(const AssignedAddress& each) {
     return each.is_host_only() && !each.dynamic;
 }
 
+bool share_subnet(const AssignedAddress& one, const AssignedAddress& other) {
+    return one.covers(other.address) || other.covers(one.address);
+}
+
 bool can_be_base(const AssignedAddress& base, const AssignedAddress& of) {
     if (base.interface != of.interface || base.address.family() != of.address.family())
         return false;
     if (is_static_host_only(base) && !is_static_host_only(of)) return false;
-    return of.is_host_only() || base.covers(of.address) || of.covers(base.address);
+    return of.is_host_only() || share_subnet(base, of);
 }
 
 }  // namespace
@@ -95,7 +99,8 @@ bool FloatingAddresses::is_waiting(const Entry& entry) const {
            now_ - std::min(entry.base_lost_at, now_) < replacement_delay;
 }
 
-std::optional<SocketAddress> FloatingAddresses::own_for(const SocketAddress& chosen) const {
+std::optional<SocketAddress> FloatingAddresses::own_for(const SocketAddress& chosen,
+                                                        SelectedBy by) const {
     const Entry* entry = find(chosen);
     if (entry == nullptr) return chosen;
     // The kernel selects a secondary only if the administrator has named it in a route, and avoids
@@ -103,6 +108,8 @@ std::optional<SocketAddress> FloatingAddresses::own_for(const SocketAddress& cho
     for (std::size_t steps = entries_.size(); steps > 0 && entry->base; --steps) {
         const Entry* const base = find(*entry->base);
         if (base == nullptr || entry->assigned.secondary || base->assigned.deprecated) break;
+        // Peers on that route may be unable to reach another subnet, as with a VPN's /32.
+        if (by == SelectedBy::route && !share_subnet(base->assigned, entry->assigned)) break;
         entry = base;
     }
     if (is_waiting(*entry)) return std::nullopt;

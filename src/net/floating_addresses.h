@@ -7,8 +7,7 @@
 //
 // Renumbering can look the same: the new address is added, then the old one is removed. So an
 // address that has lost its base takes the base's place: at once if it is dynamic, otherwise after
-// a delay.
-// Any replacement gives way if the base returns.
+// a delay. Any replacement gives way if the base returns.
 //
 // A value: no system calls.
 #pragma once
@@ -22,6 +21,9 @@
 
 namespace quorate::net {
 
+/// Whether an address is the source of a route to the group, or only the first of an interface.
+enum class SelectedBy { interface, route };
+
 class FloatingAddresses {
 public:
     /// Outlasts a short gap, and the lease of a member that the gap has cut off, at whose end the
@@ -31,9 +33,10 @@ public:
     /// `present`: all addresses that the host has at `now`.
     void update(std::vector<AssignedAddress> present, base::Nanos now);
 
-    /// Returns the address to advertise where the routes select `chosen`: its base if it floats,
+    /// Returns the address to advertise in place of `chosen`: its base if it floats,
     /// otherwise `chosen`. Returns nullopt while it waits to replace a missing base.
-    std::optional<SocketAddress> own_for(const SocketAddress& chosen) const;
+    std::optional<SocketAddress> own_for(const SocketAddress& chosen,
+                                         SelectedBy by = SelectedBy::interface) const;
     /// Returns whether a later update() may change own_for() even if no address changes.
     bool waits() const;
     /// Returns null if the host does not have `address`.

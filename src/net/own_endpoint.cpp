@@ -28,14 +28,16 @@ OwnEndpoint::OwnEndpoint(const std::string& wildcard, Surroundings surroundings,
       address_(address_in(endpoint_)) {}
 
 bool OwnEndpoint::look(const std::vector<Interface>& all) {
-    const auto routed = numeric_address({choose_own_address(surroundings_, v6_), port_});
+    const SelectedAddress selected = choose_own_address(surroundings_, v6_);
+    const auto routed = numeric_address({selected.host, port_});
     auto present = assigned_addresses();
     if (!routed || !present) return false;
     floating_.update(std::move(*present), io::read_monotonic());
     Seen seen;
     seen.floating = floating_;
     // No choice if the address is gone already, or is the loopback, or waits to replace its base.
-    const auto own = floating_.assigned(*routed) ? floating_.own_for(*routed) : std::nullopt;
+    const auto own =
+        floating_.assigned(*routed) ? floating_.own_for(*routed, selected.by) : std::nullopt;
     const std::string host = own ? own->host() : "";
     const bool on_named = std::any_of(all.begin(), all.end(), [&](const Interface& each) {
         return own && each.name == surroundings_.interface && each.address == host;

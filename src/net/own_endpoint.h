@@ -73,8 +73,8 @@ private:
     std::string endpoint_;
     SocketAddress address_;  ///< of the endpoint
     bool in_gap_ = false;    ///< the host does not have address_
-    std::optional<SocketAddress>
-        lost_;  ///< the last address that was left because the host lost it
+    /// The last address that was left because the host lost it.
+    std::optional<SocketAddress> lost_;
     base::Nanos decide_at_ = base::never;
 };
 

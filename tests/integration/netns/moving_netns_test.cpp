@@ -244,6 +244,16 @@ TEST_F(FloatingAddress, WithAHostPrefixIsNotChosenAtTheStart) {
               at(own_));
 }
 
+// An IPsec client gets such an address. The peer has no route to the host's other one.
+TEST_F(FloatingAddress, IsNotConfusedWithTheHostAddressOfAVpn) {
+    ip(0, "address add 10.97.0.5/32 dev cable");
+    ip(0, "route add 10.97.0.0/24 dev cable src 10.97.0.5");
+    ip(1, "address del " + peer_ + "/24 dev cable");
+    ip(1, "address add 10.97.0.2/24 dev cable");
+    start_both("tcp://*:5600", "10.97.0.5", "10.97.0.2");
+    EXPECT_TRUE(all_hear_each_other("send-ordered"));
+}
+
 // The kernel prefers the newest IPv6 address as a source.
 TEST_F(FloatingAddress, OfIpv6IsNeitherAdvertisedNorASource) {
     ip(1, "address add fd00::2/64 dev cable nodad");

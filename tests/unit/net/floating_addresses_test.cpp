@@ -19,8 +19,9 @@ protected:
                 .dynamic = dynamic,
                 .created = ++created_};
     }
-    std::string own_for(const AssignedAddress& chosen) const {
-        const auto own = floating_.own_for(chosen.address);
+    std::string own_for(const AssignedAddress& chosen,
+                        SelectedBy by = SelectedBy::interface) const {
+        const auto own = floating_.own_for(chosen.address, by);
         return own ? own->host() : "waits";
     }
 
@@ -79,6 +80,16 @@ TEST_F(Floating, AHostOnlyAddressFloatsEvenIfItIsOlderAndOfAnotherSubnet) {
     const AssignedAddress host_only = assign("192.0.2.9", 32);
     floating_.update({host_only, assign("10.0.0.1", 24)}, 0s);
     EXPECT_EQ(own_for(host_only), "10.0.0.1");
+}
+
+TEST_F(Floating, TheSourceOfARouteIsReplacedOnlyWithinItsSubnet) {
+    const AssignedAddress tunnel = assign("192.0.2.9", 32);
+    const AssignedAddress in_subnet = assign("10.0.0.10", 32);
+    floating_.update({own_, tunnel, in_subnet}, 0s);
+    EXPECT_EQ(own_for(tunnel, SelectedBy::route), "192.0.2.9");
+    EXPECT_EQ(own_for(in_subnet, SelectedBy::route), "10.0.0.1");
+    floating_.update({tunnel}, 1s);
+    EXPECT_EQ(own_for(tunnel, SelectedBy::route), "waits");
 }
 
 TEST_F(Floating, OtherSubnetsAndInterfacesDoNotFloat) {
