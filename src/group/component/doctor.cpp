@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <fstream>
 
+#include "group/thread/inproc_socket.h"
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
 #include "net/examination.h"
@@ -145,6 +146,11 @@ Finding examine_scheduling(const RealTime& wanted) {
     if (const auto any = try_thread({}, "group"); !any) {
         return {"real_time", Verdict::failed, any.error().message, why,
                 "Raise the limit that the sentence names, or end what has so many threads."};
+    }
+    if (const auto context = InprocContext::open("a group"); !context) {
+        return {"real_time", Verdict::failed, context.error().message,
+                "No member can start, whatever its options: join fails with not_permitted.",
+                "Lift the restriction that the message names."};
     }
     const struct {
         const ThreadOptions& options;

@@ -35,10 +35,10 @@ auto undisturbed(Try attempt) {
     }
 }
 
-/// Returns a context whose thread runs, or null if that thread would end the process. May change
-/// the calling thread's scheduling policy, which libzmq's thread inherits.
+/// Returns a context whose thread runs. May change the calling thread's scheduling policy, which
+/// libzmq's thread inherits.
 Result<std::unique_ptr<zmq::context_t>> start_libzmq(const std::string& user) {
-    if (!make_scheduling_reapplicable()) return std::unique_ptr<zmq::context_t>();
+    if (auto allowed = make_scheduling_reapplicable(user); !allowed) return allowed.error();
     if (auto tried = io::try_descriptors(own_descriptors, user); !tried) return tried.error();
     if (auto tried = io::try_threads(own_threads, user); !tried) return tried.error();
     io::hold_standard_descriptors();
@@ -54,21 +54,16 @@ Result<std::unique_ptr<zmq::context_t>> start_libzmq(const std::string& user) {
 }  // namespace
 
 InprocSocket::InprocSocket(std::unique_ptr<zmq::socket_t> socket) : socket_(std::move(socket)) {}
-InprocSocket::InprocSocket(std::shared_ptr<InprocQueue> outgoing,
-                           std::shared_ptr<InprocQueue> incoming)
-    : outgoing_(std::move(outgoing)), incoming_(std::move(incoming)) {}
 InprocSocket::InprocSocket(InprocSocket&&) noexcept = default;
 InprocSocket::~InprocSocket() = default;
 
 void InprocSocket::send_bytes(const void* data, std::size_t size) {
-    if (!socket_) return outgoing_->push(data, size);
     const auto sent = undisturbed(
         [&] { return socket_->send(zmq::const_buffer(data, size), zmq::send_flags::dontwait); });
     QUORATE_CHECK(sent == size, "an inproc socket without a bound takes all");
 }
 
 void InprocSocket::receive_bytes(void* data, std::size_t size) {
-    if (!socket_) return incoming_->pop(data, size);
     const auto received = undisturbed(
         [&] { return socket_->recv(zmq::mutable_buffer(data, size), zmq::recv_flags::dontwait); });
     QUORATE_CHECK(received && received->size == size, "what was counted was sent before");
@@ -95,11 +90,6 @@ InprocContext::~InprocContext() {
 }
 
 Result<InprocEnds> InprocContext::connect(const std::string& user) {
-    if (!context_) {
-        const auto down = std::make_shared<InprocQueue>();
-        const auto up = std::make_shared<InprocQueue>();
-        return InprocEnds{InprocSocket(down, up), InprocSocket(up, down)};
-    }
     const io::BlockedSignals undisturbed;  // one would look like a want of descriptors
     const std::string name = "inproc://" + std::to_string(++connected_);
     io::hold_standard_descriptors();

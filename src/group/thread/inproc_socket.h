@@ -10,9 +10,6 @@
 // knows that something is there: both sides count. So a message takes no system call but now and
 // then (libzmq looks for its own news once a millisecond, and with every hundredth), where waiting
 // by libzmq's descriptor would take five for each.
-//
-// libzmq cannot run where a seccomp filter denies sched_setscheduler(2): its thread makes that call
-// unconditionally. Only there, the two ends are connected by a pair of InprocQueues instead.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +17,6 @@
 #include <string>
 #include <type_traits>
 
-#include "group/thread/inproc_queue.h"
 #include "quorate/result.h"
 
 namespace zmq {
@@ -33,7 +29,6 @@ namespace quorate::group {
 class InprocSocket {
 public:
     explicit InprocSocket(std::unique_ptr<zmq::socket_t> socket);
-    InprocSocket(std::shared_ptr<InprocQueue> outgoing, std::shared_ptr<InprocQueue> incoming);
     InprocSocket(InprocSocket&&) noexcept;
     InprocSocket& operator=(InprocSocket&&) = delete;
     ~InprocSocket();
@@ -56,13 +51,10 @@ public:
 private:
     /// So much stands in libzmq's message itself: it allocates nothing.
     static constexpr std::size_t most_bytes = 33;
-    static_assert(most_bytes <= InprocQueue::max_bytes);
     void send_bytes(const void* data, std::size_t size);
     void receive_bytes(void* data, std::size_t size);
 
-    std::unique_ptr<zmq::socket_t> socket_;  ///< null if the queues are used
-    std::shared_ptr<InprocQueue> outgoing_;
-    std::shared_ptr<InprocQueue> incoming_;
+    std::unique_ptr<zmq::socket_t> socket_;
 };
 
 struct InprocEnds {
@@ -73,8 +65,9 @@ struct InprocEnds {
 /// One for all groups of a Coordinator. It has no I/O thread, and one that closes sockets.
 class InprocContext {
 public:
-    /// `user`: who wants it, for the sentence. Blocks for less than a millisecond. Error:
-    /// not_permitted: no descriptors or threads are left. libzmq itself would end the process.
+    /// `user` names the group in an error message. Blocks for about a millisecond. Error:
+    /// not_permitted: no descriptors or threads are left, or sched_setscheduler(2) is denied.
+    /// libzmq itself would end the process.
     static Result<std::unique_ptr<InprocContext>> open(const std::string& user);
     /// After all sockets.
     ~InprocContext();
@@ -87,7 +80,7 @@ public:
 private:
     explicit InprocContext(std::unique_ptr<zmq::context_t> context);
 
-    std::unique_ptr<zmq::context_t> context_;  ///< null where libzmq cannot run
+    std::unique_ptr<zmq::context_t> context_;
     unsigned long connected_ = 0;
 };
 

@@ -25,7 +25,7 @@ Error refused(const std::string& what, int error, const std::string& grant) {
 }
 
 bool may_call(long system_call, SeccompProbe probe) {
-    return probe == SeccompProbe::skip || survives_system_call(system_call).value_or(true);
+    return probe == SeccompProbe::skip || !is_fatal_system_call(system_call);
 }
 
 Result<> set_policy(const ThreadOptions& options, const std::string& thread, SeccompProbe probe) {

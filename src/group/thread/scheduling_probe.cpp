@@ -11,6 +11,7 @@
 #include <csignal>
 #include <cstddef>
 #include <cstdint>
+#include <system_error>
 #include <vector>
 
 /// glibc's clone() under its other name. The thread sanitizer intercepts clone() and treats the
@@ -22,49 +23,81 @@ namespace quorate::group {
 
 namespace {
 
+struct ProbedCall {
+    long number;
+    bool limits_core_dump = true;
+    volatile bool reached = false;
+};
+
 /// Runs in the probe process, on the memory of the suspended caller: system calls only.
-__attribute__((no_sanitize("address", "thread"))) int make_probed_call(void* number) {
+__attribute__((no_sanitize("address", "thread"))) int make_probed_call(void* argument) {
+    ProbedCall& call = *static_cast<ProbedCall*>(argument);
     // A limit of one byte also stops a core dump to a pipe, which a limit of zero does not.
     static constexpr std::uint64_t no_core[2] = {1, 1};
-    syscall(SYS_prlimit64, 0, RLIMIT_CORE, no_core, nullptr);
-    syscall(*static_cast<long*>(number), 0L, 0L, 0L);
+    if (call.limits_core_dump) syscall(SYS_prlimit64, 0, RLIMIT_CORE, no_core, nullptr);
+    call.reached = true;
+    syscall(call.number, 0L, 0L, 0L);
     return 0;
 }
 
-}  // namespace
+/// Returns 0, or the error of the last attempt.
+int reapply_scheduling() {
+    // New threads inherit the policy that glibc has cached, which this call replaces with the
+    // kernel's. After SCHED_RESET_ON_FORK the cached one is a real-time policy that this thread
+    // does not have. libzmq's thread would request it, possibly after the host has dropped root.
+    sched_param parameters{};
+    const int policy = sched_getscheduler(0);
+    if (policy >= 0 && sched_getparam(0, &parameters) == 0 &&
+        pthread_setschedparam(pthread_self(), policy, &parameters) == 0) {
+        return 0;
+    }
+    parameters = {};
+    return pthread_setschedparam(pthread_self(), SCHED_OTHER, &parameters);
+}
 
-// An unprivileged process cannot read its filter, so a child process makes the call.
-std::optional<bool> survives_system_call(long number) {
-    if (prctl(PR_GET_SECCOMP) <= 0) return true;
+/// Returns whether a seccomp filter has killed the probe process: false if none could be started.
+bool probe_is_killed(ProbedCall& call) {
     std::vector<std::max_align_t> stack(4096);
     // With SIGSYS blocked, a filter that traps kills the child and does not run the host's handler.
     sigset_t all;
     sigset_t before;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    // Shared memory and descriptors: locked pages stay writable, and no descriptor is duplicated.
+    // The flags of vfork(): locked pages stay writable, and Valgrind aborts on other combinations.
     // Without an exit signal the host gets no SIGCHLD, and its wait() does not see the child.
     const pid_t child = clone_without_interception(make_probed_call, stack.data() + stack.size(),
-                                                   CLONE_VM | CLONE_FILES | CLONE_VFORK, &number);
-    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+                                                   CLONE_VM | CLONE_VFORK, &call);
     int status = 0;
-    if (child < 0 || waitpid(child, &status, __WALL) != child) return std::nullopt;
-    return WIFEXITED(status);
+    const bool ended = child > 0 && waitpid(child, &status, __WALL) == child;
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    return ended && WIFSIGNALED(status) && WTERMSIG(status) == SIGSYS;
 }
 
-bool make_scheduling_reapplicable() {
-    if (!survives_system_call(SYS_sched_setscheduler).value_or(false)) return false;
-    int policy = SCHED_OTHER;
-    sched_param parameters{};
-    if (pthread_getschedparam(pthread_self(), &policy, &parameters) == 0 &&
-        pthread_setschedparam(pthread_self(), policy, &parameters) == 0) {
-        return true;
+}  // namespace
+
+// An unprivileged process cannot read its filter, so a child process makes the call.
+bool is_fatal_system_call(long number) {
+    if (prctl(PR_GET_SECCOMP) <= 0) return false;
+    ProbedCall call{number};
+    if (!probe_is_killed(call)) return false;
+    if (call.reached) return true;
+    call.limits_core_dump = false;  // the filter has killed the probe at prlimit(2)
+    return probe_is_killed(call);
+}
+
+Result<> make_scheduling_reapplicable(const std::string& user) {
+    std::string reason = "a seccomp filter kills the caller";
+    if (!is_fatal_system_call(SYS_sched_setscheduler)) {
+        const int error = reapply_scheduling();
+        if (error == 0) return Done{};
+        reason = std::generic_category().message(error);
     }
-    // glibc reports the policy that it has cached. After SCHED_RESET_ON_FORK that is a real-time
-    // policy which this thread does not have, and cannot get without privileges. This call replaces
-    // the cached policy, which new threads inherit.
-    parameters = {};
-    return pthread_setschedparam(pthread_self(), SCHED_OTHER, &parameters) == 0;
+    return Error{ErrorCode::not_permitted,
+                 "cannot join " + user +
+                     ": libzmq needs the system call sched_setscheduler, which is denied (" +
+                     reason +
+                     "); allow it in the seccomp filter (systemd: add "
+                     "SystemCallFilter=sched_setscheduler on a further line)"};
 }
 
 }  // namespace quorate::group

@@ -4,18 +4,21 @@
 // asserts that both succeed.
 #pragma once
 
-#include <optional>
+#include <string>
+
+#include "quorate/result.h"
 
 namespace quorate::group {
 
-/// Returns false if a seccomp filter ends the process at this system call, as systemd's
-/// SystemCallFilter=~@resources does, and nullopt if that cannot be determined. The call must fail
-/// harmlessly when all its arguments are zero. Under a filter it blocks for about a millisecond.
-std::optional<bool> survives_system_call(long number);
+/// Returns true if a seccomp filter kills or traps at this system call, as systemd's
+/// SystemCallFilter=~@resources does. Returns false if it does not, or if that cannot be
+/// determined. The call must fail harmlessly when all its arguments are zero. Under a filter it
+/// blocks for about a millisecond.
+bool is_fatal_system_call(long number);
 
-/// Returns whether a thread that the calling thread starts can set the scheduling policy that it
-/// inherits. Switches the calling thread to SCHED_OTHER if that makes it possible. Survives a
-/// seccomp filter that kills on sched_setscheduler(2). The caller must block the host's signals.
-bool make_scheduling_reapplicable();
+/// Ensures that a thread that the calling thread starts can set the scheduling policy that it
+/// inherits. Switches the calling thread to SCHED_OTHER if that is necessary. `user` names the
+/// group in the message. Error: not_permitted if sched_setscheduler(2) is denied.
+Result<> make_scheduling_reapplicable(const std::string& user);
 
 }  // namespace quorate::group

@@ -3,8 +3,9 @@ file(GLOB group_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 quorate_test(integration_group SOURCES ${group_tests} LINK quorate::observe LABELS integration)
 
 # These tests fork, and need a process in which no earlier test has left a thread.
-quorate_test(integration_host SOURCES host/forked_child_test.cpp host/sandbox_test.cpp LINK quorate::observe
-             LABELS integration)
+quorate_test(integration_host SOURCES host/forked_child_test.cpp host/sandbox_test.cpp
+             LINK quorate::observe test_process LABELS integration)
+add_dependencies(integration_host quorate_cli)
 
 # What `quorate watch` knows of a registry, asked of a member of the test's own.
 target_link_libraries(integration_group PRIVATE quorate_apps)

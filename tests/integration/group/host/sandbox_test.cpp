@@ -15,6 +15,7 @@
 
 #include "../members.h"
 #include "../this_process.h"
+#include "process.h"
 #include "quorate/log_to_stderr.h"
 #include "quorate/metrics_server.h"
 
@@ -23,21 +24,33 @@ namespace {
 
 constexpr int sandbox_unavailable = 77;
 
-/// Applies `action` to the system calls of systemd's set @resources that threads can reach.
-void deny_resource_calls(std::uint32_t action) {
-    std::vector<sock_filter> code{BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr))};
-    for (const int call :
-         {SYS_ioprio_set, SYS_mbind, SYS_sched_setaffinity, SYS_sched_setattr, SYS_sched_setparam,
-          SYS_sched_setscheduler, SYS_set_mempolicy, SYS_setpriority}) {
-        code.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, static_cast<std::uint32_t>(call), 0, 1));
-        code.push_back(BPF_STMT(BPF_RET | BPF_K, action));
-    }
+constexpr std::uint32_t denials[] = {SECCOMP_RET_ERRNO | EPERM, SECCOMP_RET_KILL_PROCESS,
+                                     SECCOMP_RET_KILL_THREAD, SECCOMP_RET_TRAP};
+
+void install_filter(std::vector<sock_filter> code) {
     code.push_back(BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
     const sock_fprog program{static_cast<unsigned short>(code.size()), code.data()};
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
         prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) != 0) {
         _exit(sandbox_unavailable);
     }
+}
+
+void deny_call(std::uint32_t call, std::uint32_t action) {
+    install_filter({BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+                    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1),
+                    BPF_STMT(BPF_RET | BPF_K, action)});
+}
+
+/// Denies `call` only if the low half of its argument number `index` has one of `bits` set.
+void deny_call_with(std::uint32_t call, std::size_t index, std::uint32_t bits,
+                    std::uint32_t action) {
+    const auto argument = static_cast<std::uint32_t>(offsetof(seccomp_data, args) + 8 * index);
+    install_filter({BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+                    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 3),
+                    BPF_STMT(BPF_LD | BPF_W | BPF_ABS, argument),
+                    BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, bits, 0, 1),
+                    BPF_STMT(BPF_RET | BPF_K, action)});
 }
 
 void run_sandboxed(const std::function<void()>& test) {
@@ -56,71 +69,87 @@ void run_sandboxed(const std::function<void()>& test) {
     EXPECT_EQ(WEXITSTATUS(status), 0);
 }
 
-/// Starts a member, a log and a metrics server, and passes messages to the worker and back.
-void expect_working_member(std::size_t libzmq_threads) {
+/// Starts a member, a log and a metrics server, and passes a message to the worker and back.
+void expect_working_member() {
     const LogSink log = log_to_stderr();
     Member member("sandboxed", spec_of(1));
     ASSERT_TRUE(await({&member}, [&] { return member.group.am_leader(); }));
     EXPECT_TRUE(MetricsServer::start("127.0.0.1:0", {&member.group}));
-    // Events pile up before the first dispatch, and then flow while requests are sent.
-    constexpr std::size_t count = 200;
-    for (std::size_t i = 0; i < count; ++i) {
-        const Request sent = member.group.send_ordered(std::to_string(i));
-        ASSERT_TRUE(sent);
-        if (i > count / 2) member.coordinator.dispatch();
-    }
-    ASSERT_TRUE(await({&member}, [&] { return member.messages.size() == count; }));
-    for (std::size_t i = 0; i < count; ++i) {
-        ASSERT_EQ(member.messages[i].data.view(), std::to_string(i));
-    }
-    EXPECT_TRUE(await({&member}, [&] { return threads_named("ZMQbg/Reaper") == libzmq_threads; }));
+    EXPECT_TRUE(member.group.await(member.group.send_ordered("works")));
+    // The thread names itself after its scheduling calls.
+    EXPECT_TRUE(await({&member}, [&] { return threads_named("ZMQbg/Reaper") == 1; }));
 }
 
-TEST(Sandbox, JoinsWhenSchedulingCallsFail) {
-    run_sandboxed([] {
-        deny_resource_calls(SECCOMP_RET_ERRNO | EPERM);
-        expect_working_member(0);
-    });
+constexpr const char* systemd_advice = "SystemCallFilter=sched_setscheduler";
+
+void expect_refused_join(const std::string& advice, const ThreadOptions& thread = {}) {
+    CoordinatorOptions options{.beacon = ""};
+    options.real_time.group = thread;
+    Coordinator coordinator(options);
+    const JoinResult joined = coordinator.join_group("room", "A", spec_of(1));
+    ASSERT_FALSE(joined);
+    EXPECT_EQ(joined.error().code, ErrorCode::not_permitted);
+    EXPECT_NE(joined.error().message.find(advice), std::string::npos) << joined.error().message;
 }
 
-TEST(Sandbox, JoinsWhenSchedulingCallsKillOrTrap) {
-    for (const std::uint32_t action :
-         {SECCOMP_RET_KILL_PROCESS, SECCOMP_RET_KILL_THREAD, SECCOMP_RET_TRAP}) {
+TEST(Sandbox, RefusesToJoinWhenSchedSetschedulerIsDenied) {
+    for (const std::uint32_t action : denials) {
         run_sandboxed([action] {
             // The host must notice nothing of the probe.
             std::signal(SIGCHLD, [](int) { _exit(2); });
             std::signal(SIGSYS, [](int) { _exit(3); });
-            deny_resource_calls(action);
-            expect_working_member(0);
+            deny_call(SYS_sched_setscheduler, action);
+            expect_refused_join(systemd_advice);
         });
     }
 }
 
-TEST(Sandbox, UsesLibzmqUnderAFilterThatAllowsScheduling) {
+TEST(Sandbox, MemberAndDoctorReportTheDeniedCall) {
+    for (const std::uint32_t action : denials) {
+        run_sandboxed([action] {
+            deny_call(SYS_sched_setscheduler, action);
+            const auto member = blackbox::run({"member", "--group", "room.A", "--beacon", "off"});
+            EXPECT_EQ(member.status, 64);
+            EXPECT_NE(member.errors.find(systemd_advice), std::string::npos) << member.errors;
+            const auto doctor = blackbox::run({"doctor", "--beacon", "off"});
+            EXPECT_EQ(doctor.status, 1);
+            EXPECT_NE(doctor.output.find(systemd_advice), std::string::npos) << doctor.output;
+        });
+    }
+}
+
+// The rest of systemd's set @resources, as far as threads can reach it.
+TEST(Sandbox, NeedsNoOtherResourceCallUnlessAnOptionDoes) {
+    for (const std::uint32_t action : denials) {
+        run_sandboxed([action] {
+            for (const int call :
+                 {SYS_ioprio_set, SYS_mbind, SYS_sched_setaffinity, SYS_sched_setattr,
+                  SYS_sched_setparam, SYS_set_mempolicy, SYS_setpriority}) {
+                deny_call(static_cast<std::uint32_t>(call), action);
+            }
+            expect_working_member();
+            expect_refused_join("sched_setaffinity", {.cpus = {0}});
+        });
+    }
+}
+
+TEST(Sandbox, MakesTheCallWhenTheProbeCannotStart) {
     run_sandboxed([] {
-        deny_resource_calls(SECCOMP_RET_ALLOW);
-        expect_working_member(1);
+        deny_call_with(SYS_clone, 0, CLONE_VFORK, SECCOMP_RET_ERRNO | EPERM);
+        expect_working_member();
+        deny_call(SYS_sched_setscheduler, SECCOMP_RET_ERRNO | EPERM);
+        expect_refused_join(systemd_advice);
     });
 }
 
-TEST(Sandbox, RefusesRequestedSchedulingAndNamesTheSystemCall) {
-    for (const std::uint32_t action : {SECCOMP_RET_ERRNO | EPERM, SECCOMP_RET_KILL_PROCESS}) {
-        run_sandboxed([action] {
-            deny_resource_calls(action);
-            const auto expect_refusal = [](const ThreadOptions& thread, const std::string& call) {
-                CoordinatorOptions options{.beacon = ""};
-                options.real_time.group = thread;
-                Coordinator coordinator(options);
-                const JoinResult joined = coordinator.join_group("room", "A", spec_of(1));
-                ASSERT_FALSE(joined);
-                EXPECT_EQ(joined.error().code, ErrorCode::not_permitted);
-                EXPECT_NE(joined.error().message.find(call), std::string::npos)
-                    << joined.error().message;
-            };
-            expect_refusal({.policy = Scheduling::fifo, .priority = 10}, "sched_setscheduler");
-            expect_refusal({.cpus = {0}}, "sched_setaffinity");
-        });
-    }
+TEST(Sandbox, IsNotMisledByAFilterThatKillsTheProbeAtAnotherCall) {
+    run_sandboxed([] {
+        prctl(PR_SET_DUMPABLE, 0);  // this probe cannot limit its core dump
+        deny_call_with(SYS_prlimit64, 2, ~0U, SECCOMP_RET_KILL_PROCESS);
+        expect_working_member();
+        deny_call(SYS_sched_setscheduler, SECCOMP_RET_KILL_PROCESS);
+        expect_refused_join(systemd_advice);
+    });
 }
 
 TEST(Sandbox, JoinsFromAFifoThreadThatHasDroppedRoot) {
@@ -132,10 +161,31 @@ TEST(Sandbox, JoinsFromAFifoThreadThatHasDroppedRoot) {
                 setrlimit(RLIMIT_RTPRIO, &none) != 0 || setuid(65534) != 0) {
                 _exit(sandbox_unavailable);
             }
-            expect_working_member(1);
+            expect_working_member();
             EXPECT_EQ(sched_getscheduler(0), policy);
         });
     }
+}
+
+// libzmq's thread sets its policy at an unknown time, by which the host may have dropped root.
+TEST(Sandbox, LibzmqRequestsNoRealTimePolicyAfterResetOnFork) {
+    run_sandboxed([] {
+        const sched_param priority{10};
+        if (geteuid() != 0 ||
+            pthread_setschedparam(pthread_self(), SCHED_FIFO | SCHED_RESET_ON_FORK, &priority) !=
+                0) {
+            _exit(sandbox_unavailable);
+        }
+        const Member member("root", spec_of(1));
+        ASSERT_TRUE(eventually([] {
+            usleep(1000);  // a yield does not let an ordinary thread run
+            return threads_named("ZMQbg/Reaper") == 1;
+        }));
+        for (const int thread : threads_of_this_process()) {
+            if (field_of_thread(thread, "Name") != "ZMQbg/Reaper") continue;
+            EXPECT_EQ(sched_getscheduler(thread), SCHED_OTHER);
+        }
+    });
 }
 
 }  // namespace
