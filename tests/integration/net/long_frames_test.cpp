@@ -1,8 +1,11 @@
 // Long frames cost each turn a bounded number of bytes, and heartbeats overtake them.
 #include <gtest/gtest.h>
 
+#include "net/curve.h"
+#include "tests/integration/net/foreign_socket.h"
 #include "tests/integration/net/key_box.h"
 #include "tests/integration/net/node.h"
+#include "tests/integration/net/plain_tcp.h"
 #include "tests/integration/untouched_payload.h"
 
 namespace quorate::net::test {
@@ -14,6 +17,13 @@ void open_link(Node& from, Node& to) {
     ASSERT_TRUE(from.send(to.endpoint(), "first"));
     ASSERT_TRUE(eventually({&from, &to}, [&] { return !to.frames.empty(); }));
     to.frames.clear();
+}
+
+/// Returns at least `bytes` bytes that do not repeat, so that a misplaced piece is noticed.
+std::string counted_text(std::size_t bytes) {
+    std::string text;
+    while (text.size() < bytes) text += std::to_string(text.size());
+    return text;
 }
 
 /// The receiver keeps up, so the sender's socket is writable in most turns.
@@ -54,6 +64,57 @@ TEST(LongFrames, AreEncryptedOverManyTurnsAndArriveInOrder) {
     EXPECT_LE(most_read, 2u << 20);
     EXPECT_TRUE(texts(bob) ==
                 (std::vector<std::string>{"before", "head" + std::string(bytes, '\0'), "after"}));
+}
+
+TEST(LongFrames, AreSentAgainWholeIfTheConnectionBreaksDuringEncryption) {
+    const KeyBox box;
+    const KeyPair keys = box.make();
+    box.let_in("both", keys);
+    Node ann(box.options(keys));
+    TcpOptions options = box.options(keys);
+    options.listen = endpoint_at(free_port());
+    std::optional<Node> bob(std::in_place, options);
+    open_link(ann, *bob);
+    const std::string sent = counted_text(8 << 20);
+    ASSERT_TRUE(ann.send(bob->endpoint(), sent));
+    ann.turn(no_waiting);
+    bob.emplace(options);
+    ASSERT_TRUE(eventually({&ann, &*bob}, [&] { return !bob->frames.empty(); }));
+    EXPECT_TRUE(texts(*bob) == std::vector{sent});
+}
+
+/// libzmq offers no OpenSSL cipher, so both directions use BoxStream.
+TEST(LongFrames, InteroperateWithTheCurveOfLibzmq) {
+    const KeyBox box;
+    const KeyPair keys = box.make();
+    box.let_in("both", keys);
+    Node ann(box.options(keys));
+    const std::string sent = counted_text(3'000'001);
+    Context context;
+
+    ZmqSocket receiver(context.get(), ZMQ_PULL);
+    receiver.set(ZMQ_CURVE_SERVER, 1);
+    receiver.set(ZMQ_CURVE_SECRETKEY, keys.secret_key);
+    const std::string endpoint = endpoint_at(free_port());
+    ASSERT_EQ(zmq_bind(receiver.get(), endpoint.c_str()), 0);
+    ASSERT_TRUE(ann.send(endpoint, sent));
+    std::string proven(sent.size() + sizeof(DeploymentProof), '\0');
+    const int bytes = static_cast<int>(proven.size());
+    ASSERT_TRUE(eventually({&ann}, [&] {
+        return zmq_recv(receiver.get(), proven.data(), proven.size(), ZMQ_DONTWAIT) == bytes;
+    }));
+    EXPECT_TRUE(proven.starts_with(sent));
+
+    ZmqSocket sender(context.get(), ZMQ_PUSH);
+    sender.set(ZMQ_CURVE_SERVERKEY, keys.public_key);
+    sender.set(ZMQ_CURVE_PUBLICKEY, keys.public_key);
+    sender.set(ZMQ_CURVE_SECRETKEY, keys.secret_key);
+    ASSERT_EQ(zmq_connect(sender.get(), ann.endpoint().c_str()), 0);
+    for (int i = 0; i < 2; ++i) {
+        ASSERT_EQ(zmq_send(sender.get(), proven.data(), proven.size(), 0), bytes);
+    }
+    ASSERT_TRUE(eventually({&ann}, [&] { return ann.frames.size() == 2; }));
+    EXPECT_TRUE(texts(ann) == (std::vector{sent, sent}));
 }
 
 }  // namespace
