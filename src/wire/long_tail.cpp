@@ -4,13 +4,11 @@
 #include <wire.capnp.h>
 
 #include "base/check.h"
+#include "consensus/flat_message.h"
 
 namespace quorate::wire {
 
 namespace {
-
-/// Up to this size, a copy costs less than a second pass over the frame.
-constexpr std::size_t longest_copied_payload = 64 * 1024;
 
 const Payload* last_payload_of(const Body& body) {
     if (const auto* raft = std::get_if<RaftFrame>(&body)) {

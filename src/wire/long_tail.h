@@ -7,10 +7,16 @@
 
 #include <cstddef>
 
-#include "consensus/flat_message.h"
 #include "wire/frame.h"
 
+namespace quorate::consensus {
+class FlatBuilder;
+}
+
 namespace quorate::wire {
+
+/// Up to this size, a copy costs less than a second pass over the frame.
+inline constexpr std::size_t longest_copied_payload = 64 * 1024;
 
 /// Returns the long payload that ends `body`, or null if there is none. A payload without an owner
 /// does not count: its bytes may be gone before the frame is written.

@@ -5,6 +5,7 @@
 #include "consensus/ordered_bytes.h"
 #include "group/loop/loop_impl.h"
 #include "group/membership/outsiders.h"
+#include "wire/long_tail.h"
 
 namespace quorate::group {
 
@@ -33,6 +34,16 @@ bool waits_for_a_way_in(const io::Command& command) {
            !std::holds_alternative<io::RetryOrdered>(command) &&
            !std::holds_alternative<io::Resign>(command) &&
            !std::holds_alternative<io::SetPriority>(command);
+}
+
+/// Returns the data of a message that goes into a frame as it is, or null for any other command.
+Payload* unencoded_data_of(io::Command& command) {
+    if (auto* message = std::get_if<io::SendToGroup>(&command)) return &message->data;
+    if (auto* message = std::get_if<io::SendToMember>(&command)) return &message->data;
+    if (auto* message = std::get_if<io::SendToLeader>(&command)) return &message->data;
+    if (auto* question = std::get_if<io::Ask>(&command)) return &question->data;
+    if (auto* answer = std::get_if<io::Answer>(&command)) return &answer->data;
+    return nullptr;
 }
 }  // namespace
 
@@ -261,15 +272,24 @@ bool GroupLoop::Impl::try_command(io::Command& command) {
         if (!early_requests_.empty()) go_on_with_requests();
         if (context_.copy_budget.is_spent()) return false;
         if (!staged_) stage_if_long(command);
-        if (staged_ && !staged_->advance(context_.copy_budget)) return false;
+        if (staged_) {
+            if (!staged_->advance(context_.copy_budget)) return false;
+            if (Payload* const data = unencoded_data_of(command)) *data = staged_->data();
+        }
     }
     on_command(command, std::move(staged_));
     return true;
 }
 
-/// Moves the command's data into staged_ if encoding it would copy more than a turn's budget. The
-/// other kinds of message are sent without a copy.
+/// Moves the command's data into staged_ if encoding it would copy more than a turn's budget, or if
+/// a frame would refer to it: frames outlive the outcome, after which a caller may reuse its
+/// buffer.
 void GroupLoop::Impl::stage_if_long(io::Command& command) {
+    if (Payload* const data = unencoded_data_of(command)) {
+        if (data->size() <= wire::longest_copied_payload) return;
+        staged_ = std::make_unique<StagedCopy>(std::exchange(*data, {}), 0);
+        return;
+    }
     const auto stage = [this](Payload& data, std::size_t header_bytes) {
         if (data.size() <= context_.options.copied_a_turn) return;
         staged_ = std::make_unique<StagedCopy>(std::exchange(data, {}), header_bytes);

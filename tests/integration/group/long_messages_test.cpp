@@ -35,6 +35,24 @@ TEST_P(LongMessages, arrive_intact_and_in_order) {
     }
 }
 
+TEST_P(LongMessages, arrive_intact_if_the_caller_reuses_its_buffer_after_the_outcome) {
+    constexpr std::size_t bytes = 16 << 20;
+    const TemporaryKeys keys;
+    Room room(2, [&](CoordinatorOptions& options) {
+        options.message_bytes = bytes;
+        if (GetParam()) options.security = keys.security();
+    });
+    const auto buffer = std::make_shared<std::string>(bytes, 'x');
+    ASSERT_TRUE(room[0].group.send_to_member(room[1].group.id(), Payload(*buffer, buffer),
+                                             [buffer](const RequestDone& done) {
+                                                 EXPECT_FALSE(done.error);
+                                                 buffer->back() = 'y';
+                                             }));
+    ASSERT_TRUE(room.await([&] { return buffer->back() == 'y' && !room[1].direct.empty(); }));
+    ASSERT_EQ(room[1].direct[0].data.size(), bytes);
+    EXPECT_EQ(room[1].direct[0].data.view().find_first_not_of('x'), std::string_view::npos);
+}
+
 INSTANTIATE_TEST_SUITE_P(Encrypted, LongMessages, ::testing::Bool());
 
 }  // namespace
