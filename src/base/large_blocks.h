@@ -19,7 +19,7 @@ namespace quorate::base {
 
 /// All that is kept for all threads together.
 inline constexpr std::size_t most_large_bytes = 16 << 20;
-/// A longer block comes from the system each time, all zeros, and goes back to it at once.
+/// A longer block comes from the system each time, all zeros, and is never reused.
 inline constexpr std::size_t longest_kept_block = 2 << 20;
 
 void* take_large_block(std::size_t bytes);
