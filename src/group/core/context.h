@@ -44,6 +44,9 @@ struct Context {
     base::Random random;
     MemberId self;
     std::uint64_t run = 0;  ///< the how many-th start of a durable member; 0: it is volatile
+    /// The size at start, if this member has read a size from its data directory; otherwise 0. The
+    /// directory keeps an abandoned incarnation, and its size, until the member joins another.
+    std::uint32_t configured_size = 0;
     Moment time{};
     bool joined = false;                    ///< in the roster, and the component knows
     bool was_joined = false;                ///< of any incarnation, ever

@@ -27,6 +27,7 @@ struct Peer {
     wire::Standing standing;
     bool same_spec = false;
     bool same_but_size = false;            ///< … or but for what a group may change
+    std::uint32_t size = 0;                ///< of its specification
     Nanos heard_at = base::long_ago;       ///< last frame taken from it
     Nanos raft_heard_at = base::long_ago;  ///< last one of its replica of our incarnation
     Nanos answered_at = base::long_ago;  ///< last fresh HelloReply; standing and same_spec are its
@@ -75,7 +76,7 @@ public:
     Nanos heard(MemberId id, const base::PublicKey& key, Nanos now);
     void heard_replica(MemberId id, Nanos now) { at(id, now).raft_heard_at = now; }
     const Peer& answered(MemberId id, const wire::Standing& standing, bool same_spec,
-                         bool same_but_size, Nanos now);
+                         bool same_but_size, Nanos now, std::uint32_t size = 0);
     /// It has answered, at its own endpoint, a Hello of that time. False: a later one before.
     bool found(MemberId id, Nanos asked_at);
     void measured(MemberId id, Nanos round_trip);

@@ -320,8 +320,8 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     const bool same_but_size = differ_in_size_alone(theirs, ours);
     if (same_but_size && !joining_.is_under_way()) sizes_.consider_greater(reply);
     if (same_but_size && reply.standing.quorum) joining_.note_size(reply);
-    const Peer& peer =
-        peers_.answered(from.sender, reply.standing, theirs == ours, same_but_size, context_.now());
+    const Peer& peer = peers_.answered(from.sender, reply.standing, theirs == ours, same_but_size,
+                                       context_.now(), theirs.size);
     if (!there) peers_.greet(reply.self.endpoint, context_.now());
     if (!there) look_for(from, reply.self);
     if (!group_.raft) joining_.reached(endpoint);

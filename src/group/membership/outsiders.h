@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "group/core/context.h"
@@ -33,9 +34,12 @@ inline bool answers(const Context& context, const Peers& peers, const Peer& peer
     return !peer.dead && peer.answered_at + fresh_for(context, peers) >= context.now();
 }
 
-inline bool may_found(const Context& context, const Peers& peers, const Peer& peer) {
+/// `other_size`: a size that the peer may have instead of this member's.
+inline bool may_found(const Context& context, const Peers& peers, const Peer& peer,
+                      std::optional<std::uint32_t> other_size = {}) {
     return answers(context, peers, peer) && !peer.standing.only_joins &&
-           peer.intro.role != Role::observer && peer.same_spec;
+           peer.intro.role != Role::observer &&
+           (peer.same_spec || (peer.same_but_size && peer.size == other_size));
 }
 
 /// By id, without this member.
@@ -48,13 +52,13 @@ inline std::vector<MemberId> visible_outsiders(const Context& context, const Pee
 }
 
 /// How many others are outside, or would lose nothing by giving up where they are: nobody leads
-/// there, and nobody has said anything.
-inline std::size_t count_ungrouped(const Context& context, const Peers& peers) {
+/// there, and nobody has said anything. They have this member's size, or `size`.
+inline std::size_t count_ungrouped(const Context& context, const Peers& peers, std::uint32_t size) {
     const auto& all = peers.all();
     return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {
         const wire::Standing& standing = each.second.standing;
         const bool nowhere = !standing.incarnation || (standing.unused && !standing.quorum);
-        return nowhere && may_found(context, peers, each.second);
+        return nowhere && may_found(context, peers, each.second, size);
     }));
 }
 

@@ -159,7 +159,15 @@ std::optional<std::string> QuorumWatch::why_hopeless() const {
 /// quorum are enough for another one, with this member; nothing is lost if nobody has said
 /// anything. Some of them may be in other incarnations that have come to nothing likewise.
 bool QuorumWatch::has_come_to_nothing() const {
-    return is_unused() && count_ungrouped(context_, peers_) + 1 >= context_.options.spec.founders();
+    if (!is_unused()) return false;
+    const GroupSpec& spec = context_.options.spec;
+    // With more members than seats, a majority of the members may leave a quorum of voters behind.
+    const std::uint32_t needed = std::max(spec.founders(), spec.size - spec.seat_floor() + 1);
+    if (count_ungrouped(context_, peers_, spec.size) + 1 >= needed) return true;
+    // The configurations may already have a greater size, with which the others wait to found.
+    const std::uint32_t next = context_.configured_size;
+    return next > spec.size &&
+           count_ungrouped(context_, peers_, next) + 1 >= std::max(needed, next / 2 + 1);
 }
 
 bool QuorumWatch::is_unused() const {

@@ -84,7 +84,7 @@ void Sizes::go_with_greater(std::uint32_t size) {
 void Sizes::consider_greater(const wire::HelloReply& reply) {
     const std::uint32_t size = context_.options.spec.size;
     if (group_.raft || reply.standing.incarnation) return;
-    if (reply.standing.other_size != size) return;
+    if (reply.standing.other_size != size && reply.spec.size != context_.configured_size) return;
     if (reply.spec.size <= size || former_) return;
     go_with_greater(reply.spec.size);
     context_.status_changed();
@@ -97,7 +97,7 @@ void Sizes::consider_former(MemberId from, const wire::HelloReply& reply) {
     // While its group grows, a leader admits only newcomers that have the new size.
     const std::uint32_t size = std::max(reply.spec.size, theirs.other_size);
     if (group_.raft || size == context_.options.spec.size) return;
-    if (size != former_ && size != configured_) return;
+    if (size != former_ && size != context_.configured_size) return;
     if (!theirs.quorum || !theirs.lease || theirs.leader != from) return;
     context_.set_size(size);
     former_.reset();

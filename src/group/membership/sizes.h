@@ -31,7 +31,7 @@ public:
     // ---- inside ----
     /// A durable member, with the size that it knew when it ended.
     void came_back(std::uint32_t size) {
-        configured_ = context_.options.spec.size;
+        context_.configured_size = context_.options.spec.size;
         context_.set_size(size);
     }
     void entered();
@@ -48,7 +48,8 @@ public:
 
     // ---- outside, by what others answer ----
     /// Another that is outside went with a greater size, and this member has the former one of it:
-    /// so that they don't wait for each other for ever, it takes the greater one as well.
+    /// so that they don't wait for each other for ever, it takes the greater one as well. It also
+    /// takes a greater size that is its own configured one.
     void consider_greater(const wire::HelloReply& reply);
     /// Returns to a size that this member had before, if a leader under a lease requires it:
     /// the size before a growth that was never agreed, or the configured size that the data
@@ -71,9 +72,6 @@ private:
         std::uint32_t came_with = 0;             ///< until its own Join is applied; else 0
     } inside_;
     std::optional<std::uint32_t> former_;  ///< outside, with a greater one that may not hold
-    /// The size at start, if a data directory has overridden it. The directory keeps an abandoned
-    /// incarnation until this member joins another, so a restart alone would not restore this size.
-    std::optional<std::uint32_t> configured_;
 };
 
 }  // namespace quorate::group

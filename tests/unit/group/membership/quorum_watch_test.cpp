@@ -65,6 +65,38 @@ TEST(QuorumWatch, ADurableGroupGivesWayOnlyWhereItsFoundingCameToNothing) {
     EXPECT_TRUE(here.watch.check_quorum());
 }
 
+TEST(QuorumWatch, KeepsADurableFoundingWhileTheOtherMembersCouldBeAQuorumOfVoters) {
+    Hearer here(3);
+    GroupSpec& spec = here.context.options.spec;
+    spec.durable = true;
+    spec.refound_after = 2s;
+    spec.size = 5;
+    spec.max_voters = 3;
+    here.pass(1h);
+    here.meet(7);
+    here.meet(8);
+    EXPECT_FALSE(here.watch.check_quorum()) << "the two that are missing may be voters";
+    here.meet(9);
+    EXPECT_TRUE(here.watch.check_quorum());
+}
+
+TEST(QuorumWatch, AbandonsAnUnusedFoundingForMembersWithTheConfiguredSize) {
+    Hearer here(3);
+    here.context.options.spec.durable = true;
+    here.context.options.spec.refound_after = 2s;
+    here.context.configured_size = 5;
+    here.pass(1h);
+    const auto meet = [&](std::uint64_t number, std::uint32_t size) {
+        here.meet(number);
+        here.peers.answered(member(number), {}, false, true, here.context.now(), size);
+    };
+    meet(7, 5);
+    meet(8, 4);
+    EXPECT_FALSE(here.watch.check_quorum()) << "a founding of size 5 takes three members";
+    meet(9, 5);
+    EXPECT_TRUE(here.watch.check_quorum());
+}
+
 TEST(QuorumWatch, TwoFoundingsThatCameToNothingDoNotWaitForEachOther) {
     Hearer here(3);
     here.context.options.spec.durable = true;
