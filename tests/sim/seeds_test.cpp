@@ -88,6 +88,11 @@ TEST(Seeds, those_of_durable_groups_that_once_failed_keep_all_rules) {
     play_file(QUORATE_SIM_DURABLE_SEEDS, run_durable_seed);
 }
 
+TEST(Seeds, ALeaderlessGroupSettlesAfterAMessageToAFormerAddressIsLost) {
+    const Verdict verdict = run_default_seed(27002842, {});
+    EXPECT_TRUE(verdict.ok()) << verdict.describe();
+}
+
 TEST(Seeds, the_same_seed_is_the_same_story) {
     const Verdict once = run_seed(5, {});
     const Verdict again = run_seed(5, {});

@@ -76,6 +76,8 @@ void DefaultSettling::watch(Process& process, const Event& event) {
         // Longer than a message may be, for instance: the next one may fit.
         if (process.life == speaker_ && done->request == request_ && !done->ok()) sent_ = false;
     }
+    // A message to an address that its receiver has just left is lost, and reported as lost.
+    if (std::holds_alternative<MessagesLost>(event)) sent_ = false;
     // Who comes anew meanwhile, or did not read in time, needn't get what was sent before.
     if (std::holds_alternative<Joined>(event) || std::holds_alternative<MemberJoined>(event) ||
         std::holds_alternative<EventsLost>(event)) {
