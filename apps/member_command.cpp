@@ -43,7 +43,7 @@ int run_session(const std::string& subcommand, const std::string& name, const Ma
 
 int run_program(RunCommandOptions options) {
     options.program.inheritance = Inheritance::capture();
-    signal(SIGCHLD, SIG_DFL);  // where it is ignored, nobody is told how a child has ended
+    signal(SIGCHLD, SIG_DFL);  // an ignored SIGCHLD would discard exit statuses
     if (options.only_cleans_up) {
         clean_up(options.program);
         return exit_ok;

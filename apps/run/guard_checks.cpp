@@ -1,10 +1,30 @@
 #include "run/guard_checks.h"
 
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+
 #include "run/connection_tracker.h"
 
 namespace quorate::apps {
 
 namespace {
+
+/// Returns the real-time priority that a guard would get, or 0. A child process tries it, because a
+/// seccomp filter may kill the caller.
+int probe_guard_priority() {
+    std::signal(SIGCHLD, SIG_DFL);  // an ignored SIGCHLD would discard the exit status
+    const pid_t child = fork();
+    if (child == 0) {
+        prctl(PR_SET_DUMPABLE, 0);
+        _exit(take_highest_priority());
+    }
+    int status = 0;
+    const bool exited = child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status);
+    return exited ? WEXITSTATUS(status) : 0;
+}
 
 Finding examine_tcp_reset() {
     if (ConnectionTracker::is_permitted()) {
@@ -52,10 +72,8 @@ Finding examine_deadline(int guard_priority, int program_priority, const KillTim
 }
 
 std::vector<Finding> examine_guard() {
-    const Inheritance original = Inheritance::capture();
-    const int priority = take_highest_priority();
-    original.restore();
-    return {examine_deadline(priority, original.priority, KillTimer()), examine_tcp_reset()};
+    return {examine_deadline(probe_guard_priority(), Inheritance::capture().priority, KillTimer()),
+            examine_tcp_reset()};
 }
 
 }  // namespace quorate::apps

@@ -1,4 +1,4 @@
-// What the guard can enforce on this machine, for `quorate doctor` and for the start of
+// Checks which guarantees the guard can enforce here, for `quorate doctor` and for the start of
 // `quorate run`.
 #pragma once
 
@@ -14,7 +14,7 @@ namespace quorate::apps {
 Finding examine_deadline(int guard_priority, int program_priority, const KillTimer& timer);
 
 /// Returns the findings `guard` and `tcp_reset` for a `quorate run` that is started like this
-/// process. Raises the calling thread's priority for a moment.
+/// process.
 std::vector<Finding> examine_guard();
 
 }  // namespace quorate::apps

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::array changed_limits{RLIMIT_NOFILE, RLIMIT_RTPRIO, RLIMIT_NICE};
 constexpr int last_signal = 64;
+constexpr std::uint64_t reset_on_fork_flag = 1;  ///< SCHED_FLAG_RESET_ON_FORK
 
 /// The argument of sched_setattr(2), which older versions of glibc do not declare.
 struct SchedulingAttributes {
@@ -77,15 +78,19 @@ Inheritance Inheritance::capture() {
 }
 
 void Inheritance::restore() const {
-    setpriority(PRIO_PROCESS, 0, nice);  // sched_setattr() ignores it for real-time policies
-    SchedulingAttributes scheduling{.policy = policy,
-                                    .flags = scheduling_flags,
-                                    .nice = getpriority(PRIO_PROCESS, 0),
-                                    .priority = static_cast<std::uint32_t>(priority),
-                                    .reservation = reservation};
-    if (syscall(SYS_sched_setattr, 0, &scheduling, 0) != 0 && real_time_priority() > priority) {
-        const sched_param lower{priority};  // a child must never keep the guard's priority
-        sched_setscheduler(0, priority > 0 ? static_cast<int>(policy) : SCHED_OTHER, &lower);
+    // A seccomp filter may kill on any scheduling call but sched_setscheduler(), which every member
+    // needs. So the others are made only where they change something.
+    if (getpriority(PRIO_PROCESS, 0) != nice) setpriority(PRIO_PROCESS, 0, nice);
+    const SchedulingAttributes deadline{
+        .policy = policy, .flags = scheduling_flags, .nice = nice, .reservation = reservation};
+    const sched_param parameters{priority};
+    const int flag = (scheduling_flags & reset_on_fork_flag) != 0 ? SCHED_RESET_ON_FORK : 0;
+    const long result = policy == SCHED_DEADLINE
+                            ? syscall(SYS_sched_setattr, 0, &deadline, 0)
+                            : sched_setscheduler(0, static_cast<int>(policy) | flag, &parameters);
+    if (result != 0 && real_time_priority() > priority) {
+        // A child must never keep the guard's priority.
+        sched_setscheduler(0, priority > 0 ? static_cast<int>(policy) : SCHED_OTHER, &parameters);
     }
     // After the policy, because a change of policy resets the slack.
     prctl(PR_SET_TIMERSLACK, static_cast<unsigned long>(timer_slack), 0, 0, 0);
@@ -128,7 +133,11 @@ int take_highest_priority() {
     for (int priority = top_priority; priority > 0; --priority) {
         if (raise_priority_to(priority)) return priority;
     }
-    int nice = PRIO_MIN;
+    rlimit limit{};
+    getrlimit(RLIMIT_NICE, &limit);
+    // RLIMIT_NICE permits nice values down to 20 minus the limit.
+    int nice =
+        geteuid() == 0 || limit.rlim_cur >= 40 ? PRIO_MIN : 20 - static_cast<int>(limit.rlim_cur);
     while (nice < getpriority(PRIO_PROCESS, 0) && setpriority(PRIO_PROCESS, 0, nice) != 0) ++nice;
     return 0;
 }

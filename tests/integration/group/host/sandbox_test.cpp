@@ -133,6 +133,18 @@ TEST(Sandbox, NeedsNoOtherResourceCallUnlessAnOptionDoes) {
     }
 }
 
+TEST(Sandbox, RunStartsItsProgramWithoutOtherSchedulingCalls) {
+    run_sandboxed([] {
+        for (const std::uint32_t call : {SYS_sched_setattr, SYS_sched_setparam, SYS_setpriority}) {
+            deny_call(call, SECCOMP_RET_KILL_PROCESS);
+        }
+        blackbox::Process run({"run", "--json", "--group", "room.A", "--size", "1", "--beacon",
+                               "off", "--", "sh", "-c", "exit 7"});
+        const auto ended = [](const auto& line) { return line.value("state", "") == "ended"; };
+        EXPECT_EQ(run.await(ended)["status"], 7);
+    });
+}
+
 TEST(Sandbox, MakesTheCallWhenTheProbeCannotStart) {
     run_sandboxed([] {
         deny_call_with(SYS_clone, 0, CLONE_VFORK, SECCOMP_RET_ERRNO | EPERM);
