@@ -117,7 +117,7 @@ def one_connection_too_many_is_told(server):
     held = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(20)]
     await_that(lambda: server.scraped()["connection_rejected"] >= 15, "they aren't counted")
     await_that(lambda: server.has_logged("127.0.0.1: its host has too many connections (maxClientCnxns is 5)"), "not told")
-    assert server.errors.read_text().count("maxClientCnxns") == 1
+    assert server.errors.read_text().count("too many connections") == 1
     for each in held:
         each.close()
     await_that(lambda: wire.word(server.port, "ruok") == "imok", "it takes no connections any more")
