@@ -77,7 +77,10 @@ void DefaultSettling::watch(Process& process, const Event& event) {
         if (process.life == speaker_ && done->request == request_ && !done->ok()) sent_ = false;
     }
     // A message to an address that its receiver has just left is lost, and reported as lost.
-    if (std::holds_alternative<MessagesLost>(event)) sent_ = false;
+    // Losses that recur without faults still fail the check.
+    if (std::holds_alternative<MessagesLost>(event) && sent_ && ++resent_after_loss_ <= 3) {
+        sent_ = false;
+    }
     // Who comes anew meanwhile, or did not read in time, needn't get what was sent before.
     if (std::holds_alternative<Joined>(event) || std::holds_alternative<MemberJoined>(event) ||
         std::holds_alternative<EventsLost>(event)) {

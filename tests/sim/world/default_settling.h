@@ -31,6 +31,7 @@ private:
     World& world_;
     Workload& workload_;
     std::string expected_;
+    int resent_after_loss_ = 0;
     bool sent_ = false;
     Life speaker_ = 0;
     RequestId request_ = 0;
