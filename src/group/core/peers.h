@@ -27,7 +27,7 @@ struct Peer {
     wire::Standing standing;
     bool same_spec = false;
     bool same_but_size = false;            ///< … or but for what a group may change
-    std::uint32_t size = 0;                ///< of its specification
+    std::uint32_t size = 0;                ///< the group size in its specification
     Nanos heard_at = base::long_ago;       ///< last frame taken from it
     Nanos raft_heard_at = base::long_ago;  ///< last one of its replica of our incarnation
     Nanos answered_at = base::long_ago;  ///< last fresh HelloReply; standing and same_spec are its

@@ -34,7 +34,7 @@ inline bool answers(const Context& context, const Peers& peers, const Peer& peer
     return !peer.dead && peer.answered_at + fresh_for(context, peers) >= context.now();
 }
 
-/// `other_size`: a size that the peer may have instead of this member's.
+/// Returns whether `peer` can take part in a founding, with this member's size or `other_size`.
 inline bool may_found(const Context& context, const Peers& peers, const Peer& peer,
                       std::optional<std::uint32_t> other_size = {}) {
     return answers(context, peers, peer) && !peer.standing.only_joins &&
@@ -51,8 +51,8 @@ inline std::vector<MemberId> visible_outsiders(const Context& context, const Pee
     return visible;
 }
 
-/// How many others are outside, or would lose nothing by giving up where they are: nobody leads
-/// there, and nobody has said anything. They have this member's size, or `size`.
+/// Returns how many peers have not joined an incarnation, or are in an unused one without a quorum.
+/// It counts peers that have this member's size, or `size`.
 inline std::size_t count_ungrouped(const Context& context, const Peers& peers, std::uint32_t size) {
     const auto& all = peers.all();
     return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {

@@ -161,13 +161,15 @@ std::optional<std::string> QuorumWatch::why_hopeless() const {
 bool QuorumWatch::has_come_to_nothing() const {
     if (!is_unused()) return false;
     const GroupSpec& spec = context_.options.spec;
-    // With more members than seats, a majority of the members may leave a quorum of voters behind.
-    const std::uint32_t needed = std::max(spec.founders(), spec.size - spec.seat_floor() + 1);
-    if (count_ungrouped(context_, peers_, spec.size) + 1 >= needed) return true;
-    // The configurations may already have a greater size, with which the others wait to found.
-    const std::uint32_t next = context_.configured_size;
-    return next > spec.size &&
-           count_ungrouped(context_, peers_, next) + 1 >= std::max(needed, next / 2 + 1);
+    // Of `size` members, enough must be free to found, and too few may remain for a quorum of this
+    // incarnation. A majority is not enough if there are more members than seats.
+    const auto can_replace_it = [&](std::uint32_t size) {
+        const std::uint32_t needed = std::max(size / 2 + 1, size - spec.seat_floor() + 1);
+        return count_ungrouped(context_, peers_, size) + 1 >= needed;
+    };
+    // The operator may have configured a greater size, with which the others wait to found.
+    return can_replace_it(spec.size) ||
+           (context_.configured_size > spec.size && can_replace_it(context_.configured_size));
 }
 
 bool QuorumWatch::is_unused() const {

@@ -92,8 +92,9 @@ TEST(QuorumWatch, AbandonsAnUnusedFoundingForMembersWithTheConfiguredSize) {
     };
     meet(7, 5);
     meet(8, 4);
-    EXPECT_FALSE(here.watch.check_quorum()) << "a founding of size 5 takes three members";
     meet(9, 5);
+    EXPECT_FALSE(here.watch.check_quorum()) << "the other two of five may be a quorum of three";
+    meet(10, 5);
     EXPECT_TRUE(here.watch.check_quorum());
 }
 
