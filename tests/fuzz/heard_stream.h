@@ -1,6 +1,7 @@
 // A member's end of a connection, and what it makes of the bytes that a stranger writes to it.
 #pragma once
 
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <memory>
@@ -39,7 +40,7 @@ public:
             do {
                 net::IncomingStream::Allowance allowance{at_once_, 1 << 20, longest, dropped};
                 ended = !stream_->read(scratch, allowance, events);
-            } while (!ended && stream_->has_more());
+            } while (!ended && (stream_->has_more() || socket_is_readable()));
         }
         for (const io::TransportEvent& event : events) {
             frames.push_back(std::get<io::FrameArrived>(event).bytes.str());
@@ -54,6 +55,13 @@ public:
     bool ended = false;
 
 private:
+    /// A read can use up its frame budget exactly at the end of the scratch buffer. The remaining
+    /// bytes are then in the socket, where has_more() does not see them but the inbox's poll does.
+    bool socket_is_readable() const {
+        pollfd socket{stream_->socket(), POLLIN, 0};
+        return poll(&socket, 1, 0) > 0;
+    }
+
     static constexpr std::size_t longest = 1000;
 
     const std::size_t piece_;

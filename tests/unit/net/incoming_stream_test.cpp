@@ -73,6 +73,7 @@ TEST_F(Stream, BringsFramesWholeHoweverTheirBytesCame) {
         ASSERT_TRUE(read(1 + random.below(5)));
         while (stream_->has_more()) ASSERT_TRUE(read(1 + random.below(5)));
     }
+    ASSERT_TRUE(read());  // the last budget may have run out with bytes still in the socket
     EXPECT_EQ(frames(), sent);
 }
 
