@@ -2,6 +2,8 @@
 // there are none left.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "few_descriptors.h"
 #include "members.h"
 #include "no_threads_left.h"
@@ -106,6 +108,14 @@ TEST(Costs, of_groups_with_keys) {
                  {.threads = 1, .descriptors = 11});
 }
 
+/// Returns true once libzmq's thread has started and is asleep.
+bool reaper_is_idle() {
+    return std::ranges::any_of(threads_of_this_process(), [](int thread) {
+        return field_of_thread(thread, "Name") == "ZMQbg/Reaper" &&
+               field_of_thread(thread, "State").starts_with('S');
+    });
+}
+
 TEST(Costs, of_a_durable_members_disk) {
     const TemporaryFolder folder;
     const CoordinatorOptions component{.component = "alone", .beacon = ""};
@@ -127,6 +137,8 @@ TEST(Costs, of_a_durable_members_disk) {
     };
     // A sanitizer takes the first for the time to start a thread of its own.
     (void)cost_of("first", "");
+    // The socket that starts libzmq is closed asynchronously, and must not count for a later group.
+    ASSERT_TRUE(eventually(reaper_is_idle));
     const Cost without = cost_of("A", "");
     const std::size_t before = descriptors_of_this_process().size();
     EXPECT_EQ(cost_of("B", folder.path() / "data").threads, without.threads + 1);
