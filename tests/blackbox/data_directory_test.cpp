@@ -62,7 +62,7 @@ TEST_F(DataDirectory, tells_from_outside_what_a_member_has_kept) {
 
 TEST_F(DataDirectory, that_is_damaged_is_repaired_from_the_others) {
     start_whole_group();
-    say(*members_[0], "before");
+    await_stored(0, say(*members_[0], "before"));
     EXPECT_EQ(members_[1]->ask("create /limit 40")["ok"], true);
     const std::string id = members_[0]->id;
     members_[0]->process.kill();
@@ -81,6 +81,7 @@ TEST_F(DataDirectory, repaired_ones_found_no_group_without_the_others) {
     start_whole_group();
     say(*members_[0], "before");
     EXPECT_EQ(members_[1]->ask("create /limit 40")["ok"], true);
+    await_stored(2, say(*members_[1], "after the create"));
     kill_all();
     for (const std::size_t i : {0, 1}) mend("repair", i);
     Member& first = start(0);
@@ -105,6 +106,7 @@ TEST_F(DataDirectory, repaired_ones_found_no_group_without_the_others) {
 TEST_F(DataDirectory, that_is_recovered_gives_up_a_timing_that_was_made_faster) {
     start_whole_group();
     ASSERT_EQ(members_[0]->ask("retime 40 140 900 5000")["ok"], true);
+    await_stored(0, say(*members_[0], "after the retime"));
     kill_all();
     mend("recover", 0, {"--yes"});
     Member& left = start(0);
@@ -126,6 +128,7 @@ TEST_F(DataDirectory, recovers_nothing_without_being_told_to) {
 TEST_F(DataDirectory, that_was_being_recovered_when_the_power_went_is_recovered_again) {
     start_whole_group();
     const std::uint64_t index = say(*members_[0], "before");
+    await_stored(0, index);
     kill_all();
     mend("recover", 0, {"--yes"});
     // As if the power had gone before the last two files were in their place.
@@ -217,7 +220,7 @@ TEST_F(DataDirectory, that_is_the_root_of_a_volume_keeps_what_is_not_its_members
     stop(0);
     mend("repair", 0);
     EXPECT_TRUE(others_files_are_there());
-    EXPECT_GT(say(start(0), "after"), 0u);
+    await_stored(0, say(start(0), "after"));
     kill_all();
     mend("recover", 0, {"--yes"});
     EXPECT_TRUE(others_files_are_there());

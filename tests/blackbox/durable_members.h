@@ -48,6 +48,18 @@ protected:
         start_all(more);
         await_one_to_spare(*members_[0]);
     }
+    /// Waits until member `i` has written the entry at `index`. A commit needs only a majority of
+    /// the disks, so even the member that reported the commit may not have written it yet.
+    void await_stored(std::size_t i, std::uint64_t index) const {
+        const auto until = std::chrono::steady_clock::now() + patience;
+        while (true) {
+            const Ended inspected = run({"inspect", "--data-dir", directory(i), "--json"});
+            if (inspected.status == 0 && Json::parse(inspected.output)["last_index"] >= index)
+                return;
+            ASSERT_LT(std::chrono::steady_clock::now(), until)
+                << inspected.output << inspected.errors;
+        }
+    }
     /// At that byte of each of its files.
     void damage_log(std::size_t i, std::streamoff byte) const {
         for (const auto& file : std::filesystem::directory_iterator(directory(i))) {

@@ -72,7 +72,7 @@ TEST_F(Durable, a_directory_is_one_members_and_damage_is_told_with_its_place) {
     const Ended second = run(member_arguments("twin", options(0)));
     EXPECT_EQ(second.status, 73);
     EXPECT_NE(second.errors.find("in use"), std::string::npos) << second.errors;
-    say(*members_[0], "something to lose");
+    await_stored(0, say(*members_[0], "something to lose"));
     kill_all();
 
     Arguments elsewhere = member_arguments("m0", options(0));

@@ -18,7 +18,7 @@ protected:
         copy(1);
         for (const char* text : {"one", "two", "three"}) say(*members_[2], text);
         EXPECT_EQ(members_[2]->ask("create /later old")["ok"], true);
-        say(*members_[2], "four");
+        await_stored(2, say(*members_[2], "four"));
         copy(2);
         kill_all();
         for (const std::size_t i : {0, 1, 2}) {
