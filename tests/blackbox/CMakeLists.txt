@@ -6,18 +6,18 @@ target_link_libraries(test_process PUBLIC nlohmann_json::nlohmann_json GTest::gt
 
 # The executable from outside: processes, signals, standard input and output.
 file(GLOB blackbox_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cpp)
-quorate_test(blackbox SOURCES ${blackbox_tests} LINK test_process LABELS blackbox)
+quorate_test(blackbox SOURCES ${blackbox_tests} LINK test_process own_network LABELS blackbox)
 target_compile_definitions(blackbox PRIVATE QUORATE_ROLLING_RESTART="${PROJECT_SOURCE_DIR}/examples/rolling_restart.sh"
                                             QUORATE_UNIT="${PROJECT_SOURCE_DIR}/packaging/quorate@.service")
 add_dependencies(blackbox quorate_cli)
 
 # What docs/command_line.md, manual pages and tab completion say against what the executable does, and what it could say.
-quorate_test(reference SOURCES reference.cpp pages.cpp LINK test_process quorate_apps LABELS blackbox)
+quorate_test(reference SOURCES reference.cpp pages.cpp LINK test_process quorate_apps own_network LABELS blackbox)
 target_compile_definitions(reference PRIVATE COMMAND_LINE_PAGE="${PROJECT_SOURCE_DIR}/docs/command_line.md"
                                              CONFIGURATION_PAGE="${PROJECT_SOURCE_DIR}/docs/configuration.md"
                                              CHANGELOG="${PROJECT_SOURCE_DIR}/CHANGELOG.md"
                                              PROJECT_VERSION="${PROJECT_VERSION}")
 add_dependencies(reference quorate_cli)
 
-quorate_test(every_kill SOURCES every_kill.cpp LINK test_process LABELS kills.slow)
+quorate_test(every_kill SOURCES every_kill.cpp LINK test_process own_network LABELS kills.slow)
 add_dependencies(every_kill quorate_cli)

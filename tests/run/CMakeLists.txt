@@ -9,7 +9,7 @@ target_compile_definitions(test_run INTERFACE RUN_SUBJECT="$<TARGET_FILE:run_sub
                                               RUN_UNIT="${PROJECT_SOURCE_DIR}/packaging/quorate-run@.service")
 
 quorate_test(run_program SOURCES inheritance_test.cpp kill_timer_test.cpp lifecycle_test.cpp watchdog_test.cpp
-             LINK test_run LABELS blackbox)
+             LINK test_run own_network LABELS blackbox)
 # These occupy a core at a real-time priority.
 quorate_test(run_deadline SOURCES deadline_test.cpp LINK test_run LABELS blackbox SERIAL)
 quorate_test(run_connections SOURCES connections_test.cpp LINK test_run quorate_hosts LABELS netns.slow)

@@ -1,10 +1,10 @@
 # The public API on real threads and sockets, all members in one process.
 file(GLOB group_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-quorate_test(integration_group SOURCES ${group_tests} LINK quorate::observe LABELS integration)
+quorate_test(integration_group SOURCES ${group_tests} LINK quorate::observe own_network LABELS integration)
 
 # These tests fork, and need a process in which no earlier test has left a thread.
 quorate_test(integration_host SOURCES host/forked_child_test.cpp host/sandbox_test.cpp
-             LINK quorate::observe test_process LABELS integration)
+             LINK quorate::observe test_process own_network LABELS integration)
 add_dependencies(integration_host quorate_cli)
 
 # What `quorate watch` knows of a registry, asked of a member of the test's own.
@@ -55,5 +55,5 @@ set(table "const std::vector<Piece>& pieces() {\nstatic const std::vector<Piece>
 file(CONFIGURE OUTPUT registry_manual.cpp CONTENT "#include \"registry_manual.h\"\n${functions}${table}" @ONLY)
 # A program by itself: its one group is there from its beginning to its end.
 quorate_test(registry_manual SOURCES manual/registry_manual_test.cpp ${CMAKE_CURRENT_BINARY_DIR}/registry_manual.cpp
-             LINK quorate::quorate LABELS integration)
+             LINK quorate::quorate own_network LABELS integration)
 target_include_directories(registry_manual PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/manual)
