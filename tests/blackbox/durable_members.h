@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 #include <random>
+#include <thread>
 
 #include "group_of_members.h"
 
@@ -48,16 +49,17 @@ protected:
         start_all(more);
         await_one_to_spare(*members_[0]);
     }
-    /// Waits until member `i` has written the entry at `index`. A commit needs only a majority of
-    /// the disks, so even the member that reported the commit may not have written it yet.
+    /// Waits until member `i` has written the entry at `index`, though perhaps not synced it. A
+    /// commit needs only a majority, which may not include the member that reported the commit.
     void await_stored(std::size_t i, std::uint64_t index) const {
         const auto until = std::chrono::steady_clock::now() + patience;
         while (true) {
-            const Ended inspected = run({"inspect", "--data-dir", directory(i), "--json"});
-            if (inspected.status == 0 && Json::parse(inspected.output)["last_index"] >= index)
-                return;
+            const Ended found = run({"inspect", "--data-dir", directory(i), "--json"});
+            if (found.status == 0 && Json::parse(found.output)["last_index"] >= index) return;
             ASSERT_LT(std::chrono::steady_clock::now(), until)
-                << inspected.output << inspected.errors;
+                << "member " << i << " has not stored entry " << index << ": " << found.output
+                << found.errors;
+            std::this_thread::sleep_for(Duration(10));
         }
     }
     /// At that byte of each of its files.
