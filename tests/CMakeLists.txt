@@ -5,12 +5,12 @@ add_library(test_flags INTERFACE)
 target_compile_options(test_flags INTERFACE -O0)
 target_link_libraries(test_flags INTERFACE quorate_flags)
 
+# Gives a test program its own network namespace. CONTRIBUTING.md explains which programs link it.
 add_library(own_network OBJECT EXCLUDE_FROM_ALL own_network.cpp)
 target_link_libraries(own_network PRIVATE GTest::gtest test_flags)
 
 # quorate_test(NAME SOURCES… LINK LIBRARIES… [SERIAL]): one GoogleTest program, each of its tests known to
 # ctest. SERIAL: nothing else runs beside them. script/test leaves out what has a label that ends in .slow.
-# A program that starts groups on the loopback interface links own_network.
 function(quorate_test name)
   cmake_parse_arguments(arg "SERIAL" "TIMEOUT" "SOURCES;LINK;LABELS" ${ARGN})
   if(NOT arg_TIMEOUT)
