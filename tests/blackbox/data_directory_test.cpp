@@ -220,7 +220,9 @@ TEST_F(DataDirectory, that_is_the_root_of_a_volume_keeps_what_is_not_its_members
     stop(0);
     mend("repair", 0);
     EXPECT_TRUE(others_files_are_there());
-    await_stored(0, say(start(0), "after"));
+    const std::uint64_t index = say(start(0), "after");
+    EXPECT_GT(index, 0u);
+    await_stored(0, index);
     kill_all();
     mend("recover", 0, {"--yes"});
     EXPECT_TRUE(others_files_are_there());
