@@ -1,0 +1,71 @@
+// Locking for threads of different priorities.
+//
+//   base::Mutex mutex;
+//   base::Signal changed;
+//   { const std::lock_guard lock(mutex); work = true; } changed.notify();      // any thread
+//   std::unique_lock lock(mutex); changed.wait(lock, [&] { return work; });    // one thread
+#pragma once
+
+#include <pthread.h>
+#include <semaphore.h>
+
+#include <mutex>
+
+namespace quorate::base {
+
+/// A mutex with priority inheritance: its owner runs at the priority of the highest waiter, so a
+/// thread of middle priority cannot prolong the wait. It is a plain mutex where the kernel lacks
+/// support. Only the locking thread may unlock it, which excludes the child of a fork().
+class Mutex {
+public:
+    Mutex() {
+        pthread_mutexattr_t attributes;
+        pthread_mutexattr_init(&attributes);
+        pthread_mutexattr_setprotocol(&attributes, PTHREAD_PRIO_INHERIT);
+        if (pthread_mutex_init(&mutex_, &attributes) != 0) pthread_mutex_init(&mutex_, nullptr);
+        pthread_mutexattr_destroy(&attributes);
+    }
+    ~Mutex() { pthread_mutex_destroy(&mutex_); }
+    Mutex(const Mutex&) = delete;
+    Mutex& operator=(const Mutex&) = delete;
+
+    void lock() { pthread_mutex_lock(&mutex_); }
+    bool try_lock() { return pthread_mutex_trylock(&mutex_) == 0; }
+    void unlock() { pthread_mutex_unlock(&mutex_); }
+
+private:
+    pthread_mutex_t mutex_{};
+};
+
+/// A condition variable for one waiter whose notify() never blocks. glibc's condition variable has
+/// an internal lock without priority inheritance, and its signal can wait for a preempted waiter.
+class Signal {
+public:
+    Signal() { sem_init(&semaphore_, 0, 0); }
+    ~Signal() { sem_destroy(&semaphore_); }
+    Signal(const Signal&) = delete;
+    Signal& operator=(const Signal&) = delete;
+
+    /// Wakes the waiter. Call it after the condition was changed under the mutex.
+    void notify() {
+        int posted = 0;
+        sem_getvalue(&semaphore_, &posted);
+        // The waiter checks the condition again after it has consumed an earlier post.
+        if (posted <= 0) sem_post(&semaphore_);
+    }
+
+    /// Returns, with `lock` held, once `condition()` is true.
+    template <class Condition>
+    void wait(std::unique_lock<Mutex>& lock, Condition condition) {
+        while (!condition()) {
+            lock.unlock();
+            sem_wait(&semaphore_);
+            lock.lock();
+        }
+    }
+
+private:
+    sem_t semaphore_{};
+};
+
+}  // namespace quorate::base
