@@ -1,0 +1,98 @@
+#include "group/thread/event_queue.h"
+
+#include <limits>
+#include <memory>
+#include <variant>
+
+namespace quorate::group {
+
+namespace {
+
+/// Replaces the request id of an outcome that was extracted from the middle of a batch.
+constexpr RequestId extracted_request = std::numeric_limits<RequestId>::max();
+
+bool was_extracted(const Event& event) {
+    const auto* done = std::get_if<RequestDone>(&event);
+    return done != nullptr && done->request == extracted_request;
+}
+
+}  // namespace
+
+EventBatch* EventBatch::make(base::RecyclingVector<Event> events) {
+    return new (base::take_block(sizeof(EventBatch))) EventBatch{std::move(events)};
+}
+
+void ReturnedBatches::add(EventBatch* batch) {
+    batch->next = top_.load(std::memory_order_relaxed);
+    while (!top_.compare_exchange_weak(batch->next, batch, std::memory_order_release,
+                                       std::memory_order_relaxed)) {
+    }
+}
+
+void ReturnedBatches::free_all() {
+    if (top_.load(std::memory_order_relaxed) == nullptr) return;
+    EventBatch* batch = top_.exchange(nullptr, std::memory_order_acquire);
+    while (batch != nullptr) {
+        EventBatch* const freed = std::exchange(batch, batch->next);
+        std::destroy_at(freed);
+        base::give_block_back(freed, sizeof(EventBatch));
+    }
+}
+
+EventQueue::~EventQueue() {
+    while (first_ != nullptr) returned_.add(std::exchange(first_, first_->next));
+}
+
+void EventQueue::push_back(EventBatch* batch) {
+    batch->queued = batch->events.size();
+    size_ += batch->queued;
+    (last_ != nullptr ? last_->next : first_) = batch;
+    last_ = batch;
+}
+
+void EventQueue::push_front(EventBatch* batch) {
+    batch->queued = batch->events.size();
+    size_ += batch->queued;
+    batch->next = std::exchange(first_, batch);
+    if (last_ == nullptr) last_ = batch;
+}
+
+HeldEvent EventQueue::pop() {
+    HeldEvent event(*first_, returned_);
+    ++first_->position;
+    removed_from(*first_, nullptr);
+    return event;
+}
+
+bool EventQueue::ends_with_left() const {
+    return last_ != nullptr && std::holds_alternative<Left>(last_->events.back());
+}
+
+std::optional<RequestDone> EventQueue::extract_outcome(RequestId request, EventBatch*& searched) {
+    while (EventBatch* const batch = searched != nullptr ? searched->next : first_) {
+        for (std::size_t i = batch->position; i < batch->events.size(); ++i) {
+            auto* done = std::get_if<RequestDone>(&batch->events[i]);
+            if (done == nullptr || done->request != request) continue;
+            // A copy, so that the worker's strings go back to the worker.
+            RequestDone outcome = *done;
+            done->request = extracted_request;
+            removed_from(*batch, searched);
+            return outcome;
+        }
+        searched = batch;
+    }
+    return std::nullopt;
+}
+
+void EventQueue::removed_from(EventBatch& batch, EventBatch* previous) {
+    --size_;
+    if (--batch.queued > 0) {
+        while (was_extracted(batch.events[batch.position])) ++batch.position;
+        return;
+    }
+    (previous != nullptr ? previous->next : first_) = batch.next;
+    if (last_ == &batch) last_ = previous;
+    if (batch.held == 0) returned_.add(&batch);
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,109 @@
+// Events on the component's thread. They stay in the batches that the worker allocated, and a batch
+// goes back to the worker when its last event has been handled. The component's thread therefore
+// neither allocates nor frees, and never waits for the worker's malloc arena.
+//
+//   queue.push_back(batch);                                 // component: as they arrive
+//   { const HeldEvent event = queue.pop(); handle(*event); }
+//   returned.free_all();                                    // worker: once per loop iteration
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <optional>
+#include <utility>
+
+#include "base/recycling.h"
+#include "quorate/events.h"
+
+namespace quorate::group {
+
+/// The events of one iteration of the worker's loop; at least one.
+struct EventBatch {
+    static EventBatch* make(base::RecyclingVector<Event> events);
+
+    base::RecyclingVector<Event> events;
+    EventBatch* posted_next = nullptr;  ///< written by the worker: see InprocMailbox
+
+    // Written by the component's thread.
+    EventBatch* next = nullptr;  ///< in the EventQueue, and then in ReturnedBatches
+    std::size_t position = 0;    ///< of the first queued event
+    std::size_t queued = 0;      ///< events that were neither popped nor extracted
+    std::size_t held = 0;        ///< popped events that are still being handled
+};
+
+/// Handled batches on their way back to the worker. Lock-free. It outlives the worker.
+class ReturnedBatches {
+public:
+    ReturnedBatches() = default;
+    ~ReturnedBatches() { free_all(); }
+    ReturnedBatches(const ReturnedBatches&) = delete;
+    ReturnedBatches& operator=(const ReturnedBatches&) = delete;
+
+    void add(EventBatch* batch);
+    void free_all();
+
+private:
+    std::atomic<EventBatch*> top_{nullptr};
+};
+
+/// A popped event. It stays valid while this object lives, even if its handler pops further events.
+class HeldEvent {
+public:
+    HeldEvent(HeldEvent&& other) noexcept
+        : event_(other.event_),
+          batch_(std::exchange(other.batch_, nullptr)),
+          returned_(other.returned_) {}
+    HeldEvent& operator=(HeldEvent&&) = delete;
+    ~HeldEvent() {
+        if (batch_ != nullptr && --batch_->held == 0 && batch_->queued == 0) returned_.add(batch_);
+    }
+
+    const Event& operator*() const { return event_; }
+
+private:
+    friend class EventQueue;
+    HeldEvent(EventBatch& batch, ReturnedBatches& returned)
+        : event_(batch.events[batch.position]), batch_(&batch), returned_(returned) {
+        ++batch.held;
+    }
+
+    const Event& event_;
+    EventBatch* batch_;
+    ReturnedBatches& returned_;
+};
+
+/// The component's thread only.
+class EventQueue {
+public:
+    explicit EventQueue(ReturnedBatches& returned) : returned_(returned) {}
+    ~EventQueue();
+    EventQueue(const EventQueue&) = delete;
+    EventQueue& operator=(const EventQueue&) = delete;
+
+    void push_back(EventBatch* batch);
+    void push_front(EventBatch* batch);
+
+    std::size_t size() const { return size_; }
+    bool empty() const { return size_ == 0; }
+    /// front() and pop() require a queue that is not empty.
+    const Event& front() const { return first_->events[first_->position]; }
+    HeldEvent pop();
+    bool ends_with_left() const;
+
+    /// Removes the outcome of `request` and returns a copy of it, or nothing if it is not queued.
+    /// `searched` is the last batch known not to hold it: null at first, and valid until an event
+    /// is removed.
+    std::optional<RequestDone> extract_outcome(RequestId request, EventBatch*& searched);
+
+private:
+    /// Accounts for one event less in `batch`, which follows `previous` (null: it is the first).
+    void removed_from(EventBatch& batch, EventBatch* previous);
+
+    ReturnedBatches& returned_;
+    // Every linked batch has a queued event at its `position`.
+    EventBatch* first_ = nullptr;
+    EventBatch* last_ = nullptr;
+    std::size_t size_ = 0;
+};
+
+}  // namespace quorate::group
