@@ -187,13 +187,13 @@ class Coordinator(_Closing):
     def get_group(self, type: str, instance: str) -> Group | None:
         return _native.Coordinator_get_group(self, type, instance) and self._groups.get(f"{type}.{instance}")
 
-    def dispatch(self, timeout: float = 0.0) -> int:
-        """Runs the handlers of all events that wait. If none wait, it waits up to `timeout` for some.
+    def dispatch(self, timeout: float = 0.0, max_events: int | None = None) -> int:
+        """Runs the handlers of the events that wait, at most `max_events`. If none wait, it waits up to `timeout`.
 
         Returns how many events were handled: 0 after the timeout, after a signal, when events of a pulled group wait,
         and when a handler calls it. A handler's exception is raised here; the other events wait for the next call.
         It is the component's sign of life (component_timeout)."""
-        return _native.dispatch(self, timeout, self._longest_sleep, bool(self._pulled))
+        return _native.dispatch(self, timeout, max_events, self._longest_sleep, bool(self._pulled))
 
     async def dispatch_forever(self) -> None:
         """Runs the handlers in asyncio's loop, until the Coordinator is closed."""
@@ -211,7 +211,7 @@ class Coordinator(_Closing):
                 raise Error(ErrorCode.bad_argument, "a handler can't wait for this: nothing is dispatched meanwhile")
             left = deadline - time.monotonic()
             # Not for long: another thread may dispatch what this one waits for.
-            _native.dispatch(self, min(left, _SHORT_SLEEP), self._longest_sleep, True)
+            _native.dispatch(self, min(left, _SHORT_SLEEP), None, self._longest_sleep, True)
             if left <= 0:
                 return bool(condition())
         return True

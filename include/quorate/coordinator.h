@@ -146,6 +146,10 @@ public:
     /// 0 after the timeout, when a signal interrupted the wait, when events of a pulled group wait,
     /// and when called from a handler. It is the component's sign of life (component_timeout).
     std::size_t dispatch(Duration timeout = Duration::zero());
+    /// Handles at most `max_events` events; the rest stay queued in order, and descriptor() stays
+    /// readable. Groups take turns, so a backlog in one does not starve another. With 0 it does not
+    /// wait. Callbacks of the registry have no backlog and are outside the limit.
+    std::size_t dispatch(Duration timeout, std::size_t max_events);
 
     /// Readable (POLLIN) while events of any group wait for dispatch() or next_event();
     /// level-triggered. On rare occasions it is readable though no event waits: call dispatch() all

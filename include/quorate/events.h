@@ -3,11 +3,11 @@
 //
 // Times: t_ns on CLOCK_MONOTONIC, sent_ns and received_ns on CLOCK_REALTIME, in nanoseconds (0 where
 // the sender, or the receiver, has MemberOptions::timed_messages off).
-// The fencing token of a leader is (epoch, term): a later leader of the same group has a greater one.
-// Tokens of two groups don't compare.
+// Where an event has `epoch` and `term`, they are a leader's FencingToken.
 #pragma once
 
 #include <chrono>
+#include <compare>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -50,6 +50,14 @@ private:
 
 /// Numbers a component's requests to one group, from 1.
 using RequestId = std::uint64_t;
+
+/// Identifies one leadership. A later leader of the same group has a greater token. Tokens of two
+/// groups are unrelated.
+struct FencingToken {
+    std::uint64_t epoch = 0;
+    std::uint64_t term = 0;
+    auto operator<=>(const FencingToken&) const = default;
+};
 
 /// A small named value that a member shows beside its name.
 struct Property {
@@ -185,6 +193,11 @@ struct VoteResult {
     /// As in the VoteRequest. Empty if this member was never asked, because it was given a state in
     /// place of the log between the poll's opening and its end.
     std::string topic = {};
+    /// This member's request that asked for the vote, if it has a result callback; otherwise 0.
+    RequestId request = 0;
+    /// With `request` and the outcome `lost`: why the request failed, or `left`. After
+    /// unknown_outcome the poll may have opened all the same, and then has a result of its own.
+    std::optional<Error> error = {};
     bool yes() const { return outcome == Outcome::yes; }  ///< whether the group said yes
 };
 

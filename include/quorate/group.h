@@ -3,16 +3,15 @@
 //   feeder.on_vote_request([&](const quorate::VoteRequest& request) {
 //       feeder.send_vote(request.poll, safe_to(request.topic));
 //   });
-//   feeder.on_vote_result([&](const quorate::VoteResult& result) {
-//       if (result.yes() && result.topic == "open breaker 7") open_breaker();
+//   feeder.request_vote("open breaker 7", {.timeout = 500ms}, {}, [&](const quorate::VoteResult& result) {
+//       if (result.yes()) open_breaker();
 //   });
-//   feeder.request_vote("open breaker 7", {.kind = quorate::Voting::majority, .timeout = 500ms});
-//   // Lease and fencing token of one moment:
-//   if (const auto now = feeder.status(); now.lease) set_reference(now.epoch, now.term);
+//   if (const auto token = feeder.fencing_token()) set_reference(*token);
 //
 // Threads, for everything below: requests and queries may be called from any thread; handlers,
-// pulling and await() belong to the component's thread, the one that calls dispatch(). Nothing
-// blocks but await(). Everything may be called from handlers.
+// pulling and await() belong to the component's thread, the one that calls dispatch(). Everything
+// may be called from handlers. Only await() waits for the group. docs/real_time.md lists which
+// functions take a lock or allocate.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +19,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "quorate/bytes.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/id.h"
@@ -40,21 +41,35 @@ namespace [[gnu::visibility("default")]] quorate {
 class Request {
 public:
     Request(RequestId id) : id_(id) {}
-    Request(Error error) : id_(std::move(error)) {}
+    Request(Error error) : error_(std::make_shared<const Error>(std::move(error))) {}
+    /// Shares an existing error, so that a refusal allocates nothing.
+    explicit Request(std::shared_ptr<const Error> error) : error_(std::move(error)) {}
+    // Not movable: a moved-from refusal must not read as accepted.
+    Request(const Request&) = default;
+    Request& operator=(const Request&) = default;
 
-    bool ok() const { return id_.ok(); }
+    bool ok() const { return !error_; }
     explicit operator bool() const { return ok(); }
     /// The number that comes back in RequestDone.
-    RequestId operator*() const { return *id_; }
-    const Error& error() const { return id_.error(); }
-    operator Result<RequestId>() const { return id_; }
+    RequestId operator*() const {
+        if (error_) detail::bad_result_access(error_.get());
+        return id_;
+    }
+    const Error& error() const {
+        if (!error_) detail::bad_result_access(nullptr);
+        return *error_;
+    }
+    operator Result<RequestId>() const { return error_ ? Result<RequestId>(*error_) : id_; }
 
 private:
-    Result<RequestId> id_;
+    RequestId id_ = 0;
+    std::shared_ptr<const Error> error_;
 };
 
 /// Called once with the outcome of a request, in dispatch() or next_event().
 using Completion = std::function<void(const RequestDone&)>;
+/// Called once with the result of the vote that a request asked for, in dispatch() or next_event().
+using VoteCallback = std::function<void(const VoteResult&)>;
 
 struct VoteOptions {
     Voting kind = Voting::majority;
@@ -90,19 +105,30 @@ public:
     // bad_argument, left. Errors by RequestDone: no_leader, no_quorum, unknown_outcome, lost, left,
     // and those named at each request. Each receiver gets a member's messages of one kind (to the
     // group, ordered, direct) in the order in which they were sent.
+    //
+    // A message is a Payload, a std::string or a ByteView (bytes.h). A control loop passes a view or
+    // reuses a Payload, because building a std::string allocates.
 
     /// To every member, this one included. Done: handed to the link of every other member in the
     /// roster.
     Request send(Payload data, Completion done = {});
     Request send(std::string text, Completion done = {}) {
-        return send(Payload(std::move(text)), std::move(done));
+        return send(detail::for_request(std::move(text)), std::move(done));
+    }
+    template <ByteView Bytes>
+    Request send(const Bytes& bytes, Completion done = {}) {
+        return send(detail::for_request(bytes), std::move(done));
     }
 
     /// To every member through the log, in one order for all. Done: committed, at
     /// RequestDone::index.
     Request send_ordered(Payload data, Completion done = {});
     Request send_ordered(std::string text, Completion done = {}) {
-        return send_ordered(Payload(std::move(text)), std::move(done));
+        return send_ordered(detail::for_request(std::move(text)), std::move(done));
+    }
+    template <ByteView Bytes>
+    Request send_ordered(const Bytes& bytes, Completion done = {}) {
+        return send_ordered(detail::for_request(bytes), std::move(done));
     }
 
     /// As send_ordered(), for messages that only a leader may send. A member that doesn't lead is
@@ -111,7 +137,11 @@ public:
     /// Further error: not_leader.
     Request send_ordered_as_leader(Payload data, Completion done = {});
     Request send_ordered_as_leader(std::string text, Completion done = {}) {
-        return send_ordered_as_leader(Payload(std::move(text)), std::move(done));
+        return send_ordered_as_leader(detail::for_request(std::move(text)), std::move(done));
+    }
+    template <ByteView Bytes>
+    Request send_ordered_as_leader(const Bytes& bytes, Completion done = {}) {
+        return send_ordered_as_leader(detail::for_request(bytes), std::move(done));
     }
 
     /// Repeats a send_ordered() that ended as unknown_outcome. The message is applied once, whether
@@ -126,14 +156,22 @@ public:
     /// To the leader, which may be this member. Done: handed to its link.
     Request send_to_leader(Payload data, Completion done = {});
     Request send_to_leader(std::string text, Completion done = {}) {
-        return send_to_leader(Payload(std::move(text)), std::move(done));
+        return send_to_leader(detail::for_request(std::move(text)), std::move(done));
+    }
+    template <ByteView Bytes>
+    Request send_to_leader(const Bytes& bytes, Completion done = {}) {
+        return send_to_leader(detail::for_request(bytes), std::move(done));
     }
 
     /// To one member. If `to` is none: to the sender of the last direct message that was dispatched
     /// here. Done: handed to its link. Further error: unknown_member.
     Request send_to_member(MemberId to, Payload data, Completion done = {});
     Request send_to_member(MemberId to, std::string text, Completion done = {}) {
-        return send_to_member(to, Payload(std::move(text)), std::move(done));
+        return send_to_member(to, detail::for_request(std::move(text)), std::move(done));
+    }
+    template <ByteView Bytes>
+    Request send_to_member(MemberId to, const Bytes& bytes, Completion done = {}) {
+        return send_to_member(to, detail::for_request(bytes), std::move(done));
     }
 
     /// Asks one member. Done: its answer is in RequestDone::data. Further errors: timeout (no answer
@@ -144,7 +182,12 @@ public:
                 Completion done = {});
     Request ask(MemberId member, std::string question, Duration timeout = std::chrono::seconds(1),
                 Completion done = {}) {
-        return ask(member, Payload(std::move(question)), timeout, std::move(done));
+        return ask(member, detail::for_request(std::move(question)), timeout, std::move(done));
+    }
+    template <ByteView Bytes>
+    Request ask(MemberId member, const Bytes& bytes, Duration timeout = std::chrono::seconds(1),
+                Completion done = {}) {
+        return ask(member, detail::for_request(bytes), timeout, std::move(done));
     }
 
     /// Answers a Question, once. The last 1,024 questions can be answered. Done: handed to the
@@ -155,13 +198,29 @@ public:
     ///   });
     Request answer(QuestionId question, Payload data, Completion done = {});
     Request answer(QuestionId question, std::string text, Completion done = {}) {
-        return answer(question, Payload(std::move(text)), std::move(done));
+        return answer(question, detail::for_request(std::move(text)), std::move(done));
+    }
+    template <ByteView Bytes>
+    Request answer(QuestionId question, const Bytes& bytes, Completion done = {}) {
+        return answer(question, detail::for_request(bytes), std::move(done));
     }
 
     /// To every member that has subscribed to the beginning of `topic` (up to 1 KiB, without zero bytes). Done: as send().
     Request publish(std::string topic, Payload data, Completion done = {});
     Request publish(std::string topic, std::string text, Completion done = {}) {
-        return publish(std::move(topic), Payload(std::move(text)), std::move(done));
+        return publish(std::move(topic), detail::for_request(std::move(text)), std::move(done));
+    }
+    template <ByteView Topic>
+    Request publish(const Topic& topic, Payload data, Completion done = {}) {
+        return publish_view(detail::view_of(topic), std::move(data), std::move(done));
+    }
+    template <ByteView Topic>
+    Request publish(const Topic& topic, std::string text, Completion done = {}) {
+        return publish(topic, detail::for_request(std::move(text)), std::move(done));
+    }
+    template <ByteView Topic, ByteView Bytes>
+    Request publish(const Topic& topic, const Bytes& bytes, Completion done = {}) {
+        return publish(topic, detail::for_request(bytes), std::move(done));
     }
     /// From now on this member gets the News whose topic begins with `topic`; empty: all.
     Request subscribe(std::string topic, Completion done = {});
@@ -175,6 +234,16 @@ public:
     /// Asks all members that have a vote, this one included, about `topic` (up to 64 KiB). Done:
     /// the poll is open, and its id in RequestDone::poll. The outcome comes as VoteResult.
     Request request_vote(std::string topic, VoteOptions options = {}, Completion done = {});
+    template <ByteView Topic>
+    Request request_vote(const Topic& topic, VoteOptions options = {}, Completion done = {}) {
+        return request_vote(detail::view_of(topic), options, std::move(done), {});
+    }
+    /// If the request is accepted, `on_result` is called exactly once, after `done` and just before
+    /// the handler of the same VoteResult. That event is never dropped, and the request is
+    /// outstanding until then. If the request fails or this member leaves first, the outcome is
+    /// `lost` and VoteResult::error has the reason.
+    Request request_vote(std::string_view topic, VoteOptions options, Completion done,
+                         VoteCallback on_result);
 
     /// This member's vote. Done: counted, or on its way. Voting the same again changes nothing. You
     /// may vote before this member knows the poll: the vote then waits for the poll, up to
@@ -198,6 +267,14 @@ public:
     /// clock_unsynchronised (this member's own clock), too_late, would_block.
     Request request_action(std::string topic, Duration at, ActionOptions options = {},
                            Completion done = {});
+    template <ByteView Topic>
+    Request request_action(const Topic& topic, Duration at, ActionOptions options = {},
+                           Completion done = {}) {
+        return request_action(detail::view_of(topic), at, options, std::move(done), {});
+    }
+    /// `on_result` receives the result of the action's vote, as in request_vote().
+    Request request_action(std::string_view topic, Duration at, ActionOptions options,
+                           Completion done, VoteCallback on_result);
 
     /// Calls an action off, through the log. Any member may do so, until the action's margin before
     /// its moment. Done: it is off. Members that had it armed get ActionCancelled; if the vote was
@@ -281,9 +358,9 @@ public:
     Request sync(Completion done = {});
 
     /// Waits for a request's outcome and takes it out of the queue: neither its completion nor a
-    /// handler is called. Other events wait for the next dispatch(). Use it at start-up and in
-    /// tools; a control loop should use handlers. If the request was not taken, returns its error,
-    /// so that you can pass a request directly:
+    /// handler is called. Other events, including the result of a vote, wait for the next dispatch().
+    /// Use it at start-up and in tools; a control loop should use handlers. If the request was not
+    /// taken, returns its error, so that you can pass a request directly:
     ///
     ///   auto done = feeder.await(feeder.send_ordered("set point 0.8"));
     ///
@@ -299,9 +376,11 @@ public:
     /// Whether this member leads, and no other member can believe that it leads itself. Checks a
     /// lease against the clock at each call. Lock-free. A new leader commits at once, but gets the
     /// lease only when the former leader's must have ended: at most election_min later. True holds
-    /// for this moment, not for the next: where a late act does harm, pass the fencing token
-    /// (epoch, term) along.
+    /// for this moment, not for the next: where a late act does harm, pass fencing_token() along.
     bool am_leader() const;
+    /// Returns the token of this member's lease while am_leader() is true, and nothing otherwise.
+    /// Lock-free. Send it with each command, so that the receiver can reject a former leader.
+    std::optional<FencingToken> fencing_token() const;
     /// The leader that this member knows; none if it knows none.
     MemberId leader() const;
     /// The agreed roster, this member included once it is in; in the order of their joining.
@@ -378,8 +457,8 @@ public:
     /// From now on this group's events wait for next_event(), and dispatch() leaves them alone.
     /// Call it right after join_group(), before the first dispatch().
     void pull_events();
-    /// The next event that waits, or nothing. When it returns a RequestDone, it runs the request's
-    /// completion first.
+    /// The next event that waits, or nothing. It first runs the completion of a RequestDone, or the
+    /// result callback of a VoteResult.
     std::optional<Event> next_event();
 
     /// Readable (POLLIN) while events of this group wait; as Coordinator::descriptor(). Constant.
@@ -390,6 +469,7 @@ private:
     class Impl;
     explicit Group(std::unique_ptr<Impl> impl);
     Impl& impl() const;
+    Request publish_view(std::string_view topic, Payload data, Completion done);
     std::unique_ptr<Impl> impl_;
 };
 

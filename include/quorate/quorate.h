@@ -4,6 +4,7 @@
 #pragma once
 
 #include "quorate/address.h"
+#include "quorate/bytes.h"
 #include "quorate/coordinator.h"
 #include "quorate/data_directory.h"
 #include "quorate/doctor.h"

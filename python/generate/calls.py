@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from . import table
 from .headers import Function, Scope, Variable
@@ -36,6 +36,12 @@ class Call:
         return bool(self.scope.name) and not self.function.is_static
 
 
+def _merged(short: Function, long: Function) -> Function:
+    """Returns one function for an overload and its longer form. The added parameters become optional."""
+    added = [replace(each, value="{}") for each in long.parameters[len(short.parameters) :]]
+    return replace(short, parameters=[*short.parameters, *added], doc=f"{short.doc}\n{long.doc}")
+
+
 def calls_of(scope: Scope) -> dict[str, list[Call]]:
     """By their names in C++."""
     functions = list(scope.functions)
@@ -45,7 +51,10 @@ def calls_of(scope: Scope) -> dict[str, list[Call]]:
     for function in functions:
         # send(Payload) and send(std::string) are one.
         shape = repr([each.type.replace("Payload", "std::string") for each in function.parameters])
-        by_name.setdefault(function.name, {}).setdefault(shape, function)
+        forms = by_name.setdefault(function.name, {})
+        if len(forms) == 1 and scope.full_name(function.name) in table.EXTENDED:
+            forms[shape] = _merged(forms.popitem()[1], function)
+        forms.setdefault(shape, function)
     return {
         name: [Call(scope, each, number if len(all) > 1 else 0) for number, each in enumerate(all.values(), 1)]
         for name, all in by_name.items()

@@ -3,6 +3,7 @@
 # Headers, classes and functions that have no counterpart, and why.
 LEFT_OUT = {
     "typed.h": "templates for Cap'n Proto's C++ code; pycapnp makes and reads the same bytes",
+    "bytes.h": "C++ views of bytes; Python passes bytes or str",
     "ensemble.h": "needs Apache's C library; Python programs reach an ensemble by kazoo",
     "registry_copy.h": "runs for minutes, where Ctrl-C couldn't reach it; `quorate registry copy` does it",
     "zookeeper_servers.h": "reads zoo.cfg for `quorate serve`",
@@ -18,6 +19,12 @@ LEFT_OUT = {
 
 # Classes that by_hand.py has in Python's own manner: an exception, a number, a string.
 BY_HAND = {"Error", "Request", "Id"}
+
+# Functions whose second overload only appends parameters. Python has one function with optional ones.
+EXTENDED = {"Group::request_vote", "Group::request_action"}
+
+# Structs that compare field by field, as by <=> in C++.
+ORDERED = {"FencingToken"}
 
 # Names that Python has taken.
 RENAMED = {"await": "wait", "from": "from_"}

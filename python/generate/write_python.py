@@ -89,7 +89,8 @@ class PythonWriter:
         for constant in scope.constants:
             made.body += self._constant(constant, scope)
         if scope.kind == "struct":
-            made.bases, made.decorator_list = [], [ast.Name("dataclass(slots=True)")]
+            order = ", order=True" * (scope.name in table.ORDERED)
+            made.bases, made.decorator_list = [], [ast.Name(f"dataclass(slots=True{order})")]
         for field in scope.fields:
             made.body += _parsed(self._field(field, scope))
         self._add_functions(scope, made.body, depth + 1)

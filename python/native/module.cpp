@@ -40,12 +40,14 @@ bool is_in_handler(py::handle object) {
 
 /// `until_woken`: returns after the first dispatch that something woke it for, even if that ran no
 /// handler.
-std::size_t dispatch(py::handle self, py::handle timeout, py::handle longest_sleep,
-                     bool until_woken) {
+std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
+                     py::handle longest_sleep, bool until_woken) {
     const Clock::time_point deadline = Clock::now() + read_as<Duration>(timeout, "timeout");
     const auto longest = read_as<Duration>(longest_sleep, "component_timeout");
+    const std::size_t limit = max_events.is_none() ? std::numeric_limits<std::size_t>::max()
+                                                   : read_as<std::size_t>(max_events, "max_events");
     if (is_in_handler(self)) return 0;
-    bool is_last = false;
+    bool is_last = limit == 0;
     while (true) {
         int descriptor = -1;
         {
@@ -53,7 +55,7 @@ std::size_t dispatch(py::handle self, py::handle timeout, py::handle longest_sle
             const auto coordinator = object_of<Coordinator>(self, "self");
             turn.component().count_dispatch();
             tell_log(turn.component());
-            if (const std::size_t handled = coordinator->dispatch()) return handled;
+            if (const std::size_t handled = coordinator->dispatch({}, limit)) return handled;
             descriptor = coordinator->descriptor();
         }
         const Duration left = deadline - Clock::now();

@@ -79,6 +79,7 @@ struct StartPoll {
     std::string topic;
     Voting kind = Voting::majority;
     Duration timeout{};
+    bool wants_result = false;  ///< exactly one VoteResult must name this request
 };
 /// Group::send_vote(); in the log: consensus::CastVote.
 struct SendVote {
@@ -116,6 +117,7 @@ struct RequestAction {
     Duration at{};
     Duration tolerance{};
     Duration margin{};
+    bool wants_result = false;  ///< as in StartPoll
 };
 /// Group::cancel_action(); in the log: consensus::CancelAction.
 struct CallOffAction {
@@ -175,6 +177,7 @@ using Command =
 
 /// Whether the component gets it whatever else waits: it doesn't count against the bound.
 inline bool must_arrive(const Event& event) {
+    if (const auto* result = std::get_if<VoteResult>(&event)) return result->request != 0;
     const auto* disk = std::get_if<DiskChanged>(&event);
     return std::holds_alternative<RequestDone>(event) || std::holds_alternative<Refused>(event) ||
            std::holds_alternative<Left>(event) ||

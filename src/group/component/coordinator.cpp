@@ -166,33 +166,41 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
     return group;
 }
 
-std::size_t Coordinator::Impl::dispatch(Duration timeout) {
+std::size_t Coordinator::Impl::dispatch(Duration timeout, std::size_t max_events) {
     if (dispatching_.exchange(true)) return 0;
     struct ClearAtEnd {  // also when a handler throws
         std::atomic<bool>& flag;
         ~ClearAtEnd() { flag = false; }
     } clear_at_end{dispatching_};
 
-    std::size_t handled = dispatch_all();
-    if (handled > 0 || timeout <= Duration::zero()) return handled;
+    std::size_t handled = dispatch_all(max_events);
+    if (handled > 0 || max_events == 0 || timeout <= Duration::zero()) return handled;
     const base::Nanos now = group::read_monotonic();
     const base::Nanos deadline = timeout >= base::never - now ? base::never : now + timeout;
     while (handled == 0 && !pulled_events_wait()) {
         for (const auto& group : groups_) group->impl_->show_life(true);
         pollfd ready{watch_.get(), POLLIN, 0};
         const group::Woken woken = group::wait_until({&ready, 1}, deadline);
-        handled = dispatch_all();
+        handled = dispatch_all(max_events);
         if (woken != group::Woken::ready) break;
     }
     return handled;
 }
 
-std::size_t Coordinator::Impl::dispatch_all() {
+std::size_t Coordinator::Impl::dispatch_all(std::size_t max_events) {
     // To all groups first: a handler of any of them may hang.
     for (const auto& group : groups_) group->impl_->show_life(false);
     std::size_t handled = 0;
+    std::size_t budget = max_events;
+    const std::size_t first = max_events == group::InprocMailbox::all_events ? 0 : first_group_;
+    const auto dispatch_group = [&](std::size_t i) {
+        const bool had_budget = budget > 0;
+        handled += groups_[i]->impl_->dispatch(budget);
+        if (had_budget && budget == 0) first_group_ = i + 1;
+    };
     // By number: handlers may join further groups meanwhile.
-    for (std::size_t i = 0; i < groups_.size(); ++i) handled += groups_[i]->impl_->dispatch();
+    for (std::size_t i = first; i < groups_.size(); ++i) dispatch_group(i);
+    for (std::size_t i = 0; i < first; ++i) dispatch_group(i);
     if (in_child()) return handled;  // a handler has forked
     for (const auto& [group, served] : served_) served->turn();
     return handled;
@@ -240,7 +248,10 @@ Request Coordinator::stop_group(Group& group) {
     return group.impl().leave(true);
 }
 std::size_t Coordinator::dispatch(Duration timeout) {
-    return impl_->in_child() ? 0 : impl_->dispatch(timeout);
+    return dispatch(timeout, group::InprocMailbox::all_events);
+}
+std::size_t Coordinator::dispatch(Duration timeout, std::size_t max_events) {
+    return impl_->in_child() ? 0 : impl_->dispatch(timeout, max_events);
 }
 int Coordinator::descriptor() const {
     return impl_->in_child() ? -1 : impl_->descriptor();

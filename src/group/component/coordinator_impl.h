@@ -25,7 +25,7 @@ public:
     JoinResult join(const std::string& type, const std::string& instance, const GroupSpec& spec,
                     const MemberOptions& member);
     Group* find(const std::string& name) const;
-    std::size_t dispatch(Duration timeout);
+    std::size_t dispatch(Duration timeout, std::size_t max_events);
     const CoordinatorOptions& options() const { return options_; }
     int descriptor() const { return watch_.get(); }
     bool in_child() const { return fork_ && fork_->in_child(); }
@@ -36,7 +36,7 @@ public:
 
 private:
     JoinResult find_or_make(const std::string& name);
-    std::size_t dispatch_all();
+    std::size_t dispatch_all(std::size_t max_events);
     bool pulled_events_wait() const;
 
     /// From the first group on: before it there is nothing that a child couldn't have.
@@ -44,6 +44,7 @@ private:
     CoordinatorOptions options_;
     group::Shared shared_;
     std::vector<std::unique_ptr<Group>> groups_;  ///< only grows: references stay valid
+    std::size_t first_group_ = 0;                 ///< where the next bounded dispatch begins
     std::map<const Group*, std::unique_ptr<group::Served>> served_;
     group::DescriptorSet watch_;
     std::atomic<bool> dispatching_{false};

@@ -21,46 +21,6 @@ void Group::set_actuator(std::function<void(const ActionDue&)> actuator) {
     impl().actuator().set(std::move(actuator));
 }
 
-bool Group::am_leader() const {
-    return impl().am_leader();
-}
-MemberId Group::leader() const {
-    return impl().published()->leader;
-}
-std::vector<MemberInfo> Group::members() const {
-    return impl().published()->members;
-}
-std::size_t Group::size() const {
-    return impl().published()->members.size();
-}
-bool Group::has_quorum() const {
-    return impl().published()->quorum;
-}
-MemberId Group::id() const {
-    return impl().published()->id;
-}
-const std::string& Group::name() const {
-    return impl_->name();
-}
-GroupSpec Group::spec() const {
-    return impl().spec();
-}
-Duration Group::action_time() const {
-    return impl().action_clock().read();
-}
-std::optional<Duration> Group::action_time_error() const {
-    return impl().action_clock().error();
-}
-GroupStatus Group::status() const {
-    return impl().status();
-}
-GroupMetrics Group::metrics() const {
-    return impl().metrics();
-}
-std::vector<ElectionRecord> Group::elections() const {
-    return impl().elections();
-}
-
 void Group::on_started(Handler<Started> handler) {
     impl().handlers().set(std::move(handler));
 }

@@ -2,10 +2,25 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/check.h"
 #include "group/component/group_impl.h"
+#include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
 
 namespace quorate {
+
+namespace {
+
+Error left_before_done() {
+    return {ErrorCode::left, "this member left the group before the request was done"};
+}
+
+bool is_real_time_worker(const ThreadOptions& options) {
+    if (options.policy == Scheduling::inherited) return group::is_real_time();
+    return options.policy != Scheduling::other;
+}
+
+}  // namespace
 
 Group::Impl::~Impl() = default;
 
@@ -17,12 +32,20 @@ Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
     published_.group_time().set({});
     const GroupSpec spec = options.spec;
     const MemberOptions member = options.member;
+    auto outstanding = std::make_unique<group::OutstandingRequests>(member.mailbox_commands);
+    auto queue_full = std::make_shared<const Error>(
+        Error{ErrorCode::would_block,
+              std::to_string(member.mailbox_commands) +
+                  " requests are outstanding: dispatch their outcomes, then try again"});
     auto started =
         group::GroupThread::start(std::move(options), shared, published_, actuator_, events_wait_);
     if (!started) return started.error();
     std::lock_guard lock(mutex_);
     spec_ = spec;
     options_ = member;
+    real_time_worker_ = is_real_time_worker(member.real_time.group);
+    queue_full_ = std::move(queue_full);
+    outstanding_ = std::move(outstanding);
     thread_ = std::move(*started);
     if (serves_clients_) thread_->mailbox().push(io::ClientRequests{});
     stage_ = Stage::inside;
@@ -35,20 +58,21 @@ void Group::Impl::show_life(bool waits) {
     published_.set_silent_since(waits ? base::never : group::read_monotonic());
 }
 
-std::size_t Group::Impl::dispatch() {
+std::size_t Group::Impl::dispatch(std::size_t& budget) {
     if (pulled_ || in_child()) return 0;
     const ShowAtEnd show_at_end{*this};
-    collect();
+    if (pending_.size() < budget) collect(budget);
     // What an event tells of is in the registry by now, and whoever looks at it is told first.
     std::size_t handled = registry_.tell();
     // What waits now, not what comes of it: a handler that answers each event with a request must
     // not keep dispatch() from returning.
-    for (std::size_t left = pending_.size(); left > 0 && !in_child(); --left) {
-        std::optional<Taken> taken = take_next();
+    for (std::size_t left = std::min(pending_.size(), budget); left > 0 && !in_child(); --left) {
+        const std::optional<Taken> taken = take_next();
         if (!taken) break;
         ++handled;
-        if (taken->completion) taken->completion(std::get<RequestDone>(taken->event));
-        handlers_.run(taken->event);
+        --budget;
+        taken->run_callback();
+        handlers_.run(*taken->event);
     }
     return handled;
 }
@@ -65,26 +89,31 @@ std::optional<Event> Group::Impl::next_event() {
     } else {
         registry_.tell_due();
     }
-    std::optional<Taken> taken = take_next();
+    const std::optional<Taken> taken = take_next();
     show_pending();
     if (!taken) return std::nullopt;
-    if (taken->completion) taken->completion(std::get<RequestDone>(taken->event));
-    return std::move(taken->event);
+    taken->run_callback();
+    return *taken->event;  // a copy, so that the worker's strings go back to the worker
+}
+
+void Group::Impl::Taken::run_callback() const {
+    if (completion) completion(std::get<RequestDone>(*event));
+    if (on_result) on_result(std::get<VoteResult>(*event));
 }
 
 bool Group::Impl::pulled_events_wait() {
     if (!pulled_) return false;
-    collect();
+    collect(1);
     show_pending();
     return !pending_.empty() || published_.has_news();
 }
 
-void Group::Impl::collect() {
+void Group::Impl::collect(std::size_t enough) {
     // A handler has forked, and the child has returned from it. libzmq reports EINTR forever there.
     if (in_child()) return;
     if (thread_) {
         const std::size_t before = pending_.size();
-        thread_->mailbox().collect(pending_, mutex_);
+        thread_->mailbox().collect(pending_, mutex_, enough);
         not_told_ |= pending_.size() > before;
     } else {
         events_wait_.lower();
@@ -93,7 +122,7 @@ void Group::Impl::collect() {
 
 /// To be called at the end of whatever collects, so that the descriptor tells of what was left.
 void Group::Impl::show_pending() {
-    if (pending_.empty()) collect();
+    if (pending_.empty()) collect(1);
     if (!pending_.empty() || published_.has_news() || published_.clients().has_newer_tree()) {
         events_wait_.raise();
     }
@@ -102,23 +131,23 @@ void Group::Impl::show_pending() {
 /// The next event, with the bookkeeping that goes with it done.
 std::optional<Group::Impl::Taken> Group::Impl::take_next() {
     while (!pending_.empty()) {
-        if (std::holds_alternative<Left>(pending_.front())) {
-            if (auto taken = take_unanswered()) return taken;
-        }
-        Taken taken{std::move(pending_.front()), {}};
-        pending_.pop_front();
-        thread_->mailbox().taken(taken.event);
-        if (const auto* done = std::get_if<RequestDone>(&taken.event)) {
-            std::optional<Completion> completion = end_request(done->request);
-            if (!completion) continue;  // nobody waits for it
+        if (std::holds_alternative<Left>(pending_.front()) && fail_outstanding()) continue;
+        Taken taken{pending_.pop(), {}, {}};
+        const Event& event = *taken.event;
+        thread_->mailbox().taken(event);
+        if (const auto* done = std::get_if<RequestDone>(&event)) {
+            std::optional<Completion> completion = take_completion(done->request, done->poll);
+            if (!completion) continue;  // await() has reported it
             taken.completion = std::move(*completion);
-        } else if (const auto* message = std::get_if<MessageToMember>(&taken.event)) {
+        } else if (const auto* result = std::get_if<VoteResult>(&event)) {
+            if (result->request != 0) taken.on_result = take_vote_callback(result->request);
+        } else if (const auto* message = std::get_if<MessageToMember>(&event)) {
             std::lock_guard lock(mutex_);
             last_direct_from_ = message->from;
-        } else if (const auto* to_leader = std::get_if<MessageToLeader>(&taken.event)) {
+        } else if (const auto* to_leader = std::get_if<MessageToLeader>(&event)) {
             std::lock_guard lock(mutex_);
             last_direct_from_ = to_leader->from;
-        } else if (std::holds_alternative<Left>(taken.event)) {
+        } else if (std::holds_alternative<Left>(event)) {
             close();
         }
         return taken;
@@ -126,36 +155,60 @@ std::optional<Group::Impl::Taken> Group::Impl::take_next() {
     return std::nullopt;
 }
 
-/// Left comes last: whatever the worker took no more, or could not answer, is answered before it.
-std::optional<Group::Impl::Taken> Group::Impl::take_unanswered() {
-    std::optional<Outstanding> ended;  // the component's own may be freed with it: not under lock
-    std::lock_guard lock(mutex_);
-    // Refused: nobody asked to leave, and yet no request is taken any more.
-    stage_ = Stage::leaving;
-    if (outstanding_.empty()) return std::nullopt;
-    RequestDone done;
-    done.request = outstanding_.lowest();
-    if (done.request != leave_request_) {
-        done.error =
-            Error{ErrorCode::left, "this member left the group before the request was done"};
-    }
-    ended = outstanding_.take(done.request);
-    return Taken{std::move(done), std::move(ended->completion)};
-}
-
-std::optional<Completion> Group::Impl::end_request(RequestId request) {
-    std::optional<Outstanding> ended;
+/// Queues, ahead of Left, the outcomes and vote results that the worker has not posted. Returns
+/// false if there are none.
+bool Group::Impl::fail_outstanding() {
     {
         std::lock_guard lock(mutex_);
-        ended = outstanding_.take(request);
+        stage_ = Stage::leaving;  // also after Refused, when the component did not ask to leave
     }
-    if (!ended) return std::nullopt;
-    return std::move(ended->completion);
+    // No lock: no thread adds a request any more, and only this one changes or erases an entry.
+    base::RecyclingVector<Event> events;
+    for (const auto* entry : outstanding_->all()) {
+        if (!entry->answered) {
+            RequestDone done;
+            done.request = entry->request;
+            if (done.request != leave_request_) done.error = left_before_done();
+            events.emplace_back(std::move(done));
+        }
+        if (entry->on_result) {
+            events.emplace_back(VoteResult{
+                .poll = entry->poll, .request = entry->request, .error = left_before_done()});
+        }
+    }
+    if (events.empty()) return false;
+    pending_.push_front(group::EventBatch::make(std::move(events)));
+    return true;
+}
+
+/// Records that a request's outcome is being reported, and returns its completion. Returns nothing
+/// if the outcome was reported before. The caller destroys the completion, outside the lock.
+std::optional<Completion> Group::Impl::take_completion(RequestId request, PollId poll) {
+    std::lock_guard lock(mutex_);
+    auto* const entry = outstanding_->find(request);
+    if (entry == nullptr || entry->answered) return std::nullopt;
+    Completion completion = std::exchange(entry->completion, nullptr);
+    entry->answered = true;
+    entry->poll = poll;
+    if (!entry->on_result) outstanding_->erase(*entry);
+    return completion;
+}
+
+/// Ends a request that has a result callback, and returns the callback.
+VoteCallback Group::Impl::take_vote_callback(RequestId request) {
+    std::lock_guard lock(mutex_);
+    auto* const entry = outstanding_->find(request);
+    QUORATE_CHECK(entry != nullptr && entry->answered, "one result follows a vote's outcome");
+    VoteCallback on_result = std::exchange(entry->on_result, nullptr);
+    outstanding_->erase(*entry);
+    return on_result;
 }
 
 void Group::Impl::close() {
+    std::unique_ptr<group::OutstandingRequests> emptied;
     std::unique_ptr<group::GroupThread> ended;
     std::lock_guard lock(mutex_);
+    emptied.swap(outstanding_);
     ended.swap(thread_);  // it said Left as its last word: there is nothing to wait for
     stage_ = Stage::outside;
 }
@@ -164,23 +217,26 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
     if (!request) return request.error();
     {
         std::lock_guard lock(mutex_);
-        if (!outstanding_.contains(*request)) {
+        const auto* const entry = outstanding_ ? outstanding_->find(*request) : nullptr;
+        if (entry == nullptr || entry->answered) {
             return Error{ErrorCode::bad_argument, "the outcome of this request was told already"};
         }
     }
     const base::Nanos deadline =
         group::read_monotonic() + std::min<base::Nanos>(timeout, std::chrono::hours(24));
-    std::size_t looked_at = 0;
+    group::EventBatch* searched = nullptr;
     const ShowAtEnd show_at_end{*this};  // no sooner: the descriptor is what this sleeps on
     while (true) {
         collect();
-        std::optional<RequestDone> done = extract_outcome(*request, looked_at);
-        if (done) registry_.follow();
-        if (done && done->error) return *done->error;
-        if (done) return *done;
-        if (!pending_.empty() && std::holds_alternative<Left>(pending_.back())) {
-            end_request(*request);
-            return Error{ErrorCode::left, "this member left the group before the request was done"};
+        if (std::optional<RequestDone> done = pending_.extract_outcome(*request, searched)) {
+            take_completion(*request, done->poll);
+            registry_.follow();
+            if (done->error) return std::move(*done->error);
+            return std::move(*done);
+        }
+        if (pending_.ends_with_left()) {
+            take_completion(*request, {});
+            return left_before_done();
         }
         pollfd more{events_wait_.get(), POLLIN, 0};
         const group::Woken woken = group::wait_until({&more, 1}, deadline);
@@ -189,19 +245,6 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
                          "no outcome within the timeout: it comes as an event later"};
         }
     }
-}
-
-/// Looks through what arrived since the last look.
-std::optional<RequestDone> Group::Impl::extract_outcome(RequestId request, std::size_t& looked_at) {
-    for (; looked_at < pending_.size(); ++looked_at) {
-        const auto* done = std::get_if<RequestDone>(&pending_[looked_at]);
-        if (done == nullptr || done->request != request) continue;
-        RequestDone outcome = *done;
-        pending_.erase(pending_.begin() + static_cast<std::ptrdiff_t>(looked_at));
-        end_request(request);
-        return outcome;
-    }
-    return std::nullopt;
 }
 
 }  // namespace quorate

@@ -8,23 +8,24 @@
 // what belongs to the component's thread: pending events, handlers, descriptors.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
 #include <variant>
 
 #include "base/hidden.h"
-#include "base/numbered.h"
+#include "base/mutex.h"
+#include "group/component/outstanding_requests.h"
 #include "group/component/registry_impl.h"
 #include "group/component/served.h"
-#include "group/component/short_copies.h"
 #include "group/core/options.h"
 #include "group/thread/action_time.h"
+#include "group/thread/event_queue.h"
 #include "group/thread/group_thread.h"
 #include "group/thread/published.h"
 #include "group/thread/wake_up.h"
@@ -78,7 +79,7 @@ class QUORATE_HIDDEN Group::Impl {
 public:
     /// `outside`: what requests are told while the group is not joined.
     explicit Impl(std::string name, Error outside = has_left())
-        : name_(std::move(name)), outside_(std::move(outside)) {}
+        : name_(std::move(name)), outside_(std::make_shared<const Error>(std::move(outside))) {}
     /// Waits for the worker, which must have been told to leave.
     ~Impl();
 
@@ -94,8 +95,9 @@ public:
     Stage stage() const;
     /// `stays_member`: as stop_group() has it.
     Request leave(bool stays_member);
-    /// Runs the handlers of what waits now.
-    std::size_t dispatch();
+    /// Runs the handlers of at most `budget` events that wait now, and subtracts them from it.
+    /// Returns how many events and registry callbacks were handled.
+    std::size_t dispatch(std::size_t& budget);
     /// The component lives now; `waits`: and until the next call, as it waits for events.
     void show_life(bool waits);
     group::ServingBackend serving_backend();
@@ -106,9 +108,10 @@ public:
 
     // ---- requests; any thread ----
     /// Refused at once while the group is not joined, while too many are outstanding, and where
-    /// what it sends is too long.
+    /// what it sends is too long. A `topic` that is not empty is copied to the command.
     template <class Command>
-    Request issue(Command command, Completion done);
+    Request issue(Command command, Completion done, std::string_view topic = {},
+                  VoteCallback on_result = {});
     Request retry(RequestId request, Completion done);
     Request change_registry(std::vector<registry::Part> parts, std::vector<std::string> identities,
                             Completion done);
@@ -138,20 +141,26 @@ public:
 
 private:
     // group_requests.cpp, with mutex_ held
-    /// `kept`: what stays until the outcome is told.
-    Request issue_locked(io::Command command, Completion done, Payload kept = {});
-    std::optional<Error> find_why_not() const;
+    /// Numbers a request, and copies `topic` and `data` into its entry.
+    group::OutstandingRequests::Entry& accept(Completion&& done, std::string_view topic = {},
+                                              std::string_view data = {});
+    template <class Command>
+    Request send_to_worker(Command command, const group::OutstandingRequests::Entry& entry);
+    /// Returns null if a request can be accepted.
+    std::shared_ptr<const Error> find_refusal() const;
 
     // group_events.cpp
     struct Taken {
-        Event event;
-        Completion completion;  ///< of a RequestDone, if the request came with one
+        group::HeldEvent event;
+        Completion completion;   ///< of a RequestDone, if the request came with one
+        VoteCallback on_result;  ///< of a VoteResult, likewise
+        void run_callback() const;
     };
-    void collect();
+    void collect(std::size_t enough = group::InprocMailbox::all_events);
     std::optional<Taken> take_next();
-    std::optional<Taken> take_unanswered();
-    std::optional<Completion> end_request(RequestId request);
-    std::optional<RequestDone> extract_outcome(RequestId request, std::size_t& looked_at);
+    bool fail_outstanding();
+    std::optional<Completion> take_completion(RequestId request, PollId poll);
+    VoteCallback take_vote_callback(RequestId request);
     void close();
     void show_pending();
     struct ShowAtEnd {  ///< also when a handler throws
@@ -161,34 +170,28 @@ private:
 
     const io::ForkWatch fork_;
     const std::string name_;
-    const Error outside_;
+    const std::shared_ptr<const Error> outside_;
     group::Published published_;
     group::Actuator actuator_;
     group::WakeFlag events_wait_;  ///< in the mailbox, or pending
 
-    mutable std::mutex mutex_;
+    mutable base::Mutex mutex_;
     // guarded by mutex_:
     Stage stage_ = Stage::outside;
     GroupSpec spec_;
     MemberOptions options_;
     RequestId last_request_ = 0;
     RequestId leave_request_ = 0;
-    struct Outstanding {
-        Completion completion;
-        /// What was sent, if it is short. It is freed on the thread that dispatches, which mostly
-        /// made it: where the worker frees it, both wait for malloc's lock. The worker reads an
-        /// ordered message from here, until it tells the outcome.
-        Payload sent;
-    };
-    base::Numbered<Outstanding> outstanding_;
-    group::ShortCopies copies_;  ///< of ordered messages
+    bool real_time_worker_ = false;
+    std::shared_ptr<const Error> queue_full_;  ///< built in advance: a refusal must not allocate
+    std::unique_ptr<group::OutstandingRequests> outstanding_;  ///< null unless there is a thread_
     /// Replaced on the component's thread alone. It ends before what was sent, which it reads.
     std::unique_ptr<group::GroupThread> thread_;
     MemberId last_direct_from_;
 
     // the component's thread's own:
     group::EventHandlers handlers_;
-    std::deque<Event> pending_;
+    group::EventQueue pending_{published_.returned_batches()};
     bool not_told_ = false;  ///< some came since the registry was followed
     base::Nanos told_at_ = base::long_ago;
     bool pulled_ = false;

@@ -1,11 +1,9 @@
-// What a component asks its group for, and what it can look up. Any thread may call it.
+// A component's requests to its group. Any thread may call them.
 #include <algorithm>
-#include <type_traits>
 #include <utility>
 
 #include "consensus/state_machine.h"
 #include "group/component/group_impl.h"
-#include "group/thread/system_clock.h"
 #include "registry/limits.h"
 
 namespace quorate {
@@ -15,17 +13,13 @@ namespace {
 constexpr Duration longest_wait = std::chrono::hours(24);
 constexpr Duration shortest_wait = std::chrono::milliseconds(1);
 
-/// More is freed as soon as the worker needs it no longer.
-constexpr std::size_t longest_kept = 4096;
-
-constexpr std::size_t longest_topic = 1024;
-
-std::optional<Error> find_problem_in_topic(const std::string& topic) {
-    if (topic.size() <= longest_topic && topic.find('\0') == topic.npos) return std::nullopt;
+std::optional<Error> find_problem_in_topic(std::string_view topic) {
+    constexpr std::size_t longest = group::OutstandingRequests::max_news_topic_bytes;
+    if (topic.size() <= longest && topic.find('\0') == topic.npos) return std::nullopt;
     return Error{ErrorCode::bad_argument, "a topic has at most 1024 bytes, and no zero byte"};
 }
 
-std::optional<Error> find_problem_in_vote(const std::string& topic, Duration timeout) {
+std::optional<Error> find_problem_in_vote(std::string_view topic, Duration timeout) {
     constexpr std::size_t longest = consensus::StateMachine::max_topic_bytes;
     if (topic.size() > longest) {
         return Error{ErrorCode::too_large,
@@ -35,6 +29,27 @@ std::optional<Error> find_problem_in_vote(const std::string& topic, Duration tim
         return Error{ErrorCode::bad_argument, "a vote's timeout is 1 ms to 24 h"};
     }
     return std::nullopt;
+}
+
+std::optional<Error> find_problem_in_action(std::string_view topic, Duration at,
+                                            const ActionOptions& options, Duration now) {
+    if (auto problem = find_problem_in_vote(topic, options.timeout)) return problem;
+    constexpr Duration longest = std::chrono::hours(1);
+    if (options.tolerance <= Duration::zero() || options.tolerance > longest ||
+        options.margin < Duration::zero() || options.margin > longest) {
+        return Error{ErrorCode::bad_argument,
+                     "an action's tolerance is above 0 and up to 1 h, its margin 0 to 1 h"};
+    }
+    if (at <= now + options.timeout || at >= base::never) {
+        return Error{ErrorCode::bad_argument,
+                     "an action's moment comes after its vote's timeout: later than that from now"};
+    }
+    return std::nullopt;
+}
+
+io::RequestAction action_of(std::string topic, Duration at, const ActionOptions& options) {
+    return {0,  std::move(topic),  options.kind,  options.timeout,
+            at, options.tolerance, options.margin};
 }
 
 std::optional<Error> find_problem_in_identities(const std::vector<std::string>& identities) {
@@ -65,14 +80,9 @@ Error Group::Impl::forked() {
             "own after fork()"};
 }
 
-std::optional<Error> Group::Impl::find_why_not() const {
+std::shared_ptr<const Error> Group::Impl::find_refusal() const {
     if (stage_ != Stage::inside) return outside_;
-    if (outstanding_.size() >= options_.mailbox_commands) {
-        return Error{ErrorCode::would_block,
-                     std::to_string(outstanding_.size()) +
-                         " requests are outstanding: dispatch their outcomes, then try again"};
-    }
-    return std::nullopt;
+    return outstanding_->size() >= options_.mailbox_commands ? queue_full_ : nullptr;
 }
 
 /// What this member can't do with a registry, whatever it waits for.
@@ -89,39 +99,67 @@ std::optional<Error> Group::Impl::find_why_never() const {
     return std::nullopt;
 }
 
-Request Group::Impl::issue_locked(io::Command command, Completion done, Payload kept) {
-    const RequestId request = ++last_request_;
-    std::visit([request](auto& value) { value.request = request; }, command);
-    outstanding_.add(request, {std::move(done), std::move(kept)});
-    thread_->mailbox().push(std::move(command));
-    return request;
+group::OutstandingRequests::Entry& Group::Impl::accept(Completion&& done, std::string_view topic,
+                                                       std::string_view data) {
+    auto& entry = outstanding_->add(++last_request_, topic, data);
+    entry.completion = std::move(done);
+    return entry;
 }
 
 template <class Command>
-Request Group::Impl::issue(Command command, Completion done) {
-    Payload given;  // what its owner does when it ends is its own affair: not under lock
-    Payload kept;
-    std::lock_guard lock(mutex_);
-    if constexpr (requires { command.data.owner(); }) {
+Request Group::Impl::send_to_worker(Command command,
+                                    const group::OutstandingRequests::Entry& entry) {
+    command.request = entry.request;
+    thread_->mailbox().push(std::move(command), entry.topic);
+    return entry.request;
+}
+
+template <class Command>
+Request Group::Impl::issue(Command command, Completion done, std::string_view topic,
+                           VoteCallback on_result) {
+    constexpr bool has_data = requires {
+        command.data;
+    };
+    constexpr bool has_topic = requires {
+        command.topic;
+    };
+    // What the caller handed over is destroyed after the lock is released.
+    Payload given_data;
+    std::string given_topic;
+    if constexpr (has_topic) {
+        if (topic.size() > preallocated_message_bytes) command.topic = std::exchange(topic, {});
+    }
+    std::unique_lock lock(mutex_);
+    if constexpr (has_data) {
         const std::size_t bytes = command.data.size();
-        if (bytes > options_.message_bytes) {
+        const std::size_t bound = options_.message_bytes;
+        if (bytes > bound) {
+            lock.unlock();
             return Error{ErrorCode::too_large, "a message of " + std::to_string(bytes) +
                                                    " bytes is over the bound of " +
-                                                   std::to_string(options_.message_bytes)};
+                                                   std::to_string(bound)};
+        }
+        if (bytes <= preallocated_message_bytes) given_data = std::exchange(command.data, {});
+    }
+    if (auto refusal = find_refusal()) return Request(std::move(refusal));
+    if constexpr (has_topic) {
+        // An ordinary worker frees a topic that was moved in, which spares the caller. A real-time
+        // worker must not: it could wait for the lock of the caller's malloc arena.
+        if (real_time_worker_ && topic.empty() &&
+            command.topic.size() <= preallocated_message_bytes) {
+            given_topic.swap(command.topic);
+            topic = given_topic;
         }
     }
-    if (auto problem = find_why_not()) return *problem;
-    if constexpr (std::is_same_v<Command, io::SendOrdered>) {
-        if (command.data.size() <= longest_kept) {
-            // The worker has no share in the copy (io::SendOrdered): where two threads count who
-            // has one, each waits for the other.
-            kept = copies_.copy(command.data.view());
-            given = std::exchange(command.data, Payload(kept.view(), nullptr));
-        }
-    } else if constexpr (requires { command.data.owner(); }) {
-        if (command.data.size() <= longest_kept) kept = command.data;
+    auto& entry = accept(std::move(done), topic, given_data.view());
+    if constexpr (has_data) {
+        if (!entry.data.empty()) command.data = Payload(entry.data, nullptr);
     }
-    return issue_locked(std::move(command), std::move(done), std::move(kept));
+    if constexpr (requires { command.wants_result; }) {
+        command.wants_result = on_result != nullptr;
+        entry.on_result = std::move(on_result);
+    }
+    return send_to_worker(std::move(command), entry);
 }
 
 group::ServingBackend Group::Impl::serving_backend() {
@@ -186,6 +224,10 @@ Request Group::publish(std::string topic, Payload data, Completion done) {
     if (auto problem = find_problem_in_topic(topic)) return *problem;
     return impl().issue(io::Publish{0, std::move(topic), std::move(data)}, std::move(done));
 }
+Request Group::publish_view(std::string_view topic, Payload data, Completion done) {
+    if (auto problem = find_problem_in_topic(topic)) return *problem;
+    return impl().issue(io::Publish{0, {}, std::move(data)}, std::move(done), topic);
+}
 Request Group::subscribe(std::string topic, Completion done) {
     if (auto problem = find_problem_in_topic(topic)) return *problem;
     return impl().issue(io::Subscribe{0, std::move(topic), true}, std::move(done));
@@ -213,6 +255,13 @@ Request Group::request_vote(std::string topic, VoteOptions options, Completion d
                         std::move(done));
 }
 
+Request Group::request_vote(std::string_view topic, VoteOptions options, Completion done,
+                            VoteCallback on_result) {
+    if (auto problem = find_problem_in_vote(topic, options.timeout)) return *problem;
+    return impl().issue(io::StartPoll{0, {}, options.kind, options.timeout}, std::move(done), topic,
+                        std::move(on_result));
+}
+
 Request Group::send_vote(PollId poll, bool yes, Completion done) {
     if (!poll) return no_poll();
     return impl().issue(io::SendVote{0, poll, yes}, std::move(done));
@@ -220,20 +269,14 @@ Request Group::send_vote(PollId poll, bool yes, Completion done) {
 
 Request Group::request_action(std::string topic, Duration at, ActionOptions options,
                               Completion done) {
-    if (auto problem = find_problem_in_vote(topic, options.timeout)) return *problem;
-    constexpr Duration longest = std::chrono::hours(1);
-    if (options.tolerance <= Duration::zero() || options.tolerance > longest ||
-        options.margin < Duration::zero() || options.margin > longest) {
-        return Error{ErrorCode::bad_argument,
-                     "an action's tolerance is above 0 and up to 1 h, its margin 0 to 1 h"};
-    }
-    if (at <= action_time() + options.timeout || at >= base::never) {
-        return Error{ErrorCode::bad_argument,
-                     "an action's moment comes after its vote's timeout: later than that from now"};
-    }
-    return impl().issue(io::RequestAction{0, std::move(topic), options.kind, options.timeout, at,
-                                          options.tolerance, options.margin},
-                        std::move(done));
+    if (auto problem = find_problem_in_action(topic, at, options, action_time())) return *problem;
+    return impl().issue(action_of(std::move(topic), at, options), std::move(done));
+}
+
+Request Group::request_action(std::string_view topic, Duration at, ActionOptions options,
+                              Completion done, VoteCallback on_result) {
+    if (auto problem = find_problem_in_action(topic, at, options, action_time())) return *problem;
+    return impl().issue(action_of({}, at, options), std::move(done), topic, std::move(on_result));
 }
 
 Request Group::cancel_action(PollId poll, Completion done) {
@@ -288,12 +331,13 @@ Request Group::retry(RequestId request, Completion done) {
 
 Request Group::Impl::retry(RequestId request, Completion done) {
     if (in_child()) return forked();
-    std::lock_guard lock(mutex_);
-    if (outstanding_.contains(request)) {
+    std::unique_lock lock(mutex_);
+    if (outstanding_ && outstanding_->find(request) != nullptr) {
+        lock.unlock();
         return Error{ErrorCode::bad_argument, "the outcome of this request was not told yet"};
     }
-    if (auto problem = find_why_not()) return *problem;
-    return issue_locked(io::RetryOrdered{0, request}, std::move(done));
+    if (auto refusal = find_refusal()) return Request(std::move(refusal));
+    return send_to_worker(io::RetryOrdered{0, request}, accept(std::move(done)));
 }
 
 Request Group::Impl::change_registry(std::vector<registry::Part> parts,
@@ -309,17 +353,17 @@ Request Group::Impl::change_registry(std::vector<registry::Part> parts,
                                                " bytes is over the bound of a message, " +
                                                std::to_string(options_.message_bytes)};
     }
-    if (auto problem = find_why_not()) return *problem;
-    return issue_locked(io::SendTransaction{0, std::move(parts), std::move(identities)},
-                        std::move(done));
+    if (auto refusal = find_refusal()) return Request(std::move(refusal));
+    return send_to_worker(io::SendTransaction{0, std::move(parts), std::move(identities)},
+                          accept(std::move(done)));
 }
 
 Request Group::Impl::leave(bool stays_member) {
     std::lock_guard lock(mutex_);
-    if (stage_ != Stage::inside) return outside_;
+    if (stage_ != Stage::inside) return Request(outside_);
     stage_ = Stage::leaving;
     // Over the bound if need be: who can't be heard must be able to go.
-    Request request = issue_locked(io::LeaveGroup{0, stays_member}, {});
+    Request request = send_to_worker(io::LeaveGroup{0, stays_member}, accept({}));
     leave_request_ = *request;
     return request;
 }
@@ -327,57 +371,6 @@ Request Group::Impl::leave(bool stays_member) {
 Group::Impl::Stage Group::Impl::stage() const {
     std::lock_guard lock(mutex_);
     return stage_;
-}
-
-bool Group::Impl::am_leader() const {
-    const base::Nanos until = published_.lease_until();
-    // The clock after the lease: a caller that is held up between the two finds it expired.
-    return group::read_elapsed() < until;
-}
-
-group::ActionTime Group::Impl::action_clock() const {
-    std::lock_guard lock(mutex_);
-    return {options_.clock, {options_.clock_error, published_.group_time()}};
-}
-
-/// Lease and fencing token are of one moment: a lease is shown behind the status of its term, and
-/// withdrawn before the next one.
-GroupStatus Group::Impl::status() const {
-    std::shared_ptr<const GroupStatus> published = published_.status();
-    base::Nanos until = published_.lease_until();
-    for (auto later = published_.status(); later != published; later = published_.status()) {
-        published = std::move(later);
-        until = published_.lease_until();
-    }
-    GroupStatus status = *published;
-    status.commit_index = std::max(status.commit_index, published_.commit_index());
-    // In this order, a caller that is held up is told too little of its lease.
-    const auto now = std::chrono::steady_clock::now();
-    const base::Nanos elapsed = group::read_elapsed();
-    status.lease = elapsed < until && status.state == State::leader;
-    // Leases run by an unslewed clock. A time service may slow the steady one by up to a tenth.
-    if (status.lease) status.lease_until = now + (until - elapsed) / 10 * 9;
-    status.loop_lateness = published_.lateness();
-    return status;
-}
-
-std::optional<std::string> Group::Impl::find_difference_in(GroupSpec spec) const {
-    const std::uint32_t agreed = published_.status()->size;
-    const std::optional<Timing> timing = published_.status()->timing;
-    std::lock_guard lock(mutex_);
-    if (spec.size == agreed) spec.size = spec_.size;
-    if (spec.timing == timing) spec.timing = spec_.timing;
-    return find_difference(spec_, spec);
-}
-
-GroupSpec Group::Impl::spec() const {
-    const std::uint32_t agreed = published_.status()->size;
-    const std::optional<Timing> timing = published_.status()->timing;
-    std::lock_guard lock(mutex_);
-    GroupSpec spec = spec_;
-    if (stage_ != Stage::outside && agreed != 0) spec.size = agreed;
-    if (stage_ != Stage::outside && timing) spec.timing = *timing;
-    return spec;
 }
 
 }  // namespace quorate

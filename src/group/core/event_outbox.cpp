@@ -6,7 +6,32 @@
 namespace quorate::group {
 
 void EventOutbox::post(Event event) {
-    if (auto* done = std::get_if<RequestDone>(&event)) done->request -= requests_before_;
+    if (auto* done = std::get_if<RequestDone>(&event)) {
+        const bool opens_poll = opening_polls_.erase(done->request) != 0;
+        done->request -= requests_before_;
+        if (opens_poll) return post_opening(std::move(*done));
+    } else if (auto* result = std::get_if<VoteResult>(&event)) {
+        if (const auto expected = open_polls_.extract(result->poll)) {
+            result->request = expected.mapped();
+        }
+    }
+    enqueue(std::move(event));
+}
+
+/// Posts the outcome of a request that expects a result. A failure is also its result.
+void EventOutbox::post_opening(RequestDone done) {
+    if (done.ok()) {
+        open_polls_.emplace(done.poll, done.request);
+        return enqueue(std::move(done));
+    }
+    VoteResult failed;
+    failed.request = done.request;
+    failed.error = done.error;
+    enqueue(std::move(done));
+    enqueue(std::move(failed));
+}
+
+void EventOutbox::enqueue(Event&& event) {
     if (!kept_.empty() && std::holds_alternative<Left>(kept_.back())) {
         kept_.insert(std::prev(kept_.end()), std::move(event));  // Left comes last
         return;

@@ -1,9 +1,9 @@
 // Events on their way to the component, over a mailbox that may be full.
 //
-// The outcome of a request, Refused, a disk's failure and Left are kept until there is room (their
-// number is bounded by the requests outstanding), and wait for nothing else; other events are
-// dropped and counted, and the component is told the count before the next of them that gets
-// through (rule 11).
+// The outcome of a request, a vote's result that a request expects, Refused, a disk's failure and
+// Left are kept until there is room (their number is bounded by the requests outstanding), and wait
+// for nothing else; other events are dropped and counted, and the component is told the count
+// before the next of them that gets through (rule 11).
 //
 // A replay may be longer than the mailbox: what has no room yet waits here, and new events behind
 // it, in their order. As many of them may wait as the replay itself had: a component that takes
@@ -14,7 +14,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <set>
 
+#include "base/recycling.h"
 #include "io/mailbox.h"
 
 namespace quorate::group {
@@ -26,6 +28,12 @@ public:
     /// Among the group requests have numbers behind those; the component is told its own.
     void set_requests_before(RequestId count) { requests_before_ = count; }
     RequestId requests_before() const { return requests_before_; }
+
+    /// Guarantees one VoteResult that names `request`, which asks for a poll: the poll's result, or
+    /// the request's error. Call it before the request's outcome is posted.
+    void expect_result(RequestId request) { opening_polls_.insert(request); }
+    /// Returns whether a request of the component waits for the result of `poll`.
+    bool expects_result(PollId poll) const { return open_polls_.contains(poll); }
 
     void post(Event event);
     /// All of these, whatever room there is. Once, before anything else of the log.
@@ -43,6 +51,8 @@ public:
     bool replays() const { return !replay_.empty(); }
 
 private:
+    void post_opening(RequestDone done);
+    void enqueue(Event&& event);
     void post_behind_replay(Event event);
     void give_up_replay();
     bool tell_of_losses();
@@ -52,6 +62,9 @@ private:
     std::deque<Event> replay_;  ///< and what came since; what was lost in between stands there, too
     std::size_t longest_replay_ = 0;
     RequestId requests_before_ = 0;
+    // Requests that expect a result: before their outcome, and by poll after it.
+    std::set<RequestId, std::less<>, base::RecyclingAllocator<RequestId>> opening_polls_;
+    base::RecyclingMap<PollId, RequestId> open_polls_;
     std::uint64_t lost_ = 0;     ///< and not told of yet
     std::uint64_t dropped_ = 0;  ///< in all
 };

@@ -15,6 +15,12 @@ RequestId request_of(const io::Command& command) {
     return std::visit([](const auto& each) { return each.request; }, command);
 }
 
+bool wants_result(const io::Command& command) {
+    if (const auto* vote = std::get_if<io::StartPoll>(&command)) return vote->wants_result;
+    const auto* action = std::get_if<io::RequestAction>(&command);
+    return action != nullptr && action->wants_result;
+}
+
 /// What only a coordinated group can do.
 bool needs_a_leader(const io::Command& command) {
     return !std::holds_alternative<io::SendToGroup>(command) &&
@@ -312,6 +318,7 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     if (auto* again = std::get_if<io::RetryOrdered>(&command)) {
         again->of += context_.outbox.requests_before();
     }
+    if (wants_result(command)) context_.outbox.expect_result(request_of(command));
     const bool leaves = std::holds_alternative<io::LeaveGroup>(command);
     if (finished_ || (context_.leaving && !leaves)) {
         context_.failed(request_of(command), ErrorCode::left, "this member is leaving the group");

@@ -1,11 +1,13 @@
 #include "group/thread/inproc_mailbox.h"
 
 #include <algorithm>
-#include <iterator>
 #include <memory>
+#include <mutex>
+#include <type_traits>
 #include <utility>
 
 #include "group/thread/system_clock.h"
+#include "quorate/bytes.h"
 #include "registry/changes.h"
 
 namespace quorate::group {
@@ -28,6 +30,31 @@ std::size_t bytes_of(const io::Command& command) {
         },
         command);
 }
+
+Payload owned_copy_of(std::string_view bytes) {
+    auto block =
+        std::allocate_shared_for_overwrite<char[]>(base::RecyclingAllocator<char>{}, bytes.size());
+    const std::string_view copy(block.get(), bytes.copy(block.get(), bytes.size()));
+    return {copy, std::move(block)};
+}
+
+/// Copies the bytes that the component's side lends only until the outcome: an event or a frame may
+/// refer to them for longer. An ordered message is encoded before its outcome and needs no copy.
+void take_ownership(io::Command& command, std::string_view topic) {
+    std::visit(
+        [topic]<class Kind>(Kind& each) {
+            if constexpr (requires { each.topic; }) {
+                if (!topic.empty()) each.topic = topic;
+            }
+            if constexpr (requires { each.data; } && !std::is_same_v<Kind, io::SendOrdered>) {
+                const std::size_t bytes = each.data.size();
+                if (!each.data.owner() && bytes > 0 && bytes <= preallocated_message_bytes) {
+                    each.data = owned_copy_of(each.data.view());
+                }
+            }
+        },
+        command);
+}
 }  // namespace
 
 InprocMailbox::InprocMailbox(InprocEnds ends, std::size_t max_requests, std::size_t max_events,
@@ -41,19 +68,23 @@ InprocMailbox::InprocMailbox(InprocEnds ends, std::size_t max_requests, std::siz
 InprocMailbox::~InprocMailbox() {
     io::Inputs asked;
     take(asked, 0);
-    std::deque<Event> told;
-    std::mutex nobody_else;
-    receive(told, nobody_else);
+    {
+        EventQueue unread(published_.returned_batches());
+        base::Mutex unshared;
+        receive(unread, unshared, all_events);
+    }
+    published_.returned_batches().free_all();
 }
 
 // ---- the component's side ----
 
-void InprocMailbox::push(io::Command command) {
+void InprocMailbox::push(io::Command&& command, std::string_view topic) {
     const bool presses = !std::holds_alternative<io::SendOrdered>(command) &&
                          !std::holds_alternative<io::SendTransaction>(command);
-    io::Command& place = requests_[next_place_];
+    QueuedRequest& place = requests_[next_place_];
     next_place_ = (next_place_ + 1) % requests_.size();
-    place = std::move(command);
+    place.command = std::move(command);
+    place.topic = topic;
     std::uint64_t before = asked_.load(std::memory_order_acquire);
     while (before % one_sleeper != 0) {
         if (asked_.compare_exchange_weak(before, before + 1, std::memory_order_acq_rel,
@@ -88,12 +119,14 @@ void InprocMailbox::wake_for(std::uint64_t asked, bool presses) {
     wake_.raise();
 }
 
-void InprocMailbox::collect(std::deque<Event>& into, std::mutex& senders_lock) {
+void InprocMailbox::collect(EventQueue& into, base::Mutex& senders_lock, std::size_t enough) {
     events_wait_.lower();
-    receive(into, senders_lock);
+    receive(into, senders_lock, enough);
 }
 
-void InprocMailbox::receive(std::deque<Event>& into, std::mutex& senders_lock) {
+void InprocMailbox::receive(EventQueue& into, base::Mutex& senders_lock, std::size_t enough) {
+    // Read before told_: the message that announces a run is sent before the run is counted.
+    bool more = batches_.load(std::memory_order_acquire) > 0;
     for (std::size_t left = told_.load(std::memory_order_acquire); left > 0; --left) {
         const Told told = [&] {
             const std::lock_guard turn(senders_lock);
@@ -104,10 +137,14 @@ void InprocMailbox::receive(std::deque<Event>& into, std::mutex& senders_lock) {
             const std::unique_ptr<io::ClientNews> owned(*news);
             published_.clients().add(std::move(*owned));
         } else {
-            const std::unique_ptr<Events> events(std::get<Events*>(told));
-            into.insert(into.end(), std::make_move_iterator(events->begin()),
-                        std::make_move_iterator(events->end()));
+            next_batch_ = std::get<EventBatch*>(told);
         }
+    }
+    while (more && into.size() < enough) {
+        EventBatch* const batch = next_batch_;
+        more = batches_.fetch_sub(1, std::memory_order_acq_rel) > 1;
+        if (more) next_batch_ = batch->posted_next;
+        into.push_back(batch);
     }
 }
 
@@ -140,13 +177,14 @@ void InprocMailbox::take(io::Inputs& into, std::size_t limit) {
             const std::unique_ptr<io::ClientRequests> owned(*requests);
             into.clients.push_back(std::move(*owned));
         } else {
-            next_request_ = std::get<io::Command*>(asked);
+            next_request_ = std::get<QueuedRequest*>(asked);
         }
     }
     std::size_t count = 0;
     for (std::size_t bytes = 0; count < most && bytes < bytes_a_turn; ++count) {
-        bytes += bytes_of(*next_request_);
-        into.commands.push_back(std::move(*next_request_));
+        bytes += bytes_of(next_request_->command);
+        into.commands.push_back(std::move(next_request_->command));
+        take_ownership(into.commands.back(), next_request_->topic);
         next_request_ = next_request_ == &requests_.back() ? &requests_.front() : next_request_ + 1;
     }
     if (count > 0) asked_.fetch_sub(count, std::memory_order_release);
@@ -173,11 +211,28 @@ bool InprocMailbox::accept(Event& event) {
     return true;
 }
 
+void InprocMailbox::post_batch(EventBatch* batch) {
+    EventBatch* const previous = std::exchange(last_batch_, batch);
+    std::size_t run = batches_.load(std::memory_order_acquire);
+    // The component may end the run at any moment, but only this thread frees `previous`.
+    if (run > 0) previous->posted_next = batch;
+    while (run > 0) {
+        if (batches_.compare_exchange_weak(run, run + 1, std::memory_order_acq_rel,
+                                           std::memory_order_acquire)) {
+            return;
+        }
+    }
+    send_up(batch);
+    batches_.fetch_add(1, std::memory_order_release);
+}
+
 std::size_t InprocMailbox::flush() {
-    if (batch_.empty()) return 0;
-    former_batch_ = batch_.size();
-    send_up(std::make_unique<Events>(std::exchange(batch_, {})).release());
-    events_wait_.raise();
+    if (!batch_.empty()) {
+        former_batch_ = batch_.size();
+        post_batch(EventBatch::make(std::exchange(batch_, {})));
+        events_wait_.raise();
+    }
+    published_.returned_batches().free_all();
     return std::exchange(decided_, 0);
 }
 

@@ -1,13 +1,14 @@
 // The mailbox between a component and its group's worker: an inproc socket for what the component
 // asks for and for what it is told, and on either side one descriptor to sleep on.
 //
-// Requests go down as they are made, so that none waits for a handler to return. One message stands
-// for all that wait: a pointer to the first, while they stay here until the worker has taken them.
-// Their number is bounded by the component's side, which counts them until their outcome was told;
-// so each outcome has its place, and none is ever dropped for want of room. Events come up
-// together, one message for each turn of the worker. Events other than outcomes (and Refused, a
-// disk's failure and Left: one of each at most) are bounded here, exactly: what was posted and not
-// yet taken.
+// Requests go down as they are made; events come up in one batch per iteration of the worker's
+// loop. In both directions one message announces a run: it points to the first item, and further
+// items join the run until the receiver has taken them all. The socket thus holds only a few
+// messages, and libzmq neither allocates nor frees for them.
+//
+// The component's side bounds the requests, which it counts until their outcome is dispatched, so
+// an outcome is never dropped. Other events (see io::must_arrive) are bounded here, exactly: those
+// that were posted and not yet taken.
 //
 // Both sides count what is on its way. So a socket is read only where something waits, and neither
 // side wakes one that is awake.
@@ -17,11 +18,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <mutex>
+#include <limits>
+#include <string_view>
 #include <variant>
 #include <vector>
 
+#include "base/mutex.h"
 #include "base/recycling.h"
+#include "group/thread/event_queue.h"
 #include "group/thread/inproc_socket.h"
 #include "group/thread/published.h"
 #include "group/thread/wake_up.h"
@@ -43,13 +47,16 @@ public:
 
     // ---- the component's side ----
     /// Any thread that holds the lock that collect() is given. Wakes the worker if it sleeps for
-    /// this.
-    void push(io::Command command);
+    /// this. A `topic` that is not empty becomes the command's topic on the worker's thread. It,
+    /// and a short payload without an owner, must stay valid until the request's outcome is posted.
+    void push(io::Command&& command, std::string_view topic = {});
     /// Whoever serves clients: what they ask for. As push().
     void push(io::ClientRequests requests);
-    /// The component's thread: lowers the flag, and moves everything that arrived to the end of
-    /// `into`; what clients are told, to Published::clients(). Holds `senders_lock` for moments.
-    void collect(std::deque<Event>& into, std::mutex& senders_lock);
+    /// The component's thread: lowers the flag, and appends the batches that arrived to `into`,
+    /// until it has `enough` events. News for clients goes to Published::clients(). Holds
+    /// `senders_lock` while it reads the socket.
+    void collect(EventQueue& into, base::Mutex& senders_lock, std::size_t enough = all_events);
+    static constexpr std::size_t all_events = std::numeric_limits<std::size_t>::max();
     /// An event that was collected has been handled: its place is free again.
     void taken(const Event& event);
 
@@ -72,8 +79,8 @@ public:
         published_.set_elections(elections);
     }
     void publish_lateness(const Lateness& lateness) override { published_.set_lateness(lateness); }
-    /// Sends what was posted since the last flush, as one message. How many outcomes of what went
-    /// through the log were among it.
+    /// Sends what was posted since the last flush as one batch, and frees the batches that the
+    /// component has returned. Returns how many outcomes of log entries the batch has.
     std::size_t flush();
     /// What the worker sleeps on; others may wake it too.
     WakeFlag& wake() { return wake_; }
@@ -95,19 +102,23 @@ public:
     void finish(std::uint64_t lost);
 
 private:
-    using Events = base::RecyclingVector<Event>;
+    struct QueuedRequest {
+        io::Command command;
+        std::string_view topic;
+    };
     /// What goes down: from this place of `requests_` on there are some. `asked_` says how many, as
     /// more may come behind them until the worker has taken the last. Or what clients ask for,
     /// which goes with the message.
-    using Asked = std::variant<io::Command*, io::ClientRequests*>;
-    /// What comes up, and goes with it.
-    using Told = std::variant<Events*, io::ClientNews*>;
+    using Asked = std::variant<QueuedRequest*, io::ClientRequests*>;
+    /// What comes up: the first batch of a run, or news for clients.
+    using Told = std::variant<EventBatch*, io::ClientNews*>;
 
     void send_down(const Asked& asked);
     /// `asked`: as asked_ is now.
     void wake_for(std::uint64_t asked, bool presses);
     void send_up(const Told& told);
-    void receive(std::deque<Event>& into, std::mutex& senders_lock);
+    void post_batch(EventBatch* batch);
+    void receive(EventQueue& into, base::Mutex& senders_lock, std::size_t enough);
     void tell_of_news();
 
     /// What both sides write stands apart: each write takes its surroundings from the other side.
@@ -121,8 +132,9 @@ private:
     Published& published_;
 
     // The component's:
-    std::vector<io::Command> requests_;  ///< in turn: each has a place until the worker takes it
+    std::vector<QueuedRequest> requests_;  ///< in turn: each has a place until the worker takes it
     std::size_t next_place_ = 0;
+    EventBatch* next_batch_ = nullptr;  ///< valid while batches_ is not 0
 
     /// How many requests wait to be taken; and, times one_sleeper, for how many the worker
     /// sleeps, or is about to (0: it is awake). In one number, so that either the request is seen
@@ -131,12 +143,14 @@ private:
     std::atomic<bool> presses_{false};
     std::atomic<std::size_t> asked_messages_{0};       ///< on their way down
     alignas(apart) std::atomic<std::size_t> told_{0};  ///< messages on their way up
+    std::atomic<std::size_t> batches_{0};              ///< the length of the current run
     /// Events posted, not taken, without those of own places.
     std::atomic<std::size_t> events_waiting_{0};
 
     // The worker's:
-    alignas(apart) io::Command* next_request_ = nullptr;
-    Events batch_;
+    alignas(apart) QueuedRequest* next_request_ = nullptr;
+    EventBatch* last_batch_ = nullptr;  ///< valid while batches_ is not 0
+    base::RecyclingVector<Event> batch_;
     std::size_t decided_ = 0;       ///< outcomes in it of what went through the log
     std::size_t former_batch_ = 0;  ///< how many it had: the next one may have as many
 };

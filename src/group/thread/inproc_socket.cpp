@@ -51,6 +51,16 @@ Result<std::unique_ptr<zmq::context_t>> start_libzmq(const std::string& user) {
     }
 }
 
+/// Makes libzmq allocate now what it would allocate in a later send. Its pipe alternates between
+/// two chunks of 256 messages, and allocates the second one when the first is used up.
+void warm_up(InprocSocket& from, InprocSocket& to) {
+    constexpr int messages_per_chunk = 256;
+    for (int i = 0; i < messages_per_chunk; ++i) {
+        from.send(i);
+        to.receive<int>();
+    }
+}
+
 }  // namespace
 
 InprocSocket::InprocSocket(std::unique_ptr<zmq::socket_t> socket) : socket_(std::move(socket)) {}
@@ -107,7 +117,10 @@ Result<InprocEnds> InprocContext::connect(const std::string& user) {
         worker->connect(name);
         // Only now does the end that was bound know of the other.
         (void)component->get(zmq::sockopt::events);
-        return InprocEnds{InprocSocket(std::move(component)), InprocSocket(std::move(worker))};
+        InprocEnds ends{InprocSocket(std::move(component)), InprocSocket(std::move(worker))};
+        warm_up(ends.component, ends.worker);
+        warm_up(ends.worker, ends.component);
+        return ends;
     } catch (const zmq::error_t&) {
         return io::no_descriptors(user);
     }

@@ -16,6 +16,7 @@
 #include "base/time.h"
 #include "group/thread/action_time.h"
 #include "group/thread/clients_feed.h"
+#include "group/thread/event_queue.h"
 #include "group/thread/latest_value.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
@@ -77,6 +78,7 @@ public:
     LatestValue<registry::Tree>& registry() { return registry_; }
     /// For whoever serves clients from the registry.
     ClientsFeed& clients() { return clients_; }
+    ReturnedBatches& returned_batches() { return returned_batches_; }
     PublishedSession& session() { return session_; }
     const PublishedSession& session() const { return session_; }
     /// The worker's. Whether something has changed at a path that the component watches, or below
@@ -164,6 +166,7 @@ private:
     SharedGroupTime group_time_;
     LatestValue<registry::Tree> registry_;
     ClientsFeed clients_;
+    ReturnedBatches returned_batches_;
     PublishedSession session_;
     LatestValue<std::vector<std::string>> watched_paths_;
     std::atomic<std::int64_t> silent_since_{0};

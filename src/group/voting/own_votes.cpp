@@ -155,7 +155,7 @@ void OwnVotes::restored() {
 }
 
 void OwnVotes::tell(const consensus::PollClosed& result) {
-    if (!is_told(base::is_among(context_.self, result.voters))) return;
+    if (!is_told(result.poll, base::is_among(context_.self, result.voters))) return;
     // One that closed in a state that was given has left its topic where it was open before.
     const consensus::Poll* open = machine_.find_poll(result.poll);
     context_.outbox.post(VoteResult{result.poll,
@@ -169,7 +169,7 @@ void OwnVotes::tell(const consensus::PollClosed& result) {
 }
 
 void OwnVotes::tell_lost(const consensus::Poll& poll) {
-    if (!is_told(poll.electorate.contains(context_.self))) return;
+    if (!is_told(poll.id, poll.electorate.contains(context_.self))) return;
     const auto electorate = static_cast<std::uint32_t>(poll.electorate.size());
     context_.outbox.post(VoteResult{poll.id,
                                     Outcome::lost,

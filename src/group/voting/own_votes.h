@@ -71,8 +71,10 @@ public:
 
 private:
     void send_uncounted();
-    /// Its component is in the group, or had a vote.
-    bool is_told(bool had_vote) const { return context_.joined || had_vote; }
+    /// Its component is in the group, had a vote, or has a callback for the result.
+    bool is_told(PollId poll, bool had_vote) const {
+        return context_.joined || had_vote || context_.outbox.expects_result(poll);
+    }
 
     struct Vote {
         bool yes = false;

@@ -27,12 +27,14 @@ protected:
         return poll(&fd, 1, 0) > 0;
     }
     std::deque<Event> collect() {
+        EventQueue queue(published_.returned_batches());
+        mailbox_.collect(queue, turns_);
         std::deque<Event> events;
-        mailbox_.collect(events, turns_);
+        while (!queue.empty()) events.push_back(*queue.pop());
         return events;
     }
     Published published_;
-    std::mutex turns_;
+    base::Mutex turns_;
     std::atomic<RequestId> taken_{0};
     WakeFlag events_wait_;
     const std::unique_ptr<InprocContext> context_ = *InprocContext::open("a test");

@@ -1,0 +1,68 @@
+// The byte sequences that a request accepts without a std::string or a Payload.
+//
+//   group.send("reset");                                    // text up to its zero byte
+//   group.send(std::string_view(buffer, length));
+//   group.send(std::as_bytes(std::span(&reading, 1)));      // any contiguous range of bytes
+//
+// The request copies the bytes, so the caller may reuse them as soon as it returns.
+#pragma once
+
+#include <concepts>
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "quorate/events.h"
+
+namespace [[gnu::visibility("default")]] quorate {
+
+/// A request copies a message or topic of up to this size into memory that join_group() reserved.
+inline constexpr std::size_t preallocated_message_bytes = 4096;
+
+namespace detail {
+template <class T>
+concept Byte = std::same_as<T, std::byte> || std::same_as<T, char> || std::same_as<T, unsigned char>;
+template <class T>
+concept ByteRange = requires(const T& range) {
+    requires Byte<std::remove_cvref_t<decltype(*range.data())>>;
+    { range.size() } -> std::convertible_to<std::size_t>;
+};
+}  // namespace detail
+
+/// Text that converts to std::string_view, or a span, array or vector of bytes. A type with its own
+/// conversion to std::string or Payload keeps that conversion.
+template <class T>
+concept ByteView = !std::is_convertible_v<const T&, Payload> &&
+                   (std::is_convertible_v<const T&, std::string_view> ||
+                    (detail::ByteRange<T> && !std::is_convertible_v<const T&, std::string>));
+
+namespace detail {
+
+template <ByteView T>
+std::string_view view_of(const T& bytes) {
+    if constexpr (std::is_convertible_v<const T&, std::string_view>) {
+        return bytes;
+    } else {
+        return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+    }
+}
+
+/// Returns a payload for one request. A short one only refers to `bytes`: the request copies it.
+template <ByteView T>
+Payload for_request(const T& bytes) {
+    const std::string_view view = view_of(bytes);
+    if (view.size() <= preallocated_message_bytes) return {view, nullptr};
+    return Payload(std::string(view));
+}
+
+/// As above, but a long text is moved from instead of copied.
+inline Payload for_request(std::string&& text) {
+    if (text.size() <= preallocated_message_bytes) return {text, nullptr};
+    return Payload(std::move(text));
+}
+
+}  // namespace detail
+
+}  // namespace quorate

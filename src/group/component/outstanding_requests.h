@@ -1,0 +1,70 @@
+// A component's requests from their acceptance until their outcome is dispatched: the callbacks,
+// and a copy of each short topic and message. The constructor reserves the memory, so that neither
+// a request nor its outcome calls the allocator. One thread at a time.
+#pragma once
+
+#include <cstddef>
+#include <string_view>
+#include <vector>
+
+#include "base/block_pool.h"
+#include "quorate/group.h"
+
+namespace quorate::group {
+
+class OutstandingRequests {
+public:
+    struct Entry {
+        RequestId request = 0;
+        Completion completion;
+        /// If set, the entry stays after the outcome, until the vote's result is dispatched.
+        VoteCallback on_result;
+        bool answered = false;  ///< the outcome was dispatched or awaited
+        PollId poll;            ///< from that outcome
+        /// The copies. The worker may read them until it posts the outcome.
+        std::string_view topic;
+        std::string_view data;
+
+    private:
+        friend class OutstandingRequests;
+        Entry* next_ = nullptr;  ///< in its bucket
+        char* block_ = nullptr;  ///< holds `topic` and `data`, unless both are empty
+    };
+
+    /// The longest topic of publish().
+    static constexpr std::size_t max_news_topic_bytes = 1024;
+    static constexpr std::size_t max_copied_bytes =
+        preallocated_message_bytes + max_news_topic_bytes;
+
+    /// Reserves memory for `capacity` requests, or for the default MemberOptions::mailbox_commands
+    /// if that is less. Further requests allocate as much again.
+    explicit OutstandingRequests(std::size_t capacity);
+    ~OutstandingRequests();
+    OutstandingRequests(const OutstandingRequests&) = delete;
+    OutstandingRequests& operator=(const OutstandingRequests&) = delete;
+
+    /// `request` must be new, and `topic` and `data` at most max_copied_bytes together.
+    Entry& add(RequestId request, std::string_view topic, std::string_view data);
+    /// Returns null if the request is not outstanding.
+    Entry* find(RequestId request);
+    /// Destroys the entry, and with it any callback that it still has.
+    void erase(Entry& entry);
+
+    std::size_t size() const { return size_; }
+    /// Returns all entries, oldest first. Allocates.
+    std::vector<Entry*> all();
+
+private:
+    /// Request ids are consecutive, so a bucket rarely has more than one entry.
+    Entry*& bucket_of(RequestId request) { return buckets_[request & (buckets_.size() - 1)]; }
+    base::BlockPool& pool_for(std::size_t bytes);
+
+    std::vector<Entry*> buckets_;  ///< a power of two
+    std::size_t size_ = 0;
+    base::BlockPool entries_;
+    // Two sizes, so that short messages share pages.
+    base::BlockPool short_copies_;
+    base::BlockPool long_copies_;
+};
+
+}  // namespace quorate::group
