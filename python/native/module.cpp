@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <limits>
 
 #include "python/native/containers.h"
 #include "quorate/version.h"

@@ -4,4 +4,9 @@ if(NOT QUORATE_SANITIZE)
                LINK quorate_group own_network LABELS integration)
   # With its operator new in sight, g++ takes what frees for a mistake.
   set_target_properties(integration_steady PROPERTIES UNITY_BUILD OFF)
+
+  # The same for the component's thread, at the level of malloc and pthread_mutex_lock.
+  quorate_test(integration_component_thread SOURCES thread_calls.cpp component_thread_test.cpp
+               LINK quorate::quorate own_network ${CMAKE_DL_LIBS} LABELS integration)
+  set_target_properties(integration_component_thread PROPERTIES UNITY_BUILD OFF ENABLE_EXPORTS ON)
 endif()

@@ -1,0 +1,241 @@
+// Heap calls and locks on the component's thread: the table "Calls from a control loop" in
+// docs/real_time.md. This thread is the component of all three members, so it sees both the
+// sender's and the receivers' side. There is no warm-up beyond the founding of the group.
+#include <gtest/gtest.h>
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <mutex>
+#include <span>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+#include "tests/integration/group/members.h"
+#include "thread_calls.h"
+
+namespace quorate::steady {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::Member;
+
+/// More than fit into one chunk of libzmq's pipe.
+constexpr std::size_t cycles = 600;
+
+class ComponentThread : public ::testing::Test {
+protected:
+    void SetUp() override {
+        for (Member* member : members_) {
+            Group& group = member->group;
+            ASSERT_TRUE(group.await(group.subscribe("")));
+            const auto count = [this](const auto&) { ++received_; };
+            group.on_message(count);
+            group.on_message_to_leader(count);
+            group.on_message_to_member(count);
+            group.on_news(count);
+            group.on_vote_result(count);
+            group.on_question(
+                [&group](const Question& asked) { group.answer(asked.question, asked.data); });
+            group.on_vote_request(
+                [&group](const VoteRequest& asked) { group.send_vote(asked.poll, true); });
+        }
+        ASSERT_TRUE(room_.await([&] { return leader_.am_leader(); }));
+        // The subscriptions have reached the publisher once its news reaches all members.
+        ASSERT_TRUE(room_.await([&] {
+            received_ = 0;
+            for (Member* member : members_) EXPECT_TRUE(member->group.await(member->group.sync()));
+            EXPECT_TRUE(follower_.await(follower_.publish("probe", "")));
+            return testing::await(
+                members_, [&] { return received_ >= 3; }, 1s);
+        }));
+    }
+
+    /// Calls dispatch(0) at every member until `condition` holds. Returns false after 60 s.
+    template <class Condition>
+    bool dispatch_until(Condition condition) {
+        const auto deadline = std::chrono::steady_clock::now() + 60s;
+        while (!condition()) {
+            if (std::chrono::steady_clock::now() > deadline) return false;
+            std::size_t handled = 0;
+            for (Member* member : members_) handled += member->coordinator.dispatch(0s, 64);
+            if (handled == 0) std::this_thread::yield();
+        }
+        return true;
+    }
+
+    /// Makes `cycles` requests, each after the outcome and the `events` of the one before.
+    void expect_no_heap_call(const char* name, std::size_t events,
+                             const std::function<Request(Completion)>& request) {
+        ThreadCalls calls;
+        succeeded_ = received_ = 0;
+        for (std::size_t cycle = 1; cycle <= cycles; ++cycle) {
+            const CountCalls counting(calls);
+            ASSERT_TRUE(request(count_success())) << name;
+            ASSERT_TRUE(dispatch_until([&] {
+                return succeeded_ == cycle && received_ >= cycle * events;
+            })) << name;
+        }
+        EXPECT_EQ(calls.heap, 0U) << name;
+        EXPECT_EQ(calls.locks_without_inheritance, 0U) << name;
+    }
+
+    Completion count_success() {
+        return [this](const RequestDone& done) { succeeded_ += done.ok() ? 1 : 0; };
+    }
+
+    testing::Room room_{3,
+                        [](CoordinatorOptions& member) { member.clock = ActionClock::monotonic; }};
+    const std::vector<Member*> members_ = room_.pointers();
+    Group& leader_ = room_.leader().group;
+    Group& follower_ = room_.follower().group;
+    std::size_t received_ = 0;
+    std::size_t succeeded_ = 0;
+    const std::array<std::byte, preallocated_message_bytes> bytes_{};
+    const std::string topic_text_ = std::string(256, 't');
+    const std::string_view topic_ = topic_text_;
+};
+
+TEST_F(ComponentThread, CounterSeesHeapCallsAndLocks) {
+    ThreadCalls calls;
+    {
+        const CountCalls counting(calls);
+        ASSERT_EQ(leader_.members().size(), 3U);
+        std::mutex plain;
+        const std::lock_guard lock(plain);
+    }
+    EXPECT_GE(calls.heap, 2U);
+    EXPECT_GE(calls.locks_without_inheritance, 1U);
+}
+
+TEST_F(ComponentThread, QueriesNeitherLockNorAllocate) {
+    ThreadCalls calls;
+    {
+        const CountCalls counting(calls);
+        EXPECT_FALSE(follower_.am_leader());
+        EXPECT_FALSE(follower_.fencing_token());
+        EXPECT_TRUE(leader_.fencing_token());
+        EXPECT_TRUE(follower_.leader() == leader_.id());
+        EXPECT_TRUE(follower_.size() == 3);
+        EXPECT_TRUE(follower_.has_quorum());
+        EXPECT_TRUE(follower_.action_time() > 0s);
+    }
+    EXPECT_EQ(calls.heap, 0U);
+    EXPECT_EQ(calls.locks, 0U);
+}
+
+TEST_F(ComponentThread, MessagesOfEveryKindMakeNoHeapCall) {
+    for (const std::size_t size : {std::size_t{64}, bytes_.size()}) {
+        SCOPED_TRACE(size);
+        const auto data = std::span(bytes_).first(size);
+        const MemberId to = leader_.id();
+        expect_no_heap_call("send", 3, [&](auto done) { return follower_.send(data, done); });
+        expect_no_heap_call("send_ordered", 3,
+                            [&](auto done) { return follower_.send_ordered(data, done); });
+        expect_no_heap_call("send_ordered_as_leader", 3,
+                            [&](auto done) { return leader_.send_ordered_as_leader(data, done); });
+        expect_no_heap_call("send_to_leader", 1,
+                            [&](auto done) { return follower_.send_to_leader(data, done); });
+        expect_no_heap_call("send_to_member", 1,
+                            [&](auto done) { return follower_.send_to_member(to, data, done); });
+        expect_no_heap_call("ask and answer", 0,
+                            [&](auto done) { return follower_.ask(to, data, 10s, done); });
+        expect_no_heap_call("publish", 3,
+                            [&](auto done) { return follower_.publish(topic_, data, done); });
+    }
+}
+
+TEST_F(ComponentThread, ReusedPayloadMakesNoHeapCall) {
+    const Payload payload(std::string(bytes_.size(), 'p'));
+    expect_no_heap_call("send", 3, [&](auto done) { return follower_.send(payload, done); });
+    expect_no_heap_call("send_ordered", 3,
+                        [&](auto done) { return leader_.send_ordered(payload, done); });
+}
+
+TEST_F(ComponentThread, VotesAndTheirResultsMakeNoHeapCall) {
+    expect_no_heap_call("request_vote", 4, [&](auto done) {
+        return follower_.request_vote(topic_, {.timeout = 10s}, done,
+                                      [this](const VoteResult&) { ++received_; });
+    });
+    std::vector<std::string> topics(cycles, topic_text_);
+    expect_no_heap_call("request_vote with a moved topic", 3, [&](auto done) {
+        return follower_.request_vote(std::move(topics[succeeded_]), {.timeout = 10s}, done);
+    });
+}
+
+TEST_F(ComponentThread, ActionsMakeNoHeapCall) {
+    for (Member* member : members_) member->group.on_vote_result({});
+    expect_no_heap_call("request_action", 1, [&](auto done) {
+        return follower_.request_action(topic_, follower_.action_time() + 1h, {.timeout = 10s},
+                                        done, [this](const VoteResult& result) {
+                                            follower_.cancel_action(result.poll);
+                                            ++received_;
+                                        });
+    });
+}
+
+TEST_F(ComponentThread, FullQueueRefusesAndDrainsWithoutHeapCall) {
+    const std::size_t capacity = MemberOptions{}.mailbox_commands;
+    ThreadCalls calls;
+    std::size_t answered = 0;
+    {
+        const CountCalls counting(calls);
+        for (std::size_t i = 0; i < capacity; ++i) {
+            ASSERT_TRUE(leader_.send_ordered(bytes_, [&](const RequestDone&) { ++answered; }));
+        }
+        const Request refused = leader_.send_ordered(bytes_);
+        ASSERT_TRUE(!refused && refused.error().code == ErrorCode::would_block);
+        ASSERT_TRUE(dispatch_until([&] { return answered == capacity; }));
+    }
+    EXPECT_EQ(calls.heap, 0U);
+}
+
+TEST_F(ComponentThread, BacklogOfManyBatchesDrainsWithoutHeapCall) {
+    received_ = 0;
+    for (std::size_t i = 0; i < cycles; ++i)
+        ASSERT_TRUE(leader_.await(leader_.send_ordered(bytes_)));
+    ThreadCalls calls;
+    {
+        const CountCalls counting(calls);
+        ASSERT_TRUE(dispatch_until([&] { return received_ >= 3 * cycles; }));
+    }
+    EXPECT_EQ(calls.heap, 0U);
+}
+
+TEST_F(ComponentThread, RequestLocksOnceAndIdleDispatchDoesNotLock) {
+    Coordinator& coordinator = room_.leader().coordinator;
+    ThreadCalls request;
+    {
+        const CountCalls counting(request);
+        ASSERT_TRUE(leader_.send(bytes_, count_success()));
+    }
+    EXPECT_EQ(request.locks, 1U);
+    ASSERT_TRUE(dispatch_until([&] { return succeeded_ == 1; }));
+    ThreadCalls idle;
+    for (std::size_t handled = 1; handled > 0;) {
+        idle = {};
+        const CountCalls counting(idle);
+        handled = coordinator.dispatch();
+    }
+    EXPECT_EQ(idle.locks, 0U);
+    EXPECT_EQ(idle.heap, 0U);
+}
+
+TEST_F(ComponentThread, RequestAfterLeavingMakesNoHeapCall) {
+    Member& member = room_.follower();
+    ASSERT_TRUE(member.coordinator.leave_group(member.group));
+    ASSERT_TRUE(room_.await([&] { return member.left; }));
+    ThreadCalls calls;
+    {
+        const CountCalls counting(calls);
+        const Request refused = member.group.send(bytes_);
+        EXPECT_TRUE(!refused && refused.error().code == ErrorCode::left);
+    }
+    EXPECT_EQ(calls.heap, 0U);
+}
+
+}  // namespace
+}  // namespace quorate::steady
