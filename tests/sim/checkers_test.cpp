@@ -24,6 +24,7 @@
 #include "tests/sim/rules/size_agreed.h"
 #include "tests/sim/rules/size_carried.h"
 #include "tests/sim/rules/stamps_given.h"
+#include "tests/sim/rules/vote_results.h"
 #include "tests/sim/rules/votes_count_once.h"
 #include "tests/sim/world/log_watch.h"
 
@@ -627,6 +628,19 @@ TEST(RequestOutcomes, an_answer_too_many_or_too_late_is_caught) {
     rule.check(1, 6s, 0s);
     rule.check(1, 9s, 8s);  // it was stopped until then
     EXPECT_THROW(rule.check(1, 7s, 0s), RuleBroken);
+}
+
+TEST(VoteResults, CatchesAnEarlyASecondAndAMissingResult) {
+    VoteResults rule;
+    const PollId poll{1, 1};
+    for (RequestId request = 1; request <= 3; ++request) rule.expected(1, request);
+    EXPECT_THROW(rule.received(1, {.poll = poll, .request = 1}), RuleBroken);
+    rule.answered(1, {2, {}, 0, poll}, 0s);
+    rule.received(1, {.poll = poll, .request = 2});
+    EXPECT_THROW(rule.received(1, {.poll = poll, .request = 2}), RuleBroken);
+    rule.answered(1, {3, {}, 0, poll}, 0s);
+    rule.check(1, 60s, 0s, [](PollId) { return true; });
+    EXPECT_THROW(rule.check(1, 70s, 0s, [](PollId) { return false; }), RuleBroken);
 }
 
 TEST(RequestOutcomes, what_comes_after_left_is_caught) {

@@ -44,6 +44,7 @@ void Referee::ended(Process& process) {
     membership_.ends(life);
     leaderless_.ends(life);
     requests_.died(life);
+    results_.died(life);
     stamps_.rests(life);
     watch(process).process = nullptr;
     watch(process).clock = nullptr;  // a promise ends with its process: the next one waits
@@ -113,8 +114,14 @@ void Referee::given(Process& process, const io::Command& command) {
                                             "retime"};
     if (std::holds_alternative<io::ActionWoke>(command)) return;
     const char* name = names[command.index()];
-    std::visit([&](const auto& each) { requests_.accepted(process.life, each.request, name, now); },
-               command);
+    std::visit(
+        [&](const auto& each) {
+            requests_.accepted(process.life, each.request, name, now);
+            if constexpr (requires { each.wants_result; }) {
+                if (each.wants_result) results_.expected(process.life, each.request);
+            }
+        },
+        command);
     if (std::holds_alternative<io::Resign>(command) ||
         std::holds_alternative<io::LeaveGroup>(command)) {
         lease_.died(process.life);
@@ -187,7 +194,12 @@ void Referee::turned(Process& process) {
     seen.acknowledged.clear();
     polls_.end_of_turn(std::exchange(seen.polls_lost, false));
     if (process.reading) {
-        requests_.check(process.life, process.clock.now().monotonic, process.awake_since);
+        const Nanos now = process.clock.now().monotonic;
+        requests_.check(process.life, now, process.awake_since);
+        results_.check(process.life, now, process.awake_since, [&](PollId poll) {
+            const auto* machine = process.loop->machine();
+            return machine != nullptr && machine->find_poll(poll) != nullptr;
+        });
     }
 }
 

@@ -40,6 +40,7 @@
 #include "tests/sim/rules/stamps_given.h"
 #include "tests/sim/rules/syncs_true.h"
 #include "tests/sim/rules/views_followed.h"
+#include "tests/sim/rules/vote_results.h"
 #include "tests/sim/rules/voters_to_spare.h"
 #include "tests/sim/rules/votes_count_once.h"
 #include "tests/sim/world/counters.h"
@@ -236,6 +237,7 @@ private:
     MembershipOrder membership_;
     CompanyTold leaderless_;  ///< of default groups, in its place
     RequestOutcomes requests_;
+    VoteResults results_;
     SenderOrder senders_;
     LossesTold losses_;
     SyncsTrue syncs_;

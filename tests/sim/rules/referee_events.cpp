@@ -22,8 +22,10 @@ void Referee::posted(Process& process, const Event& event, bool taken) {
         actions_.excuse(watch(process).id);
         return;
     }
-    const bool may_follow_left =
-        std::holds_alternative<Left>(event) || std::holds_alternative<RequestDone>(event);
+    const auto* result = std::get_if<VoteResult>(&event);
+    const bool may_follow_left = std::holds_alternative<Left>(event) ||
+                                 std::holds_alternative<RequestDone>(event) ||
+                                 (result != nullptr && result->error);
     if (!may_follow_left) requests_.told(process.life);
     std::visit([&](const auto& each) { told(process, each); }, event);
 }
@@ -237,6 +239,8 @@ void Referee::told(Process& process, const quorate::VoteRequest& event) {
 }
 
 void Referee::told(Process& process, const VoteResult& event) {
+    if (event.request != 0) results_.received(process.life, event);
+    if (event.error) return;  // no poll was opened
     if (event.outcome != Outcome::lost) votes_.result(event);
     if (event.yes()) actions_.decided(process.loop->id(), event.poll);
     // A lost poll is told to the id that is being given up.
@@ -282,6 +286,7 @@ void Referee::told(Process& process, const ActionCancelled& event) {
 void Referee::told(Process& process, const RequestDone& event) {
     Watch& seen = watch(process);
     requests_.answered(process.life, event.request);
+    results_.answered(process.life, event, process.clock.now().monotonic);
     // What it was given it may not have been told of.
     const raft::Raft* raft = process.loop->raft();
     syncs_.answered(process.life, event, seen.incarnation,
@@ -316,6 +321,7 @@ void Referee::told(Process& process, const Refused& event) {
 void Referee::told(Process& process, const Left&) {
     watch(process).polls_lost = true;
     requests_.left(process.life);
+    results_.left(process.life);
     membership_.ends(process.life);
     polls_.excuse(watch(process).id);
 }

@@ -100,7 +100,7 @@ io::Command Workload::draw(Process& process) {
         case 12: {
             const Voting kind = random_.one_in(2) ? Voting::majority : Voting::consensus;
             return io::StartPoll{0, "open breaker " + std::to_string(random_.below(9)), kind,
-                                 random_.between(20ms, 2s)};
+                                 random_.between(20ms, 2s), asked_ % 3 != 0};
         }
         case 13:
             if (random_.one_in(4)) return io::TransferLeadership{0, somebody(process)};
@@ -123,6 +123,7 @@ io::Command Workload::action(Process& process) {
         process.action_time(world_.profile().member.clock) + timeout + random_.between(1us, 2s);
     asked.tolerance = tolerances[random_.below(tolerances.size())];
     asked.margin = random_.one_in(2) ? Nanos(0) : random_.between(1us, 300ms);
+    asked.wants_result = asked_ % 3 != 0;
     return asked;
 }
 
