@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <semaphore.h>
 
+#include <cerrno>
 #include <mutex>
 
 namespace quorate::base {
@@ -62,6 +63,18 @@ public:
             sem_wait(&semaphore_);
             lock.lock();
         }
+    }
+
+    /// Waits like wait(), but only until CLOCK_MONOTONIC reaches `deadline`. Returns `condition()`.
+    template <class Condition>
+    bool wait_until(std::unique_lock<Mutex>& lock, const timespec& deadline, Condition condition) {
+        for (bool expired = false; !condition();) {
+            if (expired) return false;
+            lock.unlock();
+            expired = sem_clockwait(&semaphore_, CLOCK_MONOTONIC, &deadline) != 0 && errno != EINTR;
+            lock.lock();
+        }
+        return true;
     }
 
 private:
