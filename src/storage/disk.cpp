@@ -4,12 +4,17 @@
 #include <utility>
 
 #include "io/blocked_signals.h"
+#include "io/timespec.h"
 
 namespace quorate::storage {
 
 namespace {
 /// Until it is tried again.
 constexpr auto pause = std::chrono::milliseconds(250);
+
+timespec deadline_after(base::Nanos delay) {
+    return io::to_timespec(std::chrono::steady_clock::now().time_since_epoch() + delay);
+}
 }  // namespace
 
 Disk::Disk(std::unique_ptr<Folder> folder, MemberId owner, std::uint64_t seed, Standing standing,
@@ -39,17 +44,18 @@ Disk::~Disk() {
         const std::lock_guard lock(mutex_);
         ends_ = true;
     }
-    wanted_.notify_one();
+    wanted_.notify();
     if (thread_.joinable()) thread_.join();
 }
 
 void Disk::write(std::uint64_t number, Write write) {
-    if (write.received) lent_.push_back(write.received);
+    Queue added;
+    added.push_back({number, std::move(write)});
     {
         const std::lock_guard lock(mutex_);
-        waiting_.push_back({number, std::move(write)});
+        waiting_.splice(waiting_.end(), added);
     }
-    wanted_.notify_one();
+    wanted_.notify();
 }
 
 void Disk::compact(std::shared_ptr<const raft::Snapshot> state) {
@@ -58,13 +64,15 @@ void Disk::compact(std::shared_ptr<const raft::Snapshot> state) {
         const std::lock_guard lock(mutex_);
         state_ = std::move(state);
     }
-    wanted_.notify_one();
+    wanted_.notify();
 }
 
 std::optional<io::Written> Disk::take() {
     // The end of the last reference comes behind all that was done by the others.
     std::erase_if(lent_, [](const auto& state) { return state.use_count() == 1; });
+    Queue finished;  // freed after the unlock
     const std::lock_guard lock(mutex_);
+    finished.swap(finished_);
     return std::exchange(written_, std::nullopt);
 }
 
@@ -103,15 +111,16 @@ void Disk::work() {
 }
 
 /// Waits for something to do. True: nothing has come, and it is time for a mark.
-bool Disk::is_quiet(std::unique_lock<std::mutex>& lock) {
+bool Disk::is_quiet(std::unique_lock<base::Mutex>& lock) {
     const auto comes = [this] { return ends_ || state_ || !waiting_.empty(); };
-    if (!log_writer_.is_marked()) return !wanted_.wait_for(lock, mark_after_, comes);
+    if (!log_writer_.is_marked())
+        return !wanted_.wait_until(lock, deadline_after(mark_after_), comes);
     wanted_.wait(lock, comes);
     return false;
 }
 
 /// Unlocked while it wakes its caller, who would have to wait for the lock.
-void Disk::tell(std::unique_lock<std::mutex>& lock, io::Written written) {
+void Disk::tell(std::unique_lock<base::Mutex>& lock, io::Written written) {
     written.syncs = syncs_;
     written_ = std::move(written);
     lock.unlock();
@@ -133,7 +142,7 @@ bool Disk::wait_for(Shortage shortage) {
         told.no_descriptor = shortage == Shortage::descriptors;
         tell(lock, std::move(told));
     }
-    return !wanted_.wait_for(lock, pause, [this] { return ends_; });
+    return !wanted_.wait_until(lock, deadline_after(pause), [this] { return ends_; });
 }
 
 /// A piece of the log's next file, or of a state. Without room for it the log goes on.
@@ -146,24 +155,25 @@ Result<> Disk::work_ahead() {
 }
 
 /// One sync for all that waits.
-Result<> Disk::write_log(std::unique_lock<std::mutex>& lock) {
-    std::vector<Waiting> writes = std::exchange(waiting_, {});
+Result<> Disk::write_log(std::unique_lock<base::Mutex>& lock) {
+    Queue writes;
+    writes.swap(waiting_);
     const std::uint64_t number = writes.back().number;
     lock.unlock();
     const auto begun = std::chrono::steady_clock::now();
-    auto outcome = carry_out(std::move(writes));
+    auto outcome = carry_out(writes);
     const base::Nanos took = std::chrono::steady_clock::now() - begun;
     sync_took_.store(took, std::memory_order_relaxed);
     syncs_.add(took);
     lock.lock();
+    finished_.splice(finished_.end(), writes);
     if (!outcome) return outcome;
     full_ = false;
     tell(lock, {number});
     return outcome;
 }
 
-/// `writes` end with it: who is told next has the last reference to a state among them.
-Result<> Disk::carry_out(std::vector<Waiting> writes) {
+Result<> Disk::carry_out(const Queue& writes) {
     for (const Waiting& each : writes) {
         if (auto added = log_writer_.add(each.write); !added) return added;
     }

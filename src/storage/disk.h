@@ -7,14 +7,20 @@
 //
 // One thread uses it, and it alone lets go of the states that it has handed over: what they share
 // with others is counted without atomics (registry/shared.h).
+//
+// The caller may have a higher priority than the disk's thread, so their mutex inherits priority.
+// malloc's arena locks do not, and free() takes the lock of the thread that allocated. Therefore
+// the caller also frees its own writes.
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <functional>
+#include <list>
 #include <mutex>
 #include <thread>
 
+#include "base/mutex.h"
+#include "base/recycling.h"
 #include "storage/log_writer.h"
 
 namespace quorate::storage {
@@ -32,7 +38,7 @@ public:
 
     void write(std::uint64_t number, Write write) override;
     void compact(std::shared_ptr<const raft::Snapshot> state) override;
-    /// How far it is, if that has changed; or why it has stopped.
+    /// How far it is, if that has changed; or why it has stopped. Frees the finished writes.
     std::optional<io::Written> take();
     bool has_news();
     /// The last sync of the log, with the writing before it.
@@ -49,26 +55,29 @@ private:
         std::uint64_t number = 0;
         Write write;
     };
+    /// Writes change hands by splicing, so only the caller allocates and frees them.
+    using Queue = std::list<Waiting, base::RecyclingAllocator<Waiting>>;
     void work();
-    bool is_quiet(std::unique_lock<std::mutex>& lock);
-    void tell(std::unique_lock<std::mutex>& lock, io::Written written);
+    bool is_quiet(std::unique_lock<base::Mutex>& lock);
+    void tell(std::unique_lock<base::Mutex>& lock, io::Written written);
     bool wait_for(Shortage shortage);
     Result<> work_ahead();
-    Result<> write_log(std::unique_lock<std::mutex>& lock);
-    Result<> carry_out(std::vector<Waiting> writes);
+    Result<> write_log(std::unique_lock<base::Mutex>& lock);
+    Result<> carry_out(const Queue& writes);
 
     const std::unique_ptr<Folder> folder_;
     LogWriter log_writer_;  ///< its thread's
     const base::Nanos mark_after_;
     const std::function<void()> wake_;
-    /// What the disk has been given. They are its caller's.
+    /// The states passed to compact(). The caller holds the last reference to each.
     std::vector<std::shared_ptr<const raft::Snapshot>> lent_;
     std::uint64_t run_ = 0;
     bool rebooted_ = false;
 
-    std::mutex mutex_;
-    std::condition_variable wanted_;
-    std::vector<Waiting> waiting_;
+    base::Mutex mutex_;
+    base::Signal wanted_;
+    Queue waiting_;
+    Queue finished_;  ///< freed by take()
     std::shared_ptr<const raft::Snapshot> state_;
     std::optional<io::Written> written_;
     std::atomic<base::Nanos> sync_took_{base::Nanos{0}};

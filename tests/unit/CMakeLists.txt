@@ -14,6 +14,9 @@ endif()
 target_link_libraries(unit_registry PRIVATE quorate_sim)
 # Folders whose power is cut.
 target_link_libraries(unit_storage PRIVATE quorate_sim)
+if(CMAKE_CROSSCOMPILING_EMULATOR)
+  target_compile_definitions(unit_storage PRIVATE QUORATE_EMULATED)
+endif()
 # One test counts allocations, as those of the loop do.
 set(allocations ${PROJECT_SOURCE_DIR}/tests/integration/steady/allocations.cpp)
 target_sources(unit_group PRIVATE ${allocations})
