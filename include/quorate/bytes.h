@@ -26,13 +26,13 @@ template <class T>
 concept Byte = std::same_as<T, std::byte> || std::same_as<T, char> || std::same_as<T, unsigned char>;
 template <class T>
 concept ByteRange = requires(const T& range) {
-    requires Byte<std::remove_cvref_t<decltype(*range.data())>>;
-    { range.size() } -> std::convertible_to<std::size_t>;
+    requires Byte<std::remove_cvref_t<decltype(*std::data(range))>>;
+    { std::size(range) } -> std::convertible_to<std::size_t>;
 };
 }  // namespace detail
 
-/// Text that converts to std::string_view, or a span, array or vector of bytes. A type with its own
-/// conversion to std::string or Payload keeps that conversion.
+/// Text that converts to std::string_view, or a span, array or vector of bytes. An array of char
+/// is text, and ends at its first zero byte. A range that converts to std::string is sent as that string.
 template <class T>
 concept ByteView = !std::is_convertible_v<const T&, Payload> &&
                    (std::is_convertible_v<const T&, std::string_view> ||
@@ -45,7 +45,7 @@ std::string_view view_of(const T& bytes) {
     if constexpr (std::is_convertible_v<const T&, std::string_view>) {
         return bytes;
     } else {
-        return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+        return {reinterpret_cast<const char*>(std::data(bytes)), std::size(bytes)};
     }
 }
 

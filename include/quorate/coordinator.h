@@ -111,7 +111,7 @@ public:
     /// Errors: bad_argument (a name, the spec or an option is unusable, or the group is joined
     /// already with another spec; the sentence says which), cannot_bind, left (it is being left:
     /// wait for on_left), not_permitted (the machine refuses what `real_time` asks for, or has no
-    /// thread or file descriptors left to give), unusable_data (the data directory is in use, another
+    /// thread, memory or file descriptors left to give), unusable_data (the data directory is in use, another
     /// member's or damaged, or the disk refuses).
     JoinResult join_group(const std::string& type, const std::string& instance,
                           const GroupSpec& spec = {});
@@ -147,8 +147,9 @@ public:
     /// and when called from a handler. It is the component's sign of life (component_timeout).
     std::size_t dispatch(Duration timeout = Duration::zero());
     /// Handles at most `max_events` events; the rest stay queued in order, and descriptor() stays
-    /// readable. Groups take turns, so a backlog in one does not starve another. With 0 it does not
-    /// wait. Callbacks of the registry have no backlog and are outside the limit.
+    /// readable. Groups take turns, so a backlog in one does not starve another. If `max_events` is 0,
+    /// it does not wait. The limit excludes the clients of serve_registry() and the registry's callbacks,
+    /// which have no backlog; the result counts those callbacks too.
     std::size_t dispatch(Duration timeout, std::size_t max_events);
 
     /// Readable (POLLIN) while events of any group wait for dispatch() or next_event();

@@ -195,8 +195,9 @@ struct VoteResult {
     std::string topic = {};
     /// This member's request that asked for the vote, if it has a result callback; otherwise 0.
     RequestId request = 0;
-    /// With `request` and the outcome `lost`: why the request failed, or `left`. After
-    /// unknown_outcome the poll may have opened all the same, and then has a result of its own.
+    /// Set if that request failed, or this member left before the poll closed. The outcome is then `lost`,
+    /// `topic` is empty, and `poll` is none unless it was opened. After unknown_outcome the poll may have
+    /// opened all the same, and then has a result of its own.
     std::optional<Error> error = {};
     bool yes() const { return outcome == Outcome::yes; }  ///< whether the group said yes
 };

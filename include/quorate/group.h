@@ -44,7 +44,7 @@ public:
     Request(Error error) : error_(std::make_shared<const Error>(std::move(error))) {}
     /// Shares an existing error, so that a refusal allocates nothing.
     explicit Request(std::shared_ptr<const Error> error) : error_(std::move(error)) {}
-    // Not movable: a moved-from refusal must not read as accepted.
+    // A move copies, so that a moved-from refusal does not read as accepted.
     Request(const Request&) = default;
     Request& operator=(const Request&) = default;
 
@@ -235,13 +235,14 @@ public:
     /// the poll is open, and its id in RequestDone::poll. The outcome comes as VoteResult.
     Request request_vote(std::string topic, VoteOptions options = {}, Completion done = {});
     template <ByteView Topic>
-    Request request_vote(const Topic& topic, VoteOptions options = {}, Completion done = {}) {
-        return request_vote(detail::view_of(topic), options, std::move(done), {});
+    Request request_vote(const Topic& topic, VoteOptions options = {}, Completion done = {},
+                         VoteCallback on_result = {}) {
+        return request_vote(detail::view_of(topic), options, std::move(done), std::move(on_result));
     }
     /// If the request is accepted, `on_result` is called exactly once, after `done` and just before
-    /// the handler of the same VoteResult. That event is never dropped, and the request is
-    /// outstanding until then. If the request fails or this member leaves first, the outcome is
-    /// `lost` and VoteResult::error has the reason.
+    /// the handler of the same VoteResult. That event is never dropped. If the request fails or this
+    /// member leaves first, the outcome is `lost` and VoteResult::error has the reason. Further error at
+    /// once: would_block, if outstanding requests and waiting callbacks total MemberOptions::mailbox_commands.
     Request request_vote(std::string_view topic, VoteOptions options, Completion done,
                          VoteCallback on_result);
 
@@ -269,10 +270,11 @@ public:
                            Completion done = {});
     template <ByteView Topic>
     Request request_action(const Topic& topic, Duration at, ActionOptions options = {},
-                           Completion done = {}) {
-        return request_action(detail::view_of(topic), at, options, std::move(done), {});
+                           Completion done = {}, VoteCallback on_result = {}) {
+        return request_action(detail::view_of(topic), at, options, std::move(done), std::move(on_result));
     }
-    /// `on_result` receives the result of the action's vote, as in request_vote().
+    /// `on_result` receives the result of the action's vote, as in request_vote(). The action may
+    /// still take place after the errors unknown_outcome and left.
     Request request_action(std::string_view topic, Duration at, ActionOptions options,
                            Completion done, VoteCallback on_result);
 

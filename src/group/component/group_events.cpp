@@ -6,6 +6,7 @@
 #include "group/component/group_impl.h"
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
+#include "io/machine_refusals.h"
 
 namespace quorate {
 
@@ -13,6 +14,16 @@ namespace {
 
 Error left_before_done() {
     return {ErrorCode::left, "this member left the group before the request was done"};
+}
+
+Result<std::unique_ptr<group::OutstandingRequests>> reserve_requests(std::size_t capacity) {
+    try {
+        return std::make_unique<group::OutstandingRequests>(capacity);
+    } catch (const std::bad_alloc&) {
+        return Error{ErrorCode::not_permitted,
+                     "cannot reserve memory for " + std::to_string(capacity) +
+                         " requests: lower mailbox_commands, or " + io::how_to_get_memory};
+    }
 }
 
 bool is_real_time_worker(const ThreadOptions& options) {
@@ -32,7 +43,8 @@ Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
     published_.group_time().set({});
     const GroupSpec spec = options.spec;
     const MemberOptions member = options.member;
-    auto outstanding = std::make_unique<group::OutstandingRequests>(member.mailbox_commands);
+    auto outstanding = reserve_requests(member.mailbox_commands);
+    if (!outstanding) return outstanding.error();
     auto queue_full = std::make_shared<const Error>(
         Error{ErrorCode::would_block,
               std::to_string(member.mailbox_commands) +
@@ -45,9 +57,9 @@ Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
     options_ = member;
     real_time_worker_ = is_real_time_worker(member.real_time.group);
     queue_full_ = std::move(queue_full);
-    outstanding_ = std::move(outstanding);
+    outstanding_ = std::move(*outstanding);
     thread_ = std::move(*started);
-    if (serves_clients_) thread_->mailbox().push(io::ClientRequests{});
+    if (serves_clients_) thread_->mailbox().push(std::make_unique<io::ClientRequests>());
     stage_ = Stage::inside;
     return Done{};
 }
@@ -188,9 +200,11 @@ std::optional<Completion> Group::Impl::take_completion(RequestId request, PollId
     auto* const entry = outstanding_->find(request);
     if (entry == nullptr || entry->answered) return std::nullopt;
     Completion completion = std::exchange(entry->completion, nullptr);
-    entry->answered = true;
-    entry->poll = poll;
-    if (!entry->on_result) outstanding_->erase(*entry);
+    if (entry->on_result) {
+        outstanding_->keep_for_result(*entry, poll);
+    } else {
+        outstanding_->erase(*entry);
+    }
     return completion;
 }
 

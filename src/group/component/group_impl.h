@@ -147,7 +147,7 @@ private:
     template <class Command>
     Request send_to_worker(Command command, const group::OutstandingRequests::Entry& entry);
     /// Returns null if a request can be accepted.
-    std::shared_ptr<const Error> find_refusal() const;
+    std::shared_ptr<const Error> find_refusal(bool has_result_callback = false) const;
 
     // group_events.cpp
     struct Taken {

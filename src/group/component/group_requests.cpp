@@ -80,20 +80,27 @@ Error Group::Impl::forked() {
             "own after fork()"};
 }
 
-std::shared_ptr<const Error> Group::Impl::find_refusal() const {
+std::shared_ptr<const Error> Group::Impl::find_refusal(bool has_result_callback) const {
     if (stage_ != Stage::inside) return outside_;
-    return outstanding_->size() >= options_.mailbox_commands ? queue_full_ : nullptr;
+    // Callbacks that wait for a result limit only further callbacks. They must not keep this member
+    // from sending the votes that they wait for.
+    const std::size_t count =
+        has_result_callback ? outstanding_->size() : outstanding_->unanswered();
+    return count >= options_.mailbox_commands ? queue_full_ : nullptr;
 }
 
 /// What this member can't do with a registry, whatever it waits for.
 std::optional<Error> Group::Impl::find_why_never() const {
-    std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     if (stage_ != Stage::inside) return std::nullopt;  // it may be joined again
-    if (spec_.kind == Kind::membership) {
+    const Kind kind = spec_.kind;
+    const Role role = options_.role;
+    lock.unlock();
+    if (kind == Kind::membership) {
         return Error{ErrorCode::not_coordinated,
                      "a group of kind membership agrees on nothing: that takes Kind::coordinated"};
     }
-    if (options_.role == Role::witness) {
+    if (role == Role::witness) {
         return Error{ErrorCode::bad_argument, "a witness holds no registry, and so changes none"};
     }
     return std::nullopt;
@@ -141,7 +148,7 @@ Request Group::Impl::issue(Command command, Completion done, std::string_view to
         }
         if (bytes <= preallocated_message_bytes) given_data = std::exchange(command.data, {});
     }
-    if (auto refusal = find_refusal()) return Request(std::move(refusal));
+    if (auto refusal = find_refusal(on_result != nullptr)) return Request(std::move(refusal));
     if constexpr (has_topic) {
         // An ordinary worker frees a topic that was moved in, which spares the caller. A real-time
         // worker must not: it could wait for the lock of the caller's malloc arena.
@@ -167,8 +174,9 @@ group::ServingBackend Group::Impl::serving_backend() {
             .ask =
                 [this](io::ClientRequests requests) {
                     serves_clients_ = true;
+                    auto owned = std::make_unique<io::ClientRequests>(std::move(requests));
                     std::lock_guard lock(mutex_);
-                    if (thread_) thread_->mailbox().push(std::move(requests));
+                    if (thread_) thread_->mailbox().push(std::move(owned));
                 },
             .collect =
                 [this] {
@@ -347,11 +355,12 @@ Request Group::Impl::change_registry(std::vector<registry::Part> parts,
     std::size_t bytes = 0;
     for (const registry::Part& part : parts) bytes += registry::bytes_of(part);
     if (in_child()) return forked();
-    std::lock_guard lock(mutex_);
-    if (bytes > options_.message_bytes) {
+    std::unique_lock lock(mutex_);
+    if (const std::size_t bound = options_.message_bytes; bytes > bound) {
+        lock.unlock();
         return Error{ErrorCode::too_large, "a transaction of " + std::to_string(bytes) +
                                                " bytes is over the bound of a message, " +
-                                               std::to_string(options_.message_bytes)};
+                                               std::to_string(bound)};
     }
     if (auto refusal = find_refusal()) return Request(std::move(refusal));
     return send_to_worker(io::SendTransaction{0, std::move(parts), std::move(identities)},

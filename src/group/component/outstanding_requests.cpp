@@ -23,7 +23,7 @@ std::size_t reserved_for(std::size_t capacity) {
 
 OutstandingRequests::OutstandingRequests(std::size_t capacity)
     : buckets_(std::bit_ceil(capacity)),
-      entries_(entry_bytes, reserved_for(capacity)),
+      entries_(entry_bytes, 2 * reserved_for(capacity)),
       short_copies_(short_copy_bytes, reserved_for(capacity)),
       long_copies_(max_copied_bytes, reserved_for(capacity)) {}
 
@@ -65,11 +65,24 @@ void OutstandingRequests::erase(Entry& entry) {
     while (*link != &entry) link = &(*link)->next_;
     *link = entry.next_;
     --size_;
-    if (entry.block_ != nullptr) {
-        pool_for(entry.topic.size() + entry.data.size()).give_back(entry.block_);
-    }
+    if (entry.answered) --answered_;
+    release_copies(entry);
     std::destroy_at(&entry);
     entries_.give_back(&entry);
+}
+
+void OutstandingRequests::keep_for_result(Entry& entry, PollId poll) {
+    entry.answered = true;
+    entry.poll = poll;
+    ++answered_;
+    release_copies(entry);
+}
+
+void OutstandingRequests::release_copies(Entry& entry) {
+    if (entry.block_ == nullptr) return;
+    pool_for(entry.topic.size() + entry.data.size())
+        .give_back(std::exchange(entry.block_, nullptr));
+    entry.topic = entry.data = {};
 }
 
 std::vector<OutstandingRequests::Entry*> OutstandingRequests::all() {

@@ -21,7 +21,8 @@ public:
         VoteCallback on_result;
         bool answered = false;  ///< the outcome was dispatched or awaited
         PollId poll;            ///< from that outcome
-        /// The copies. The worker may read them until it posts the outcome.
+        /// The copies, until the request is answered. The worker reads them until it posts the
+        /// outcome.
         std::string_view topic;
         std::string_view data;
 
@@ -36,8 +37,8 @@ public:
     static constexpr std::size_t max_copied_bytes =
         preallocated_message_bytes + max_news_topic_bytes;
 
-    /// Reserves memory for `capacity` requests, or for the default MemberOptions::mailbox_commands
-    /// if that is less. Further requests allocate as much again.
+    /// Reserves memory for `capacity` requests and as many answered ones, or for the default
+    /// MemberOptions::mailbox_commands if that is less. Further requests allocate as much again.
     explicit OutstandingRequests(std::size_t capacity);
     ~OutstandingRequests();
     OutstandingRequests(const OutstandingRequests&) = delete;
@@ -50,7 +51,11 @@ public:
     /// Destroys the entry, and with it any callback that it still has.
     void erase(Entry& entry);
 
+    /// Marks an entry that stays for its vote's result as answered, and releases its copies.
+    void keep_for_result(Entry& entry, PollId poll);
+
     std::size_t size() const { return size_; }
+    std::size_t unanswered() const { return size_ - answered_; }
     /// Returns all entries, oldest first. Allocates.
     std::vector<Entry*> all();
 
@@ -58,9 +63,11 @@ private:
     /// Request ids are consecutive, so a bucket rarely has more than one entry.
     Entry*& bucket_of(RequestId request) { return buckets_[request & (buckets_.size() - 1)]; }
     base::BlockPool& pool_for(std::size_t bytes);
+    void release_copies(Entry& entry);
 
     std::vector<Entry*> buckets_;  ///< a power of two
     std::size_t size_ = 0;
+    std::size_t answered_ = 0;
     base::BlockPool entries_;
     // Two sizes, so that short messages share pages.
     base::BlockPool short_copies_;

@@ -38,7 +38,9 @@ void EventOutbox::enqueue(Event&& event) {
     }
     if (std::holds_alternative<Left>(event)) give_up_replay();
     flush();
-    if (io::must_arrive(event)) {
+    // A vote's result keeps its position in the order of the log, also behind a replay.
+    const bool follows_replay = !replay_.empty() && std::holds_alternative<VoteResult>(event);
+    if (io::must_arrive(event) && !follows_replay) {
         if (kept_.empty() && mailbox_.accept(event)) return;
         kept_.push_back(std::move(event));
     } else if (!replay_.empty()) {
@@ -56,7 +58,7 @@ void EventOutbox::replay(std::deque<Event> events) {
 }
 
 void EventOutbox::post_behind_replay(Event event) {
-    if (replay_.size() < longest_replay_) {
+    if (replay_.size() < longest_replay_ || io::must_arrive(event)) {
         replay_.push_back(std::move(event));
         return;
     }

@@ -2,8 +2,8 @@
 //
 // The outcome of a request, a vote's result that a request expects, Refused, a disk's failure and
 // Left are kept until there is room (their number is bounded by the requests outstanding), and wait
-// for nothing else; other events are dropped and counted, and the component is told the count
-// before the next of them that gets through (rule 11).
+// for nothing else, except that a result follows a replay; other events are dropped and counted,
+// and the component is told the count before the next of them that gets through (rule 11).
 //
 // A replay may be longer than the mailbox: what has no room yet waits here, and new events behind
 // it, in their order. As many of them may wait as the replay itself had: a component that takes

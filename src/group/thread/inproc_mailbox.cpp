@@ -97,8 +97,8 @@ void InprocMailbox::push(io::Command&& command, std::string_view topic) {
     wake_for(asked_.fetch_add(1, std::memory_order_acq_rel) + 1, presses);
 }
 
-void InprocMailbox::push(io::ClientRequests requests) {
-    send_down(std::make_unique<io::ClientRequests>(std::move(requests)).release());
+void InprocMailbox::push(std::unique_ptr<io::ClientRequests> requests) {
+    send_down(requests.release());
     wake_for(0, true);
 }
 

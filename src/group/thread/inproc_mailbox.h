@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <deque>
 #include <limits>
+#include <memory>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -51,7 +52,7 @@ public:
     /// and a short payload without an owner, must stay valid until the request's outcome is posted.
     void push(io::Command&& command, std::string_view topic = {});
     /// Whoever serves clients: what they ask for. As push().
-    void push(io::ClientRequests requests);
+    void push(std::unique_ptr<io::ClientRequests> requests);
     /// The component's thread: lowers the flag, and appends the batches that arrived to `into`,
     /// until it has `enough` events. News for clients goes to Published::clients(). Holds
     /// `senders_lock` while it reads the socket.

@@ -16,6 +16,7 @@ namespace quorate::testing {
 namespace {
 
 static_assert(ByteView<std::span<const std::byte>> && ByteView<std::vector<std::uint8_t>>);
+static_assert(ByteView<std::byte[8]> && ByteView<unsigned char[8]>);
 static_assert(!ByteView<std::vector<int>> && !ByteView<Payload>);
 static_assert(FencingToken{1, 9} < FencingToken{2, 1} && FencingToken{2, 1} < FencingToken{2, 2});
 
@@ -83,6 +84,21 @@ TEST(ByteViews, TopicsOfAnyLengthArriveUnchanged) {
     ASSERT_TRUE(room.await([&] { return !news.empty(); }));
     EXPECT_EQ(news[0].topic, topic);
     EXPECT_EQ(news[0].data.view(), data);
+}
+
+TEST(ByteViews, MovedTopicReachesARealTimeWorker) {
+    Coordinator coordinator(options_of("member", {}, [](CoordinatorOptions& options) {
+        options.real_time.group = {.policy = Scheduling::fifo, .priority = 1};
+    }));
+    const auto joined = coordinator.join_group("room", "A", spec_of(1));
+    if (!joined && joined.error().code == ErrorCode::not_permitted)
+        GTEST_SKIP() << joined.error().message;
+    ASSERT_TRUE(joined);
+    std::string topic;
+    joined->on_vote_request([&](const VoteRequest& asked) { topic = asked.topic; });
+    ASSERT_TRUE(joined->await(joined->request_vote(std::string(256, 't'))));
+    coordinator.dispatch();
+    EXPECT_EQ(topic, std::string(256, 't'));
 }
 
 }  // namespace

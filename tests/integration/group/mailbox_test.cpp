@@ -183,7 +183,8 @@ TEST_F(MailboxTest, what_clients_ask_for_is_never_slept_over) {
     std::atomic<std::uint64_t> heard{0};
     std::thread component([&] {
         for (std::uint64_t each = 1; each <= flood; ++each) {
-            mailbox_.push(io::ClientRequests{.commands = {}, .heard = {each}});
+            mailbox_.push(std::make_unique<io::ClientRequests>(
+                io::ClientRequests{.commands = {}, .heard = {each}}));
             while (heard < each) std::this_thread::yield();
         }
     });

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <stdexcept>
 #include <string>
 #include <variant>
 #include <vector>
@@ -110,17 +111,48 @@ TEST(VoteCallback, SurvivesAFullEventQueue) {
     EXPECT_TRUE(room[0].asked.empty()) << "the queue was full, so the VoteRequest was dropped";
 }
 
-TEST(VoteCallback, KeepsItsRequestOutstandingUntilTheResult) {
+TEST(VoteCallback, WaitingCallbacksLimitFurtherCallbacksButNotVotes) {
     Room room(1, [](CoordinatorOptions& options) { options.mailbox_commands = 1; });
     Group& group = room[0].group;
     std::vector<VoteResult> results;
-    ASSERT_TRUE(group.await(group.request_vote("x", {.timeout = 1ms}, {}, append_to(results))));
-    const Request refused = group.sync();
+    const auto opened =
+        group.await(group.request_vote("x", {.timeout = 1h}, {}, append_to(results)));
+    ASSERT_TRUE(opened);
+    const Request refused = group.request_vote("y", {}, {}, append_to(results));
     ASSERT_FALSE(refused);
     EXPECT_EQ(refused.error().code, ErrorCode::would_block);
+    ASSERT_TRUE(group.await(group.send_vote(opened->poll, true)));
+    ASSERT_TRUE(room.await([&] { return !results.empty(); }));
+    EXPECT_TRUE(results[0].yes());
+    EXPECT_TRUE(group.request_vote("y", {}, {}, append_to(results)));
+}
+
+TEST(VoteCallback, IsNotCalledAgainAfterItThrows) {
+    Room room(1);
+    int calls = 0;
+    room[0].group.request_vote("x", {.timeout = 1ms}, {}, [&](const VoteResult&) {
+        ++calls;
+        throw std::runtime_error("from the callback");
+    });
+    EXPECT_THROW(room.await([] { return false; }), std::runtime_error);
+    room[0].coordinator.leave_group(room[0].group);
+    ASSERT_TRUE(room.await([&] { return room[0].left; }));
+    EXPECT_EQ(calls, 1);
+}
+
+TEST(VoteCallback, WorksAfterTheLeftHandlerHasJoinedAgain) {
+    Room room(1);
+    Member& member = room[0];
+    member.group.on_left([&](const Left&) {
+        EXPECT_TRUE(member.coordinator.join_group("room", "A", spec_of(1)));
+        member.left = true;
+    });
+    member.coordinator.leave_group(member.group);
+    ASSERT_TRUE(room.await([&] { return member.left && member.group.am_leader(); }));
+    std::vector<VoteResult> results;
+    member.group.request_vote("x", {.timeout = 1ms}, {}, append_to(results));
     ASSERT_TRUE(room.await([&] { return !results.empty(); }));
     EXPECT_EQ(results[0].outcome, Outcome::timeout);
-    EXPECT_TRUE(group.sync());
 }
 
 TEST(VoteCallback, RunsInNextEventOfAPulledGroup) {

@@ -76,7 +76,7 @@ protected:
             const CountCalls counting(calls);
             ASSERT_TRUE(request(count_success())) << name;
             ASSERT_TRUE(dispatch_until([&] {
-                return succeeded_ == cycle && received_ >= cycle * events;
+                return HasFailure() || (succeeded_ == cycle && received_ >= cycle * events);
             })) << name;
         }
         EXPECT_EQ(calls.heap, 0U) << name;
@@ -84,7 +84,10 @@ protected:
     }
 
     Completion count_success() {
-        return [this](const RequestDone& done) { succeeded_ += done.ok() ? 1 : 0; };
+        return [this](const RequestDone& done) {
+            EXPECT_TRUE(done.ok()) << done.error.value_or(Error{}).message;
+            ++succeeded_;
+        };
     }
 
     testing::Room room_{3,
@@ -175,6 +178,52 @@ TEST_F(ComponentThread, ActionsMakeNoHeapCall) {
                                             ++received_;
                                         });
     });
+}
+
+TEST_F(ComponentThread, DueActionMakesNoHeapCall) {
+    std::size_t due = 0;
+    for (Member* member : members_) member->group.on_action_due([&](const ActionDue&) { ++due; });
+    ThreadCalls calls;
+    {
+        const CountCalls counting(calls);
+        ASSERT_TRUE(
+            leader_.request_action(topic_, leader_.action_time() + 2s, {.tolerance = 1min}));
+        ASSERT_TRUE(dispatch_until([&] { return due == 3; }));
+    }
+    EXPECT_EQ(calls.heap, 0U);
+}
+
+TEST_F(ComponentThread, FailedOutcomesMakeNoHeapCall) {
+    std::size_t refused = 0;
+    ThreadCalls calls;
+    for (std::size_t cycle = 1; cycle <= cycles; ++cycle) {
+        const CountCalls counting(calls);
+        follower_.send_ordered_as_leader(
+            bytes_, [&](const RequestDone& done) { refused += done.ok() ? 0 : 1; });
+        ASSERT_TRUE(dispatch_until([&] { return refused == cycle; }));
+    }
+    EXPECT_EQ(calls.heap, 0U);
+}
+
+TEST_F(ComponentThread, PayloadsKeptFromPulledEventsReturnToTheWorker) {
+    follower_.pull_events();
+    std::vector<Payload> kept;
+    kept.reserve(cycles);
+    ThreadCalls calls;
+    for (const std::size_t size : {std::size_t{1024}, bytes_.size()}) {
+        const CountCalls counting(calls);
+        for (std::size_t cycle = 1; cycle <= cycles; ++cycle) {
+            ASSERT_TRUE(leader_.send(std::span(bytes_).first(size)));
+            ASSERT_TRUE(dispatch_until([&] {
+                const auto event = follower_.next_event();
+                if (const auto* message = event ? std::get_if<Message>(&*event) : nullptr)
+                    kept.push_back(message->data);
+                return kept.size() == cycle;
+            }));
+        }
+        kept.clear();
+    }
+    EXPECT_EQ(calls.heap, 0U);
 }
 
 TEST_F(ComponentThread, FullQueueRefusesAndDrainsWithoutHeapCall) {

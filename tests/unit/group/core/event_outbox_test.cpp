@@ -48,6 +48,7 @@ struct Outbox : ::testing::Test {
                 } else {
                     all += std::holds_alternative<Replay>(event)        ? "replay"
                            : std::holds_alternative<RequestDone>(event) ? "done"
+                           : std::holds_alternative<VoteResult>(event)  ? "result"
                            : std::holds_alternative<DiskChanged>(event) ? "disk"
                            : std::holds_alternative<Left>(event)        ? "left"
                                                                         : "?";
@@ -65,6 +66,16 @@ struct Outbox : ::testing::Test {
     SmallMailbox mailbox;
     EventOutbox outbox{mailbox};
 };
+
+TEST_F(Outbox, ExpectedVoteResultFollowsAReplayAndIsNotDropped) {
+    const PollId poll{1, 1};
+    replay(1, 4);
+    outbox.expect_result(7);
+    outbox.post(RequestDone{7, {}, 0, poll});
+    for (std::uint64_t i = 5; i <= 14; ++i) outbox.post(numbered(i));
+    outbox.post(VoteResult{.poll = poll});
+    EXPECT_EQ(read(), "replay 1 2 3 done 4 5 6 7 8 9 10 11 12 13 lost-1 result");
+}
 
 TEST_F(Outbox, DropsWhatHasNoRoomAndTellsHowMany) {
     for (std::uint64_t i = 1; i <= 6; ++i) outbox.post(numbered(i));
