@@ -46,18 +46,17 @@ struct Asking {
         if (waits || Clock::now() < next || !group.am_leader()) return;
         const std::string topic = content_of(path).value_or("");
         std::cout << "asking: do all files hold these " << topic.size() << " bytes?\n";
-        const auto asked = group.request_vote(
-            topic, {.kind = quorate::Voting::consensus, .timeout = 5s},
-            [this](const quorate::RequestDone& done) {
-                if (!done.ok()) go_on();  // there is no vote to wait for; why, on_request_done says
-            });
+        // The result callback runs exactly once, also if the request fails later.
+        const auto asked =
+            group.request_vote(topic, {.kind = quorate::Voting::consensus, .timeout = 5s}, {},
+                               [this](const quorate::VoteResult&) { go_on(); });
         if (!asked) std::cout << "can't ask: " << asked.error().message << '\n';
         if (!asked) return go_on();
         waits = true;
     }
 };
 
-void listen(quorate::Group& group, const std::string& path, Asking& asking) {
+void listen(quorate::Group& group, const std::string& path) {
     group.on_leader_elected([](const quorate::LeaderElected& elected) {
         std::cout << elected.name << " leads, term " << elected.term << '\n';
     });
@@ -69,11 +68,11 @@ void listen(quorate::Group& group, const std::string& path, Asking& asking) {
     });
     // The same decisions in the same order at all members, whoever asked; each with its place in
     // the log. (A vote that is lost with its whole group has none.)
-    group.on_vote_result([&](const quorate::VoteResult& result) {
+    group.on_vote_result([](const quorate::VoteResult& result) {
+        if (result.error) return;  // this member's request failed, which is no decision
         std::cout << "decision " << result.index << ": " << to_string(result.outcome) << ", "
                   << result.yes_votes << " yes and " << result.no_votes << " no of "
                   << result.electorate << '\n';
-        asking.go_on();
     });
     // Votes and questions that were taken, and failed later: the leader was lost, for instance.
     group.on_request_done([](const quorate::RequestDone& done) {
@@ -108,7 +107,7 @@ int main(int argc, char** argv) {
     }
     Asking asking;
     std::cout << arguments[0] << " listens at " << joined->status().endpoint << '\n';
-    listen(*joined, arguments[1], asking);
+    listen(*joined, arguments[1]);
     while (stopping == 0) {
         coordinator.dispatch(50ms);
         asking.ask(*joined, arguments[1]);

@@ -50,7 +50,7 @@ void tell_mean(quorate::Group& group, const Estimates& estimates) {
         ++heads;
     }
     if (heads == 0) return;
-    // Refused if leadership is lost on the way. Acts outside need the token (epoch, term) as well.
+    // Refused if leadership is lost on the way. Acts outside need fencing_token() as well.
     (void)group.send_ordered_as_leader(std::to_string(sum / heads) + " of " +
                                        std::to_string(heads));
 }

@@ -30,8 +30,8 @@ constexpr auto cycle = 500ms;
 volatile std::sig_atomic_t stopping = 0;
 
 /// Messages bear the id of their sender; its name stands in the roster as long as it is a member.
-std::string name_of(quorate::MemberId id, const quorate::GroupStatus& status) {
-    for (const quorate::MemberInfo& member : status.members) {
+std::string name_of(quorate::MemberId id, const quorate::Group& group) {
+    for (const quorate::MemberInfo& member : group.members()) {
         if (member.id == id) return member.name;
     }
     return "somebody who has left";
@@ -48,15 +48,12 @@ void listen(quorate::Group& group, const std::string& name) {
     group.on_leader_lost([](const quorate::LeaderLost&) { std::cout << "nobody leads\n"; });
     group.on_message_to_leader([&group, name](const quorate::MessageToLeader& message) {
         // It was sent to the leader; whether that is still this member counts now, when it acts.
-        // The lease and the token are of one moment: asked for one after the other, the token might
-        // be another leader's already.
-        const quorate::GroupStatus status = group.status();
-        if (!status.lease) return;
+        const auto token = group.fencing_token();
+        if (!token) return;
         std::cout << name << " hears " << message.data.view() << " from "
-                  << name_of(message.from, status) << '\n';
-        // An act outside of the group takes (status.epoch, status.term) along, the fencing token:
-        // what is acted upon refuses a smaller one than it has seen, and with it a leader that was
-        // stopped between the question above and its act.
+                  << name_of(message.from, group) << '\n';
+        // Send *token with each command to a device. The device rejects a smaller token than it has
+        // seen, and with it a leader that was suspended between the check above and its command.
     });
     // A reading that is lost is followed by another one; but nobody should have to guess why.
     group.on_request_done([](const quorate::RequestDone& done) {

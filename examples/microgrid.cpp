@@ -10,6 +10,7 @@
 
 #include <csignal>
 #include <iostream>
+#include <set>
 
 namespace {
 volatile std::sig_atomic_t stopping = 0;
@@ -56,27 +57,32 @@ private:
         group.on_message_to_leader([this, question](const quorate::MessageToLeader& order) {
             quorate::Group* deciding = get("all") != nullptr ? get("all") : get("leaders");
             if (deciding == nullptr || order.data.view() != question) return;
-            deciding->request_vote(
-                question, {.kind = quorate::Voting::consensus},
-                [this](const quorate::RequestDone& done) { asked_ = done.poll; });
+            deciding->request_vote(question, {.kind = quorate::Voting::consensus});
         });
         group.on_vote_request([this, &group, question](const quorate::VoteRequest& request) {
             group.send_vote(request.poll, request.topic == question && !holding_);
         });
-        group.on_vote_result([this, &group, question](const quorate::VoteResult& result) {
-            std::cout << question << ": " << to_string(result.outcome) << '\n';
-            if (!result.yes() || result.poll != asked_) return;
-            // It acts, and then says so. The breaker refuses a smaller token than its last.
-            const quorate::GroupStatus now = group.status();
-            std::cout << "switching, token " << now.epoch << '.' << now.term << '\n';
+        // The lease holder switches, and announces it. The breaker rejects a former leader's token.
+        const auto operate = [this, &group, question](const auto&) {
+            const auto token = group.fencing_token();
+            if (!token || agreed_.erase(&group) == 0) return;
+            std::cout << "switching, token " << token->epoch << '.' << token->term << '\n';
             group.send_ordered(question);
+        };
+        group.on_lease(operate);  // a new leader's lease may begin after the vote
+        group.on_vote_result([this, &group, question, operate](const quorate::VoteResult& result) {
+            std::cout << question << ": " << to_string(result.outcome) << '\n';
+            if (result.yes()) agreed_.insert(&group);
+            operate(result);
         });
-        group.on_message([this, name, question](const quorate::Message& message) {
+        group.on_message([this, &group, name, question](const quorate::Message& message) {
             if (!message.ordered || message.data.view() != question) return;
+            agreed_.erase(&group);
             if (name != "leaders") return leave(name);
             if (get(side_) != nullptr) get(side_)->send_ordered_as_leader(question);
         });
-        group.on_left([this, name](const quorate::Left&) {
+        group.on_left([this, &group, name](const quorate::Left&) {
+            agreed_.erase(&group);
             if (name == side_) leave("leaders");
             if (name != "leaders") join(name == "all" ? side_ : "all");
             if (auto* side = get(side_); side && side->leader() == side->id()) join("leaders");
@@ -93,7 +99,7 @@ private:
     quorate::Coordinator& coordinator_;
     const std::string side_;
     bool holding_ = false;
-    quorate::PollId asked_;
+    std::set<const quorate::Group*> agreed_;  ///< voted yes, and the breaker has not switched yet
 };
 
 }  // namespace

@@ -28,9 +28,9 @@ volatile std::sig_atomic_t hanging = 0;
 /// Stands for a device. A real one refuses a smaller token than it has seen.
 struct Output {
     std::string last;
-    void drive(const std::string& set_point, std::uint64_t epoch, std::uint64_t term) {
+    void drive(const std::string& set_point, quorate::FencingToken token) {
         const std::string now =
-            set_point + ", token " + std::to_string(epoch) + '.' + std::to_string(term);
+            set_point + ", token " + std::to_string(token.epoch) + '.' + std::to_string(token.term);
         if (now != last) std::cout << "driving at " << now << '\n';
         last = now;
     }
@@ -70,10 +70,10 @@ int main(int argc, char** argv) {
         while (hanging != 0 && stopping == 0) std::this_thread::sleep_for(10ms);
 
         // Before each act: the event may be old by now. The lease first, then the set point.
-        const quorate::GroupStatus now = plant.status();
-        if (!controls || !now.lease) continue;
+        const auto token = plant.fencing_token();
+        if (!controls || !token) continue;
         const quorate::Node set_point = plant.registry().find("/setpoint");
-        output.drive(set_point ? std::string(set_point.data()) : "0", now.epoch, now.term);
+        output.drive(set_point ? std::string(set_point.data()) : "0", *token);
         if (cycle % 100 == 0) quorate::update(plant.registry(), "/setpoint", raised);
     }
 }

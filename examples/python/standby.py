@@ -30,8 +30,8 @@ class Output:
 
     last = ""
 
-    def drive(self, set_point: int, epoch: int, term: int) -> None:
-        now = f"{set_point}, token {epoch}.{term}"
+    def drive(self, set_point: int, token: quorate.FencingToken) -> None:
+        now = f"{set_point}, token {token.epoch}.{token.term}"
         if now != self.last:
             say(f"driving at {now}")
         self.last = now
@@ -46,11 +46,11 @@ def control(me: quorate.Coordinator, plant: quorate.Group) -> None:
             me.dispatch(left)
 
         # Before each act: the event may be old by now. The lease first, then the set point.
-        now = plant.status()
-        if not now.lease:
+        token = plant.fencing_token()
+        if token is None:
             continue
         set_point = plant.registry().find("/setpoint")
-        output.drive(int(set_point.data()) if set_point else 0, now.epoch, now.term)
+        output.drive(int(set_point.data()) if set_point else 0, token)
         if cycle % 100 == 0:
             quorate.add(plant.registry(), "/setpoint", 1)
 
