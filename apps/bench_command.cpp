@@ -58,6 +58,7 @@ void print_json(const bench::Figure& figure) {
     };
     add("p50_us", figure.p50_us);
     add("p99_us", figure.p99_us);
+    add("p999_us", figure.p999_us);
     add("max_us", figure.max_us);
     add("per_second", figure.per_second);
     add("resident_kib", figure.resident_kib);
@@ -82,9 +83,11 @@ void print_row(const bench::Figure& figure) {
             row << "  " << label << ' ' << std::setw(11) << std::setprecision(digits) << *value;
         }
     };
-    add("p50 us", figure.p50_us, 1);
-    add("p99 us", figure.p99_us, 1);
-    add("max us", figure.max_us, 1);
+    const int time_digits = figure.p999_us ? 3 : 1;  // single calls take nanoseconds
+    add("p50 us", figure.p50_us, time_digits);
+    add("p99 us", figure.p99_us, time_digits);
+    add("p99.9 us", figure.p999_us, time_digits);
+    add("max us", figure.max_us, time_digits);
     add("per second", figure.per_second, 0);
     add("KiB", figure.resident_kib, 0);
     add("evicted", figure.evicted, 0);
@@ -93,7 +96,7 @@ void print_row(const bench::Figure& figure) {
     add("allocations an entry", figure.allocations_per_entry, 3);
     add("and of its payload", figure.payload_allocations_per_entry, 3);
     row << '\n';
-    add("p50 us", figure.baseline_p50_us, 1);
+    add("p50 us", figure.baseline_p50_us, time_digits);
     add("per second", figure.baseline_per_second, 0);
     add("KiB", figure.baseline_resident_kib, 0);
     add("allocations an entry", figure.baseline_allocations_per_entry, 3);

@@ -38,6 +38,7 @@ struct Figure {
     std::size_t samples = 0;
     std::optional<double> p50_us = {};
     std::optional<double> p99_us = {};
+    std::optional<double> p999_us = {};
     std::optional<double> max_us = {};
     std::optional<double> per_second = {};
     std::optional<double> resident_kib = {};

@@ -13,6 +13,7 @@ void measure_ordered_durable(const Profile& profile, const Report& report);
 void measure_with_keys(const Profile& profile, const Report& report);
 void measure_python(const Profile& profile, const Report& report);
 void measure_poll_round(const Profile& profile, const Report& report);
+void measure_control_loop(const Profile& profile, const Report& report);
 void measure_failover_kill(const Profile& profile, const Report& report);
 void measure_failover_hang(const Profile& profile, const Report& report);
 void measure_standby(const Profile& profile, const Report& report);

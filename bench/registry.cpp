@@ -39,6 +39,8 @@ const Measurement all_measurements[] = {
     {"python", "components in Python beside those in C++: messages, commits, events, an idle loop",
      measure_python},
     {"poll-round", "from a vote's request to its result at all of 5 members", measure_poll_round},
+    {"control-loop", "the time of each call in a 1 kHz loop: queries, requests, dispatch(0)",
+     measure_control_loop},
     {"action-lateness", "how late 3 members act at an agreed moment, 1000 times",
      measure_action_lateness},
     {"action-spread", "how far apart 5 members act whose clocks are hours apart, 1000 times",

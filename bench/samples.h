@@ -14,6 +14,7 @@ class Samples {
 public:
     void add(std::int64_t nanoseconds) { all_.push_back(nanoseconds); }
     void add(const Samples& others);
+    void reserve(std::size_t count) { all_.reserve(count); }
     /// As written by text().
     static Samples parse(std::string_view text);
     std::string text() const;

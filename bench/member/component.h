@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "bench/member/control_loop.h"
 #include "bench/samples.h"
 #include "bench/worker_lines.h"
 #include "quorate/quorate.h"
@@ -47,6 +48,7 @@ public:
     void be_present();
     void polls(std::uint64_t count);
     void tell_results();
+    void cycles(std::uint64_t count) { run_control_loop(coordinator_, group_, count); }
     void actions(std::uint64_t count, std::int64_t first_ns, std::int64_t between_ns);
     void tell_acts(std::uint64_t count);
     /// The first so long from now, by the clock that actions are timed by.

@@ -53,6 +53,8 @@ void carry_out(const Words& command, Component& component, WorkerLines& lines) {
         component.be_present();
     } else if (word == "polls") {
         component.polls(number(1));
+    } else if (word == "cycles") {
+        component.cycles(number(1));
     } else if (word == "actions") {
         component.actions(number(1), number_at(command, 2), number_at(command, 3));
     } else if (word == "acts") {

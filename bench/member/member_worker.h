@@ -14,6 +14,7 @@
 //                                   at none   if leadership was lost; streamed   at the end
 //   polls COUNT                     begun NS…        when each was asked for, one by one
 //   results                         results NS…      when those since the last asking ended here
+//   cycles COUNT                    see control_loop.h
 //
 // Unasked: elected TERM NS at each leader_elected; of a leader itself, committed TERM NS for the
 // first ordered message of its term, and lease TERM NS for its first am_leader(); restored INDEX of

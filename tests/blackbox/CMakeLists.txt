@@ -21,3 +21,6 @@ add_dependencies(reference quorate_cli)
 
 quorate_test(every_kill SOURCES every_kill.cpp LINK test_process own_network LABELS kills.slow)
 add_dependencies(every_kill quorate_cli)
+
+quorate_test(bench_control_loop SOURCES bench_control_loop.cpp LINK test_process own_network LABELS blackbox.slow)
+add_dependencies(bench_control_loop quorate_cli)

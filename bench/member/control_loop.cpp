@@ -1,0 +1,178 @@
+#include "bench/member/control_loop.h"
+
+#include <sched.h>
+#include <sys/mman.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <thread>
+#include <utility>
+
+#include "bench/member/ensemble.h"
+#include "bench/samples.h"
+#include "bench/stopwatch.h"
+#include "bench/worker_lines.h"
+
+namespace quorate::bench {
+
+namespace {
+
+/// Returns the position of `call` in loop_calls. An unknown name does not compile.
+consteval std::size_t slot(std::string_view call) {
+    std::size_t index = 0;
+    while (loop_calls.at(index) != call) ++index;
+    return index;
+}
+
+/// Locks memory and switches this thread to SCHED_FIFO. Returns false, with neither, if refused.
+bool enter_real_time() {
+    const sched_param priority{.sched_priority = fifo_priority};
+    if (mlockall(MCL_CURRENT | MCL_FUTURE) == 0 &&
+        sched_setscheduler(0, SCHED_FIFO, &priority) == 0) {
+        return true;
+    }
+    munlockall();
+    std::fputs(
+        "quorate bench: measuring without SCHED_FIFO and locked memory, so the figures "
+        "include preemption: run as root, or grant CAP_SYS_NICE and CAP_IPC_LOCK\n",
+        stderr);
+    return false;
+}
+
+class TimedLoop {
+public:
+    TimedLoop(Coordinator& coordinator, Group& group, std::uint64_t cycles)
+        : coordinator_(coordinator), group_(group) {
+        for (Samples& samples : samples_) samples.reserve(cycles);
+        for (const MemberInfo& member : group.members()) {
+            if (member.id != group.id()) follower_ = member.id;
+        }
+        group.on_message({});
+        group.on_message_to_leader({});
+        group.on_vote_result({});
+        group.on_question([this](const Question& asked) { question_ = asked.question; });
+        group.on_vote_request([this](const VoteRequest& request) { poll_ = request.poll; });
+        group.subscribe("");
+    }
+    ~TimedLoop() {
+        group_.on_question({});
+        group_.on_vote_request({});
+    }
+
+    /// A cycle makes only one request, so that each kind pays for waking the worker. The order of
+    /// the queries rotates, so that each is as often the first after the sleep, with cold caches.
+    void cycle(std::uint64_t number, bool recorded) {
+        constexpr std::size_t queries = slot("ask");
+        constexpr std::size_t requests = slot("dispatch") - queries;
+        recorded_ = recorded;
+        for (std::size_t i = 0; i < queries; ++i) query((number + i) % queries);
+        timed(slot("dispatch"), [&] { return coordinator_.dispatch(); });
+        request(queries + number % requests);
+    }
+
+    void print() const {
+        for (std::size_t call = 0; call < loop_calls.size(); ++call) {
+            WorkerLines::say(std::string(loop_calls[call]) + ' ' + samples_[call].text());
+        }
+    }
+
+private:
+    template <class Call>
+    void timed(std::size_t call, Call function) {
+        const std::int64_t begin = monotonic_ns();
+        [[maybe_unused]] const auto result = function();
+        const std::int64_t end = monotonic_ns();
+        if (recorded_) samples_[call].add(end - begin);
+        if constexpr (std::is_same_v<decltype(function()), Request>) {
+            if (!result) throw Failed("a request was refused: " + result.error().message);
+        }
+    }
+
+    void query(std::size_t call) {
+        switch (call) {
+            case slot("empty"):
+                return timed(call, [] { return 0; });
+            case slot("fencing_token"):
+                return timed(call, [&] { return group_.fencing_token(); });
+            case slot("am_leader"):
+                return timed(call, [&] { return group_.am_leader(); });
+            case slot("leader"):
+                return timed(call, [&] { return group_.leader(); });
+            case slot("size"):
+                return timed(call, [&] { return group_.size(); });
+            case slot("has_quorum"):
+                return timed(call, [&] { return group_.has_quorum(); });
+            case slot("id"):
+                return timed(call, [&] { return group_.id(); });
+            case slot("action_time"):
+                return timed(call, [&] { return group_.action_time(); });
+        }
+    }
+
+    void request(std::size_t call) {
+        constexpr std::string_view topic = "raise the set point by one step";
+        const auto ignore = [](const auto&) {};
+        switch (call) {
+            case slot("ask"):
+                return timed(call, [&] {
+                    return group_.ask(own_id_, bytes_, std::chrono::seconds(1), ignore);
+                });
+            case slot("request_vote"):
+                // The followers fail on any outcome but yes, so the timeout is generous.
+                return timed(call, [&] {
+                    return group_.request_vote(topic, {.timeout = std::chrono::seconds(10)}, {},
+                                               ignore);
+                });
+            case slot("send"):
+                return timed(call, [&] { return group_.send(bytes_, ignore); });
+            case slot("send_ordered"):
+                return timed(call, [&] { return group_.send_ordered(bytes_, ignore); });
+            case slot("send_ordered_as_leader"):
+                return timed(call, [&] { return group_.send_ordered_as_leader(bytes_, ignore); });
+            case slot("send_to_leader"):
+                return timed(call, [&] { return group_.send_to_leader(bytes_, ignore); });
+            case slot("send_to_member"):
+                return timed(call,
+                             [&] { return group_.send_to_member(follower_, bytes_, ignore); });
+            case slot("publish"):
+                return timed(call, [&] { return group_.publish(topic, bytes_, ignore); });
+            case slot("answer"):
+                if (!question_) return;  // the worker is late
+                return timed(call, [&] {
+                    return group_.answer(std::exchange(question_, {}), bytes_, ignore);
+                });
+            case slot("send_vote"):
+                if (!poll_) return;
+                return timed(
+                    call, [&] { return group_.send_vote(std::exchange(poll_, {}), true, ignore); });
+        }
+    }
+
+    Coordinator& coordinator_;
+    Group& group_;
+    const MemberId own_id_ = group_.id();
+    MemberId follower_;
+    QuestionId question_;  ///< received and not yet answered
+    PollId poll_;          ///< open, without this member's vote
+    const std::array<std::byte, 256> bytes_{};
+    bool recorded_ = false;
+    std::array<Samples, loop_calls.size()> samples_;
+};
+
+}  // namespace
+
+void run_control_loop(Coordinator& coordinator, Group& group, std::uint64_t cycles) {
+    using Clock = std::chrono::steady_clock;
+    constexpr std::uint64_t warm_up = 1000;
+    TimedLoop loop(coordinator, group, cycles);
+    WorkerLines::say(enter_real_time() ? "scheduling fifo" : "scheduling other");
+    auto next = Clock::now();
+    for (std::uint64_t number = 0; number < warm_up + cycles; ++number) {
+        loop.cycle(number, number >= warm_up);
+        next = std::max(next + std::chrono::milliseconds(1), Clock::now());
+        std::this_thread::sleep_until(next);
+    }
+    loop.print();
+}
+
+}  // namespace quorate::bench
