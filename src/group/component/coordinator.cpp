@@ -125,7 +125,7 @@ JoinResult Coordinator::Impl::find_or_make(const std::string& name) {
     if (Group* group = find(name)) return *group;
     if (!fork_) fork_.emplace();
     std::unique_ptr<Group> fresh(new Group(std::make_unique<Group::Impl>(name)));
-    if (!watch_.add(fresh->descriptor())) return io::no_descriptors(name);
+    if (!watch_.add(fresh->impl_->events_wait())) return io::no_descriptors(name);
     groups_.push_back(std::move(fresh));
     return *groups_.back();
 }
@@ -179,8 +179,7 @@ std::size_t Coordinator::Impl::dispatch(Duration timeout, std::size_t max_events
     const base::Nanos deadline = timeout >= base::never - now ? base::never : now + timeout;
     while (handled == 0 && !pulled_events_wait()) {
         for (const auto& group : groups_) group->impl_->show_life(true);
-        pollfd ready{watch_.get(), POLLIN, 0};
-        const group::Woken woken = group::wait_until({&ready, 1}, deadline);
+        const group::Woken woken = watch_.wait(deadline);
         handled = dispatch_all(max_events);
         if (woken != group::Woken::ready) break;
     }

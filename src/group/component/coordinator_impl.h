@@ -46,7 +46,7 @@ private:
     std::vector<std::unique_ptr<Group>> groups_;  ///< only grows: references stay valid
     std::size_t first_group_ = 0;                 ///< where the next bounded dispatch begins
     std::map<const Group*, std::unique_ptr<group::Served>> served_;
-    group::DescriptorSet watch_;
+    group::WakeSet watch_;
     std::atomic<bool> dispatching_{false};
 };
 

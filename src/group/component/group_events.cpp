@@ -252,8 +252,7 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
             take_completion(*request, {});
             return left_before_done();
         }
-        pollfd more{events_wait_.get(), POLLIN, 0};
-        const group::Woken woken = group::wait_until({&more, 1}, deadline);
+        const group::Woken woken = events_wait_.wait(deadline);
         if (woken == group::Woken::timeout) {
             return Error{ErrorCode::unknown_outcome,
                          "no outcome within the timeout: it comes as an event later"};

@@ -138,6 +138,7 @@ public:
     std::optional<Event> next_event();
     /// -1: the machine had none to give; then it can't be joined.
     int descriptor() const { return events_wait_.get(); }
+    group::WakeFlag& events_wait() { return events_wait_; }
 
 private:
     // group_requests.cpp, with mutex_ held

@@ -5,6 +5,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <functional>
+#include <mutex>
 #include <utility>
 
 #include "group/thread/system_clock.h"
@@ -16,15 +19,74 @@ namespace {
 int open_inheritable_epoll() {
     return Descriptor([] { return epoll_create1(EPOLL_CLOEXEC); }).release();
 }
+
+Woken wait_until_readable(int fd, base::Nanos deadline) {
+    pollfd readable{fd, POLLIN, 0};
+    return wait_until({&readable, 1}, deadline);
+}
 }  // namespace
 
-DescriptorSet::DescriptorSet() : epoll_(open_inheritable_epoll()) {}
+Sleeper::Sleeper() {
+    sem_init(&semaphore_, 0, 0);
+}
 
-DescriptorSet::~DescriptorSet() {
+Sleeper::~Sleeper() {
+    sem_destroy(&semaphore_);
+}
+
+void Sleeper::wake() {
+    if (asleep_ && asleep_.exchange(false)) sem_post(&semaphore_);
+}
+
+// Always a timed wait: SA_RESTART would restart an untimed one, and a signal must end the wait. The
+// limit of a day keeps the deadline within a 32-bit time_t.
+Woken Sleeper::sleep(base::Nanos deadline) {
+    const base::Nanos end = std::min(deadline, read_monotonic() + std::chrono::hours(24));
+    const timespec until = io::to_timespec(std::max(end, base::Nanos::zero()));
+    if (sem_clockwait(&semaphore_, CLOCK_MONOTONIC, &until) == 0) return Woken::ready;
+    if (errno != ETIMEDOUT) return Woken::interrupted;
+    return end == deadline ? Woken::timeout : Woken::ready;
+}
+
+WakeFlag::WakeFlag() : event_([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); }) {}
+
+// Every change of state_ is a read-modify-write. So the thread that lowers the flag sees what was
+// stored before it was raised, or finds it raised again. The thread that sets the second of the two
+// bits writes to the descriptor.
+void WakeFlag::raise() {
+    const unsigned before = state_.fetch_or(raised);
+    if ((before & raised) != 0) return;
+    if (before == polled) eventfd_write(event_.get(), 1);
+    sleeper_.wake();
+    if (set_sleeper_) set_sleeper_->wake();
+}
+
+int WakeFlag::get() const {
+    if (!is_polled() && state_.fetch_or(polled) == raised) eventfd_write(event_.get(), 1);
+    return event_.get();
+}
+
+void WakeFlag::lower() {
+    unsigned state = state_.load(std::memory_order_relaxed);
+    if ((state & raised) == 0) return;
+    if (state == raised && state_.compare_exchange_strong(state, 0)) return;
+    eventfd_t count = 0;
+    // If the read fails, another thread is about to write, and the flag must stay raised.
+    if (eventfd_read(event_.get(), &count) == 0) state_.fetch_and(~raised);
+}
+
+Woken WakeFlag::wait(base::Nanos deadline) {
+    if (is_polled()) return wait_until_readable(event_.get(), deadline);
+    return sleeper_.wait(deadline, [this] { return is_raised(); });
+}
+
+WakeSet::WakeSet() : epoll_(open_inheritable_epoll()) {}
+
+WakeSet::~WakeSet() {
     if (!used_ && epoll_ >= 0) close(epoll_);
 }
 
-bool DescriptorSet::add(int fd) {
+bool WakeSet::watch(int fd) {
     if (epoll_ < 0) epoll_ = open_inheritable_epoll();
     if (epoll_ < 0) return false;
     if (!std::exchange(used_, true)) owner_ = Descriptor(epoll_);
@@ -34,20 +96,38 @@ bool DescriptorSet::add(int fd) {
     return epoll_ctl(owner_.get(), EPOLL_CTL_ADD, fd, &event) == 0;
 }
 
-WakeFlag::WakeFlag() : event_([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); }) {}
-
-// Each step reads and writes raised_ at once: so whoever lowers the flag sees what was there before
-// it was raised, or finds it raised again.
-void WakeFlag::raise() {
-    if (!raised_.exchange(true, std::memory_order_acq_rel)) eventfd_write(event_.get(), 1);
+bool WakeSet::add(WakeFlag& flag) {
+    if (!watch(flag.event_.get())) return false;
+    flag.set_sleeper_ = sleeper_;
+    const std::lock_guard lock(mutex_);
+    flags_.push_back(&flag);
+    if (polled_) flag.get();
+    return true;
 }
 
-void WakeFlag::lower() {
-    if (!raised_.load(std::memory_order_relaxed)) return;
-    eventfd_t count = 0;
-    // Raised, and not yet to be seen: whoever raises it is about to write.
-    if (eventfd_read(event_.get(), &count) != 0) return;
-    raised_.exchange(false, std::memory_order_acq_rel);
+bool WakeSet::add(int fd) {
+    if (!watch(fd)) return false;
+    has_descriptors_ = true;
+    return true;
+}
+
+int WakeSet::get() const {
+    if (!polled_) {
+        const std::lock_guard lock(mutex_);
+        for (const WakeFlag* flag : flags_) flag->get();
+        polled_ = true;
+    }
+    return epoll_;
+}
+
+Woken WakeSet::wait(base::Nanos deadline) {
+    const auto any_flag = [this](auto is) {
+        return std::any_of(flags_.begin(), flags_.end(), std::mem_fn(is));
+    };
+    if (has_descriptors_ || any_flag(&WakeFlag::is_polled)) {
+        return wait_until_readable(get(), deadline);
+    }
+    return sleeper_->wait(deadline, [&] { return any_flag(&WakeFlag::is_raised); });
 }
 
 Woken wait_until(std::span<pollfd> fds, base::Nanos deadline) {
