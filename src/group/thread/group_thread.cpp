@@ -115,7 +115,8 @@ public:
     std::uint64_t run() {
         try {
             base::GradualRelease freed;
-            while (!loop_->finished() && read_monotonic() < leave_by_) {
+            while (!loop_->finished() &&
+                   (leave_by_ == base::never || read_monotonic() < leave_by_)) {
                 turn(freed.pending_bytes() > 0);
                 freed.release_some(released_a_turn);
             }

@@ -34,18 +34,18 @@ base::Nanos read(clockid_t clock) {
     return std::chrono::seconds(time.tv_sec) + base::Nanos(time.tv_nsec);
 }
 
-/// What CLOCK_BOOTTIME is ahead of CLOCK_MONOTONIC. The three readings of the clocks are not of one
+/// What CLOCK_BOOTTIME is ahead of CLOCK_MONOTONIC. The readings of the clocks are not of one
 /// moment, so the answer is never less than the truth, and changes only when the machine has slept.
-base::Nanos read_slept() {
+/// Sets `monotonic` to its last reading of CLOCK_MONOTONIC.
+base::Nanos read_slept(base::Nanos& monotonic) {
     // In a time namespace CLOCK_BOOTTIME may even be behind.
     static std::atomic<base::Nanos::rep> known{base::long_ago.count()};
     static_assert(decltype(known)::is_always_lock_free);
-    const base::Nanos before = read(CLOCK_MONOTONIC);
     const base::Nanos boottime = read(CLOCK_BOOTTIME);
-    const base::Nanos at_least = boottime - read(CLOCK_MONOTONIC);
-    const base::Nanos::rep at_most = (boottime - before).count();
+    monotonic = read(CLOCK_MONOTONIC);
     base::Nanos::rep slept = known.load();
-    if (at_least.count() <= slept) return base::Nanos(slept);
+    if ((boottime - monotonic).count() <= slept) return base::Nanos(slept);
+    const base::Nanos::rep at_most = (read(CLOCK_BOOTTIME) - monotonic).count();
     while (slept < at_most && !known.compare_exchange_weak(slept, at_most)) {
     }
     return base::Nanos(std::max(slept, at_most));
@@ -96,7 +96,8 @@ base::Nanos read_raw() {
 base::Nanos read_elapsed() {
     // Should the machine sleep between the two, its sleep counts.
     const base::Nanos raw = read_raw();
-    return raw + read_slept();
+    base::Nanos monotonic{};
+    return raw + read_slept(monotonic);
 }
 
 base::Nanos read_action_clock(ActionClock clock) {
@@ -126,8 +127,9 @@ base::Moment SystemClock::now() {
     // One reading for both, so that what they differ by changes only when the machine has slept.
     // CLOCK_MONOTONIC last: when the thread is held up in between, timeouts come due earlier.
     const base::Nanos raw = read_raw();
-    const base::Nanos elapsed = raw + read_slept();
-    return {.monotonic = read_monotonic(), .elapsed = elapsed, .raw = raw};
+    base::Nanos monotonic{};
+    const base::Nanos elapsed = raw + read_slept(monotonic);
+    return {.monotonic = monotonic, .elapsed = elapsed, .raw = raw};
 }
 
 base::Nanos SystemClock::realtime() {
