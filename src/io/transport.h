@@ -90,6 +90,8 @@ public:
     }
     /// So much waits on the link that a sign of life would come late behind it.
     virtual bool is_held_up(const std::string& /*endpoint*/) const { return false; }
+    /// Writes short queues now. Without this call, frames may wait for the end of the iteration.
+    virtual void flush() {}
     /// Drops the link to `endpoint`; what waits on it is still sent if that takes less than a
     /// second.
     virtual void close(const std::string& endpoint) = 0;
