@@ -65,6 +65,7 @@ bool IncomingStream::read(std::span<char> scratch, Allowance& allowance,
         if (got == 0) return false;
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) return errno == EAGAIN || errno == EWOULDBLOCK;
+        acks_.note_read(socket_.get());
         const auto bytes = static_cast<std::size_t>(got);
         allowance.bytes -= std::min(allowance.bytes, bytes);
         if (straight) {

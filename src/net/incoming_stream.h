@@ -15,6 +15,7 @@
 #include "base/time.h"
 #include "io/transport.h"
 #include "net/address.h"
+#include "net/delayed_acks.h"
 #include "net/zmtp.h"
 
 namespace quorate::net {
@@ -87,6 +88,7 @@ private:
     zmtp::Opening opening_;
     zmtp::Opening::State state_ = zmtp::Opening::State::incomplete;
     bool greeted_;
+    DelayedAcks acks_;
     std::string header_;  ///< what is there of the next frame's
     Frame frame_;         ///< being read, if it has bytes
     bool in_frame_ = false;

@@ -38,6 +38,8 @@ public:
     /// Hears a connection that this side has dialled and offered. Not between add_to() and
     /// collect().
     void listen_to(Fd socket, base::Nanos now) { add(std::move(socket), now, true); }
+    /// Returns the id of the connection that was added last; 0 before the first.
+    io::ConnectionId newest() const { return last_id_; }
     /// What others have offered.
     std::vector<WayBack> take_offers() { return std::exchange(offers_, {}); }
 

@@ -83,6 +83,13 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
     return push(*link.ahead, std::move(frame)) || comes_late;
 }
 
+void StreamLinks::flush() {
+    for (auto& [endpoint, link] : links_) {
+        const std::size_t bytes = link.stream.waiting_bytes();
+        if (bytes > 0 && bytes <= short_wait_bytes) link.stream.write(share_of_each());
+    }
+}
+
 /// A second one to whom an open link leads.
 StreamLinks::Link StreamLinks::beside(const Link& link) {
     Link second;

@@ -1,6 +1,6 @@
 // Outgoing links: one connection for each endpoint, dialled by the first frame, and again whenever
 // frames wait and it is gone; and one more for signs of life, where they would wait for long. What
-// is sent in a turn is written at its end, together.
+// is sent in a turn is written at its end, together, or by flush().
 //
 // An endpoint by name may stand for several addresses. They are dialled one after the other until
 // one answers, and again when a connection is lost.
@@ -43,6 +43,9 @@ public:
     /// opened when it is first needed: a short frame doesn't wait for a long one then.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
     bool is_held_up(const std::string& endpoint) const;
+    /// Writes the queues of up to 64 KiB. Longer ones wait for add_to(), which bounds the bytes
+    /// written in one iteration.
+    void flush();
     /// Drops the link; what waits is still sent if that takes less than a second.
     void close(const std::string& endpoint);
     void close_others(const std::function<bool(const std::string&)>& keeps);

@@ -3,12 +3,13 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "io/monotonic_clock.h"
 #include "io/spare.h"
-#include "io/timespec.h"
 #include "net/address_watch.h"
 #include "net/curve.h"
+#include "net/poller.h"
 #include "net/prober.h"
 #include "net/resolver.h"
 #include "net/stream_inbox.h"
@@ -23,8 +24,6 @@ constexpr std::size_t max_datagrams_per_turn = 64;
 /// What a transport opens at once, and its first links and connections. Without any to spare it
 /// would be a member in name alone.
 constexpr std::size_t first_descriptors = 32;
-/// The longest single sleep; a later deadline is waited for in several.
-constexpr base::Nanos longest_sleep = std::chrono::hours(1);
 
 /// Returns nullopt unless `endpoint` has, in digits, an address of this host other than the
 /// loopback.
@@ -65,7 +64,7 @@ public:
     std::string advertised_;
     std::shared_ptr<OwnEndpoint> own_;  ///< null: advertised_ stays as it is
     std::shared_ptr<AddressWatch> address_watch_;
-    base::Nanos slept_{};
+    Poller poller_;
 
 private:
     /// Places in fds_; behind them come the sockets of others, then probes, links and what comes
@@ -73,10 +72,10 @@ private:
     enum Place : std::size_t { names, datagrams, first_other };
     void gather(std::span<const int> others, base::Nanos now);
     void follow_address();
-    int sleep(base::Nanos duration);
     bool found(Place place) const { return place < fds_.size() && fds_[place].revents != 0; }
 
     std::vector<pollfd> fds_;
+    io::ConnectionId newest_polled_ = 0;
 };
 
 void TcpTransport::Impl::gather(std::span<const int> others, base::Nanos now) {
@@ -88,17 +87,9 @@ void TcpTransport::Impl::gather(std::span<const int> others, base::Nanos now) {
     links_.add_to(fds_, now);
     for (Fd& socket : links_.take_offered()) inbox_.listen_to(std::move(socket), now);
     inbox_.add_to(fds_, now);
-}
-
-/// How many descriptors are ready. ppoll, because poll knows whole milliseconds only.
-int TcpTransport::Impl::sleep(base::Nanos duration) {
-    const timespec limit = io::to_timespec(std::clamp(duration, base::Nanos(0), longest_sleep));
-    const base::Nanos begun = io::read_monotonic();
-    const int ready = ppoll(fds_.data(), fds_.size(), &limit, nullptr);
-    slept_ += io::read_monotonic() - begun;
-    if (ready >= 0) return ready;
-    for (pollfd& fd : fds_) fd.revents = 0;  // EINTR
-    return 0;
+    // A new incoming connection may have the number of a closed one. Links and probes begin with
+    // POLLOUT, and the other descriptors last as long as the transport.
+    if (std::exchange(newest_polled_, inbox_.newest()) != inbox_.newest()) poller_.reset();
 }
 
 bool TcpTransport::Impl::wait(base::Nanos timeout, std::span<const int> others) {
@@ -108,7 +99,7 @@ bool TcpTransport::Impl::wait(base::Nanos timeout, std::span<const int> others) 
         gather(others, now);
         const bool at_once = links_.has_news() || inbox_.has_more();
         const base::Nanos wake = std::min({end, prober_.next_deadline(), links_.next_deadline()});
-        const auto ready = static_cast<std::size_t>(sleep(at_once ? base::Nanos(0) : wake - now));
+        const std::size_t ready = poller_.wait(fds_, at_once ? base::Nanos(0) : wake - now);
         now = io::read_monotonic();
         const std::size_t done = links_.go_on(fds_, now);
         if (ready > done || at_once || links_.has_news() || now >= prober_.next_deadline())
@@ -204,6 +195,10 @@ bool TcpTransport::is_held_up(const std::string& endpoint) const {
     return impl_->links_.is_held_up(endpoint);
 }
 
+void TcpTransport::flush() {
+    impl_->links_.flush();
+}
+
 void TcpTransport::close(const std::string& endpoint) {
     impl_->links_.close(endpoint);
 }
@@ -254,7 +249,7 @@ bool TcpTransport::wait(base::Nanos timeout, std::span<const int> others) {
 }
 
 base::Nanos TcpTransport::slept() const {
-    return impl_->slept_;
+    return impl_->poller_.slept();
 }
 
 void TcpTransport::set_redial_after(base::Nanos time) {

@@ -66,6 +66,7 @@ public:
     bool send(const std::string& endpoint, io::OutgoingFrame frame) override;
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame) override;
     bool is_held_up(const std::string& endpoint) const override;
+    void flush() override;
     void close(const std::string& endpoint) override;
     void close_others(const std::function<bool(const std::string&)>& keeps) override;
     void probe(const std::string& endpoint) override;
@@ -87,7 +88,7 @@ public:
     /// Sleeps until there is something to collect, one of `others` (descriptors) may be read, or
     /// `timeout` has passed (nanosecond precision, as far as the kernel has it; zero or less: only
     /// looks; base::never: no deadline). False: the timeout passed. May return true with nothing to
-    /// read.
+    /// read. A number that stays in `others` must not be closed and reused between two calls.
     bool wait(base::Nanos timeout, std::span<const int> others = {});
     /// In all wait()s so far. The rest of their time went into what was sent.
     base::Nanos slept() const;

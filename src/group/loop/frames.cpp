@@ -1,5 +1,7 @@
 // What comes from the network: checked here once, counted if it isn't ours, and handed to the part
 // that it concerns (rule 12). And what Raft says to the other replicas.
+#include <algorithm>
+
 #include "group/loop/loop_impl.h"
 
 namespace quorate::group {
@@ -8,6 +10,13 @@ namespace {
 
 /// Before it, a connection that was cut is not given up (net/cut.h).
 constexpr Nanos silence_of_a_cut = std::chrono::milliseconds(1500);
+
+/// Returns true for entries and their acknowledgements.
+bool is_awaited_by_commit(const raft::Outgoing& outgoing) {
+    const auto* append = std::get_if<raft::Append>(&outgoing.message);
+    if (append != nullptr) return !append->entries.empty();
+    return std::holds_alternative<raft::AppendReply>(outgoing.message);
+}
 
 }  // namespace
 
@@ -302,6 +311,8 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         }
         post_.send_bytes(endpoint, shared->append_for(outgoing.to, append->successor_rank, tick));
     }
+    // The other members work on these while this one applies entries and wakes its component.
+    if (std::any_of(messages.begin(), messages.end(), is_awaited_by_commit)) transport_.flush();
 }
 
 }  // namespace quorate::group

@@ -1,0 +1,45 @@
+// Halves the TCP acknowledgements that a busy incoming connection sends.
+//
+// A connection carries frames in one direction, so no data can carry an ACK, and Linux sends one
+// from every recv(). That costs as much as sending a frame, before the frame is handled. With
+// TCP_QUICKACK off, Linux acknowledges every second segment. It turns the option on again when the
+// delayed-ACK timer expires, so a connection that has become quiet behaves as before.
+//
+// One thread; never blocks.
+#pragma once
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <chrono>
+#include <utility>
+
+#include "base/time.h"
+#include "io/monotonic_clock.h"
+
+namespace quorate::net {
+
+class DelayedAcks {
+public:
+    /// A connection is busy if it is read `busy_reads` times within `busy_within`. Heartbeats alone
+    /// never are: delayed ACKs would inflate the sender's estimate of the round-trip time.
+    static constexpr int busy_reads = 64;
+    static constexpr base::Nanos busy_within = std::chrono::milliseconds(16);
+
+    /// Call it after each successful recv().
+    void note_read(int socket) {
+        if (++reads_ < busy_reads) return;
+        reads_ = 0;
+        const base::Nanos now = io::read_monotonic();
+        if (now >= std::exchange(since_, now) + busy_within) return;
+        const int off = 0;
+        setsockopt(socket, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off);
+    }
+
+private:
+    int reads_ = 0;
+    base::Nanos since_ = base::long_ago;  ///< when reads_ was last 0
+};
+
+}  // namespace quorate::net

@@ -1,0 +1,50 @@
+// ppoll() for a loop that passes nearly the same descriptors every time.
+//
+// ppoll() registers with each descriptor and polls all of them again after the wake-up. While the
+// loop is busy and its list does not change, the Poller keeps the list in an epoll set instead.
+// An idle loop has no epoll set, and neither has a process without a free descriptor.
+//
+// One thread.
+#pragma once
+
+#include <poll.h>
+
+#include <chrono>
+#include <cstddef>
+#include <span>
+#include <vector>
+
+#include "base/time.h"
+#include "io/descriptor.h"
+
+namespace quorate::net {
+
+class Poller {
+public:
+    /// The loop is busy after `busy_waits` consecutive waits that were shorter than `short_wait`.
+    static constexpr int busy_waits = 256;
+    static constexpr base::Nanos short_wait = std::chrono::milliseconds(1);
+
+    /// Waits until a descriptor is ready, for `timeout` at most; it may return earlier. Sets
+    /// `revents`, which must be 0, and returns the number of ready descriptors.
+    std::size_t wait(std::span<pollfd> fds, base::Nanos timeout);
+    /// Must be called if a number in the list may now belong to another socket. That is unnecessary
+    /// for a socket whose first wait is for POLLOUT.
+    void reset();
+
+    /// Returns the time spent in all waits so far.
+    base::Nanos slept() const { return slept_; }
+    bool uses_epoll() const { return static_cast<bool>(epoll_); }
+
+private:
+    void follow(std::span<const pollfd> fds);
+    void open_epoll();
+    int wait_by_epoll(std::span<pollfd> fds, base::Nanos timeout) const;
+
+    std::vector<int> list_;  ///< the descriptors of the last wait
+    int short_waits_ = 0;    ///< consecutive, on that list
+    io::Descriptor epoll_;
+    base::Nanos slept_{};
+};
+
+}  // namespace quorate::net
