@@ -11,10 +11,12 @@ namespace {
 /// Before it, a connection that was cut is not given up (net/cut.h).
 constexpr Nanos silence_of_a_cut = std::chrono::milliseconds(1500);
 
-/// Returns true for entries and their acknowledgements.
-bool is_awaited_by_commit(const raft::Outgoing& outgoing) {
+/// Returns true for an acknowledgement, and for the Append that ends a batch at `last_index`. The
+/// earlier Appends of a batch wait for that one, so that all are written together.
+bool is_awaited_by_commit(const raft::Outgoing& outgoing, raft::Index last_index) {
     const auto* append = std::get_if<raft::Append>(&outgoing.message);
-    if (append != nullptr) return !append->entries.empty();
+    if (append != nullptr)
+        return !append->entries.empty() && append->entries.back().index == last_index;
     return std::holds_alternative<raft::AppendReply>(outgoing.message);
 }
 
@@ -312,7 +314,10 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         post_.send_bytes(endpoint, shared->append_for(outgoing.to, append->successor_rank, tick));
     }
     // The other members work on these while this one applies entries and wakes its component.
-    if (std::any_of(messages.begin(), messages.end(), is_awaited_by_commit)) transport_.flush();
+    const auto is_awaited = [this](const raft::Outgoing& outgoing) {
+        return is_awaited_by_commit(outgoing, group_.raft->log().last_index());
+    };
+    if (std::any_of(messages.begin(), messages.end(), is_awaited)) transport_.flush();
 }
 
 }  // namespace quorate::group
