@@ -8,6 +8,8 @@
 #include <bit>
 #include <new>
 
+#include "base/block_owner.h"
+
 namespace quorate::base {
 
 namespace {
@@ -88,7 +90,7 @@ void* take_from_system(std::size_t bytes) {
 struct GradualRelease::Pending {
     Pending* next = nullptr;
     std::size_t bytes = 0;
-    bool mapped = false;  ///< by mmap, not by operator new
+    bool mapped = false;  ///< by mmap, not by allocate_block()
 };
 
 void* take_large_block(std::size_t bytes) {
@@ -101,7 +103,7 @@ void* take_large_block(std::size_t bytes) {
         }
     }
     if (gradual_release != nullptr) gradual_release->release_some(bytes);
-    return at < large_sizes ? ::operator new(length_on(at)) : take_from_system(bytes);
+    return at < large_sizes ? allocate_block(length_on(at)) : take_from_system(bytes);
 }
 
 std::size_t large_block_length(std::size_t bytes) {
@@ -126,7 +128,7 @@ void give_large_block_back(void* block, std::size_t bytes) noexcept {
     } else if (mapped) {
         munmap(block, bytes);
     } else {
-        ::operator delete(block);
+        free_block(block, length_on(at));
     }
 }
 
@@ -153,7 +155,7 @@ void GradualRelease::release_some(std::size_t bytes) noexcept {
         if (was.mapped) {
             munmap(reinterpret_cast<char*>(block) + kept, released);
         } else {
-            ::operator delete(block);
+            free_block(block, large_block_length(was.bytes));
         }
         pending_bytes_ -= released;
         bytes -= std::min(bytes, released);
@@ -161,7 +163,7 @@ void GradualRelease::release_some(std::size_t bytes) noexcept {
 }
 
 void let_go_of_idle_blocks(Nanos now) {
-    Block* idle = nullptr;
+    std::array<Block*, large_sizes> idle{};
     {
         const Turn turn;
         if (!turn || now < store.looked_at + idle_for) return;
@@ -171,16 +173,17 @@ void let_go_of_idle_blocks(Nanos now) {
             for (std::size_t unneeded = shelf.least; unneeded > 0; --unneeded) {
                 Block* const block = take_from(shelf);
                 store.kept_bytes -= length_on(at);
-                block->next = idle;
-                idle = block;
+                block->next = idle[at];
+                idle[at] = block;
             }
             shelf.least = shelf.length;
         }
     }
-    while (idle != nullptr) {
-        Block* const next = idle->next;
-        ::operator delete(idle);
-        idle = next;
+    for (std::size_t at = 0; at < large_sizes; ++at) {
+        while (Block* const block = idle[at]) {
+            idle[at] = block->next;
+            free_block(block, length_on(at));
+        }
     }
 }
 

@@ -1,10 +1,12 @@
 #include "base/recycling.h"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstdint>
 #include <new>
 
+#include "base/block_owner.h"
 #include "base/large_blocks.h"
 
 namespace quorate::base {
@@ -14,6 +16,9 @@ namespace {
 constexpr unsigned smallest_bits = 6;  ///< 64 bytes
 constexpr std::size_t largest = 2048;
 constexpr std::size_t sizes = 6;
+/// One call of reclaim_returned_blocks() handles this many bytes, or this many blocks.
+constexpr std::size_t reclaimed_bytes = 4 << 20;
+constexpr std::size_t reclaimed_blocks = 1024;
 
 struct Free {
     Free* next = nullptr;
@@ -30,14 +35,19 @@ constinit thread_local std::array<List, sizes> lists = {};
 constinit thread_local bool ended = false;
 constinit thread_local std::size_t kept_bytes = few_kept_bytes;
 
+std::size_t length_of(std::size_t size) {
+    return std::size_t{1} << (size + smallest_bits);
+}
+
 /// Lets them go when the thread ends.
 struct Keeper {
     ~Keeper() {
         ended = true;
-        for (List& list : lists) {
+        for (std::size_t size = 0; size < sizes; ++size) {
+            List& list = lists[size];
             while (list.first != nullptr) {
                 Free* const next = list.first->next;
-                ::operator delete(list.first);
+                free_block(list.first, length_of(size));
                 list.first = next;
             }
         }
@@ -52,19 +62,20 @@ std::size_t size_class(std::size_t bytes) {
     return bits <= smallest_bits ? 0 : bits - smallest_bits;
 }
 
-std::size_t length_of(std::size_t size) {
-    return std::size_t{1} << (size + smallest_bits);
-}
-
 }  // namespace
 
 void* take_block(std::size_t bytes) {
     if (!recycles_blocks) return ::operator new(bytes);
-    if (bytes > largest) return take_large_block(bytes);
+    // Returned blocks are reclaimed before memory grows, so they do not raise its peak.
+    if (bytes > largest) {
+        reclaim_returned_blocks();
+        return take_large_block(bytes);
+    }
     const std::size_t size = size_class(bytes);
     List& list = lists[size];
+    if (list.first == nullptr) reclaim_returned_blocks();
     // At its full length also where this thread keeps none any more: another one may keep it.
-    if (ended || list.first == nullptr) return ::operator new(length_of(size));
+    if (ended || list.first == nullptr) return allocate_block(length_of(size));
     Free* const block = list.first;
     list.first = block->next;
     --list.length;
@@ -73,14 +84,16 @@ void* take_block(std::size_t bytes) {
 
 void give_block_back(void* block, std::size_t bytes) noexcept {
     if (recycles_blocks && bytes > largest) return give_large_block_back(block, bytes);
-    if (!recycles_blocks || ended) {
+    if (!recycles_blocks) {
         ::operator delete(block);
         return;
     }
     const std::size_t size = size_class(bytes);
     List& list = lists[size];
-    if (list.length >= kept_bytes / length_of(size)) {
-        ::operator delete(block);
+    // Workers skip this check, because reading the block's owner may miss the cache.
+    if (kept_bytes != many_kept_bytes && return_to_owner(block, length_of(size))) return;
+    if (ended || list.length >= kept_bytes / length_of(size)) {
+        free_block(block, length_of(size));
         return;
     }
     if (list.first == nullptr) keeper.begin();
@@ -90,6 +103,21 @@ void give_block_back(void* block, std::size_t bytes) noexcept {
 
 void keep_many_blocks() {
     kept_bytes = many_kept_bytes;
+}
+
+bool reclaim_returned_blocks() noexcept {
+    for (std::size_t done = 0; done < reclaimed_bytes;) {
+        ReturnedBlock* const block = pop_returned_block();
+        if (block == nullptr) return false;
+        const std::size_t length = block->length;
+        done += std::max(length, reclaimed_bytes / reclaimed_blocks);
+        if (length > largest) {
+            ::operator delete(block);  // the shared store did not keep it
+        } else {
+            give_block_back(block, length);
+        }
+    }
+    return true;
 }
 
 /// The same where nothing is recycled: so bounds on memory are met in tests as they are in service.

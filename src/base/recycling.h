@@ -4,7 +4,7 @@
 //
 //   auto bytes = std::allocate_shared<char[]>(base::RecyclingAllocator<char>{}, size);
 //
-// Any thread; a block may be given back on another one than it was taken on, and stays there. What
+// Any thread. A worker's block that another thread gives back returns to it (block_owner.h). What
 // a thread keeps is bounded: of each of six sizes 32 KiB, and 512 KiB where it says that much comes
 // and goes on it. Blocks over 2 KiB are shared by all threads (large_blocks.h). Under the address
 // sanitizer nothing is recycled, so that it sees what is used too late.
@@ -42,6 +42,9 @@ void* take_block(std::size_t bytes);
 void give_block_back(void* block, std::size_t bytes) noexcept;
 /// This thread is one on which much comes and goes: a group's.
 void keep_many_blocks();
+/// Reuses or frees a bounded batch of the blocks that other threads have returned to this
+/// BlockOwner. Returns true if more may be waiting.
+bool reclaim_returned_blocks() noexcept;
 /// How long the block is that serves for `bytes`.
 std::size_t block_length(std::size_t bytes);
 /// How many this thread keeps of those that serve for `bytes`.

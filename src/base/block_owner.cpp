@@ -1,0 +1,102 @@
+#include "base/block_owner.h"
+
+#include <atomic>
+#include <cstring>
+#include <new>
+
+namespace quorate::base {
+
+namespace {
+
+/// The stack of blocks returned to one owner. Blocks point to it and may outlive their owner, so it
+/// is never freed: the next owner reuses it.
+struct ReturnStack {
+    std::atomic<ReturnedBlock*> top{nullptr};  ///< &closed while it has no owner
+    ReturnedBlock closed;
+    ReturnStack* next = nullptr;  ///< in all_return_stacks
+};
+
+/// Stored behind each block. glibc rounds a power of two up by one word anyway.
+struct OwnerTag {
+    ReturnStack* stack = nullptr;
+};
+
+constinit std::atomic<ReturnStack*> all_return_stacks{nullptr};
+constinit thread_local ReturnStack* own_return_stack = nullptr;
+/// The owner detaches its whole stack at once, which rules out the ABA problem.
+constinit thread_local ReturnedBlock* detached_blocks = nullptr;
+
+ReturnStack* claim_return_stack() {
+    for (ReturnStack* stack = all_return_stacks.load(); stack != nullptr; stack = stack->next) {
+        ReturnedBlock* closed = &stack->closed;
+        if (stack->top.compare_exchange_strong(closed, nullptr)) return stack;
+    }
+    auto* const stack = new ReturnStack;
+    stack->next = all_return_stacks.load();
+    while (!all_return_stacks.compare_exchange_weak(stack->next, stack)) {
+    }
+    return stack;
+}
+
+void delete_returned_blocks(ReturnedBlock* first) {
+    while (first != nullptr) {
+        ReturnedBlock* const next = first->next;
+        ::operator delete(first);
+        first = next;
+    }
+}
+
+}  // namespace
+
+BlockOwner::BlockOwner() {
+    own_return_stack = claim_return_stack();
+}
+
+BlockOwner::~BlockOwner() {
+    delete_returned_blocks(detached_blocks);
+    delete_returned_blocks(own_return_stack->top.exchange(&own_return_stack->closed));
+    detached_blocks = nullptr;
+    own_return_stack = nullptr;
+}
+
+void* allocate_block(std::size_t length) {
+    void* const block = ::operator new(length + sizeof(OwnerTag));
+    const OwnerTag tag{own_return_stack};
+    std::memcpy(static_cast<char*>(block) + length, &tag, sizeof tag);
+    return block;
+}
+
+bool return_to_owner(void* block, std::size_t length) noexcept {
+    OwnerTag tag;
+    std::memcpy(&tag, static_cast<const char*>(block) + length, sizeof tag);
+    ReturnStack* const stack = tag.stack;
+    if (stack == nullptr || stack == own_return_stack) return false;
+    auto* const returned =
+        new (block) ReturnedBlock{stack->top.load(std::memory_order_relaxed), length};
+    while (returned->next != &stack->closed) {
+        if (stack->top.compare_exchange_weak(returned->next, returned, std::memory_order_release,
+                                             std::memory_order_relaxed)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void free_block(void* block, std::size_t length) noexcept {
+    if (!return_to_owner(block, length)) ::operator delete(block);
+}
+
+ReturnedBlock* pop_returned_block() noexcept {
+    if (detached_blocks == nullptr) {
+        ReturnStack* const stack = own_return_stack;
+        if (stack == nullptr || stack->top.load(std::memory_order_relaxed) == nullptr) {
+            return nullptr;
+        }
+        detached_blocks = stack->top.exchange(nullptr, std::memory_order_acquire);
+    }
+    ReturnedBlock* const block = detached_blocks;
+    detached_blocks = block->next;
+    return block;
+}
+
+}  // namespace quorate::base
