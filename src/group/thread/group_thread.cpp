@@ -7,6 +7,7 @@
 #include <future>
 #include <system_error>
 
+#include "base/block_owner.h"
 #include "base/check.h"
 #include "base/large_blocks.h"
 #include "base/recycling.h"
@@ -114,10 +115,11 @@ public:
     /// Until the member is gone. Events that were lost, and that the component was not told of.
     std::uint64_t run() {
         try {
+            const base::BlockOwner owner;
             base::GradualRelease freed;
             while (!loop_->finished() &&
                    (leave_by_ == base::never || read_monotonic() < leave_by_)) {
-                turn(freed.pending_bytes() > 0);
+                turn(base::reclaim_returned_blocks() || freed.pending_bytes() > 0);
                 freed.release_some(released_a_turn);
             }
             tell_last_action();
