@@ -172,7 +172,7 @@ void ServedRegistry::add_metrics(std::vector<ServerMetric>& rows) {
 void ServedRegistry::log(LogModule module, LogLevel level, const std::string& text) const {
     if (!log_.wants(module, level)) return;
     log_.sink(
-        {module, level, name_, component_, group_.published.status()->id.hex().substr(0, 8), text});
+        {module, level, name_, component_, group_.published.summary().id.hex().substr(0, 8), text});
 }
 
 }  // namespace quorate::serving

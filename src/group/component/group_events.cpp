@@ -55,6 +55,7 @@ Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
     std::lock_guard lock(mutex_);
     spec_ = spec;
     options_ = member;
+    clock_options_.store({member.clock, member.clock_error});
     real_time_worker_ = is_real_time_worker(member.real_time.group);
     queue_full_ = std::move(queue_full);
     outstanding_ = std::move(*outstanding);

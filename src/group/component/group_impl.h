@@ -28,6 +28,7 @@
 #include "group/thread/event_queue.h"
 #include "group/thread/group_thread.h"
 #include "group/thread/published.h"
+#include "group/thread/shared_value.h"
 #include "group/thread/wake_up.h"
 #include "io/fork_watch.h"
 #include "quorate/events.h"
@@ -119,7 +120,9 @@ public:
     Result<RequestDone> await(const Request& request, Duration timeout);
 
     // ---- queries; any thread ----
-    bool am_leader() const;
+    /// These three are lock-free. A forked child may call them, and finds no membership.
+    group::StatusSummary summary() const;
+    std::optional<FencingToken> fencing_token() const;
     group::ActionTime action_clock() const;
     std::shared_ptr<const GroupStatus> published() const { return published_.status(); }
     GroupStatus status() const;
@@ -173,6 +176,11 @@ private:
     const std::string name_;
     const std::shared_ptr<const Error> outside_;
     group::Published published_;
+    struct ClockOptions {
+        ActionClock clock = ActionClock::realtime;
+        std::optional<Duration> error;
+    };
+    group::SharedValue<ClockOptions> clock_options_;  ///< of options_; written by join()
     group::Actuator actuator_;
     group::WakeFlag events_wait_;  ///< in the mailbox, or pending
 

@@ -7,26 +7,24 @@
 
 namespace quorate {
 
-bool Group::Impl::am_leader() const {
-    const base::Nanos until = published_.lease_until();
-    // The clock after the lease: a caller that is held up between the two finds it expired.
-    return group::read_elapsed() < until;
+group::StatusSummary Group::Impl::summary() const {
+    return in_child() ? group::StatusSummary{} : published_.summary();
+}
+
+std::optional<FencingToken> Group::Impl::fencing_token() const {
+    const group::StatusSummary now = summary();
+    // The clock is read after the lease, so a caller that is preempted in between finds it expired.
+    if (group::read_elapsed() >= now.lease_until) return std::nullopt;
+    return FencingToken{now.epoch, now.term};
 }
 
 group::ActionTime Group::Impl::action_clock() const {
-    std::lock_guard lock(mutex_);
-    return {options_.clock, {options_.clock_error, published_.group_time()}};
+    const ClockOptions options = in_child() ? ClockOptions{} : clock_options_.load();
+    return {options.clock, {options.error, published_.group_time()}};
 }
 
-/// Lease and fencing token are of one moment: a lease is shown behind the status of its term, and
-/// withdrawn before the next one.
 GroupStatus Group::Impl::status() const {
-    std::shared_ptr<const GroupStatus> published = published_.status();
-    base::Nanos until = published_.lease_until();
-    for (auto later = published_.status(); later != published; later = published_.status()) {
-        published = std::move(later);
-        until = published_.lease_until();
-    }
+    const auto [published, until] = published_.status_and_lease();
     GroupStatus status = *published;
     status.commit_index = std::max(status.commit_index, published_.commit_index());
     // In this order, a caller that is held up is told too little of its lease.
@@ -58,28 +56,27 @@ GroupSpec Group::Impl::spec() const {
     return spec;
 }
 
+// The lock-free queries bypass impl(), which allocates at its first call in a forked child.
 std::optional<FencingToken> Group::fencing_token() const {
-    const GroupStatus now = status();
-    if (!now.lease) return std::nullopt;
-    return FencingToken{now.epoch, now.term};
+    return impl_->fencing_token();
 }
 bool Group::am_leader() const {
-    return impl().am_leader();
+    return impl_->fencing_token().has_value();
 }
 MemberId Group::leader() const {
-    return impl().published()->leader;
+    return impl_->summary().leader;
 }
 std::vector<MemberInfo> Group::members() const {
     return impl().published()->members;
 }
 std::size_t Group::size() const {
-    return impl().published()->members.size();
+    return impl_->summary().members;
 }
 bool Group::has_quorum() const {
-    return impl().published()->quorum;
+    return impl_->summary().quorum;
 }
 MemberId Group::id() const {
-    return impl().published()->id;
+    return impl_->summary().id;
 }
 const std::string& Group::name() const {
     return impl_->name();
@@ -88,10 +85,10 @@ GroupSpec Group::spec() const {
     return impl().spec();
 }
 Duration Group::action_time() const {
-    return impl().action_clock().read();
+    return impl_->action_clock().read();
 }
 std::optional<Duration> Group::action_time_error() const {
-    return impl().action_clock().error();
+    return impl_->action_clock().error();
 }
 GroupStatus Group::status() const {
     return impl().status();

@@ -109,9 +109,9 @@ public:
     std::function<void(const Error&)> refused;
 
 private:
-    /// A child of the member's process is none, and its parent may have held the mutex for ever.
+    /// Returns no id in a forked child, which is not a member.
     MemberId own_id() const {
-        return backend_->usable() ? backend_->published.status()->id : MemberId{};
+        return backend_->usable() ? backend_->published.summary().id : MemberId{};
     }
     bool is_confirmed(std::uint64_t session) const {
         const group::PublishedSession& shown = backend_->session();

@@ -367,7 +367,7 @@ std::size_t Registry::Impl::tell() {
 
 Session Registry::Impl::session() const {
     if (!backend_->usable() || published_.session().session() == 0) return Session::lost;
-    const bool quorum = published_.status()->quorum;
+    const bool quorum = published_.summary().quorum;
     if (published_.session().session() == 0) return Session::lost;  // it has ended meanwhile
     return quorum ? Session::connected : Session::suspended;
 }

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "base/group_time.h"
+#include "group/thread/shared_value.h"
 #include "group/thread/system_clock.h"
 
 namespace quorate::group {
@@ -19,28 +20,19 @@ class SharedGroupTime {
 public:
     /// One thread at a time.
     void set(const base::GroupTime& time) {
-        const std::uint64_t next = newest_.load(std::memory_order_relaxed) + 1;
         if (time.incarnation != incarnation_) {
             // Whoever still reads the former one's time must not hold this one's up.
             ++timeline_;
             shown_[timeline_ % kept].store(0, std::memory_order_release);
             incarnation_ = time.incarnation;
         }
-        Words& words = times_[next % kept];
-        put(words[0], time.offset.count());
-        put(words[1], time.error.count());
-        put(words[2], time.since.count());
-        put(words[3], time.slept.count());
-        put(words[4], time.drift_ppm);
-        put(words[5], time.strayed.count());
-        put(words[6], timeline_);
-        newest_.store(next, std::memory_order_release);
+        newest_.store({time, timeline_});
     }
 
     /// Where what is known now is behind what somebody has read already, time stands still. It is
     /// far behind where a leader had to begin anew, because it didn't know the time.
     base::Nanos read(base::Nanos raw) const {
-        const Seen seen = look();
+        const Seen seen = newest_.load();
         const std::int64_t now = seen.time.read(raw).count();
         std::atomic<std::int64_t>& shown = shown_[static_cast<std::size_t>(seen.timeline) % kept];
         std::int64_t latest = shown.load(std::memory_order_relaxed);
@@ -54,7 +46,7 @@ public:
     /// `then`.
     std::optional<base::Nanos> error(const base::Moment& now,
                                      std::optional<base::Nanos> then = {}) const {
-        const Seen seen = look();
+        const Seen seen = newest_.load();
         const std::optional<base::Nanos> error = seen.time.error_at(now);
         if (!error) return std::nullopt;
         const base::Nanos stood_still = read(now.raw) - seen.time.read(now.raw);
@@ -65,42 +57,13 @@ public:
 private:
     static constexpr std::size_t kept = 4;
     static constexpr base::Nanos longest_standstill = std::chrono::seconds(1);
-    using Words = std::array<std::atomic<std::int64_t>, 7>;
     static_assert(std::atomic<std::int64_t>::is_always_lock_free);
     struct Seen {
         base::GroupTime time;
         std::int64_t timeline = 0;
     };
 
-    static void put(std::atomic<std::int64_t>& word, std::int64_t value) {
-        word.store(value, std::memory_order_release);
-    }
-    /// Again only when the worker has written some more: one that is held up in the middle of it
-    /// holds up nobody.
-    Seen look() const {
-        for (;;) {
-            const std::uint64_t newest = newest_.load(std::memory_order_acquire);
-            const Words& words = times_[newest % kept];
-            const auto get = [&](std::size_t i) {
-                return words[i].load(std::memory_order_acquire);
-            };
-            const Seen seen{.time = {.incarnation = {},
-                                     .term = 0,
-                                     .offset = base::Nanos(get(0)),
-                                     .error = base::Nanos(get(1)),
-                                     .since = base::Nanos(get(2)),
-                                     .slept = base::Nanos(get(3)),
-                                     .drift_ppm = get(4),
-                                     .strayed = base::Nanos(get(5))},
-                            .timeline = get(6)};
-            // The one after the next two would be written over it.
-            if (newest_.load(std::memory_order_relaxed) - newest < kept - 1) return seen;
-        }
-    }
-
-    std::array<Words, kept> times_{
-        {{{{0}, {base::never.count()}, {0}, {0}, {0}, {0}, {0}}}, {}, {}, {}}};
-    std::atomic<std::uint64_t> newest_{0};
+    SharedValue<Seen> newest_;
     mutable std::array<std::atomic<std::int64_t>, kept> shown_{};
     IncarnationId incarnation_;  ///< the writer's
     std::int64_t timeline_ = 0;  ///< the writer's: counts incarnations

@@ -13,11 +13,13 @@
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "base/time.h"
 #include "group/thread/action_time.h"
 #include "group/thread/clients_feed.h"
 #include "group/thread/event_queue.h"
 #include "group/thread/latest_value.h"
+#include "group/thread/shared_value.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/metrics.h"
@@ -52,14 +54,43 @@ private:
     std::atomic<std::int64_t> until_{base::long_ago.count()};
 };
 
+/// The part of a GroupStatus that is read without a lock, and the lease that belongs to it.
+struct StatusSummary {
+    MemberId id;
+    MemberId leader;
+    std::size_t members = 0;
+    bool quorum = false;
+    std::uint64_t epoch = 0;
+    std::uint64_t term = 0;
+    base::Nanos lease_until = base::long_ago;  ///< Moment::elapsed
+};
+
+/// Holds values that the worker has replaced until no reader refers to them. So the worker frees
+/// them, and a reader never takes the lock of the worker's malloc arena.
+class RetiredValues {
+public:
+    /// `value` must be unreachable for new readers.
+    void add(std::shared_ptr<const void> value) {
+        values_.push_back(std::move(value));
+        std::erase_if(values_, [](const auto& each) { return each.use_count() == 1; });
+    }
+
+private:
+    std::vector<std::shared_ptr<const void>> values_;
+};
+
 class Published {
 public:
+    /// Lock-free.
+    StatusSummary summary() const { return summary_.load(); }
     /// Moment::elapsed until which this member's lease holds. Lock-free.
-    base::Nanos lease_until() const {
-        return base::Nanos(lease_until_.load(std::memory_order_acquire));
-    }
+    base::Nanos lease_until() const { return summary().lease_until; }
+    /// The lease belongs to the epoch and term of the last set_status(). The caller withdraws it
+    /// before it sets a status of another term.
     void set_lease(base::Nanos until) {
-        lease_until_.store(until.count(), std::memory_order_release);
+        StatusSummary next = summary();
+        next.lease_until = until;
+        summary_.store(next);
     }
 
     /// The component's word to the worker (io::Mailbox::component_silent_since()).
@@ -119,12 +150,23 @@ public:
         std::lock_guard lock(mutex_);
         return status_;
     }
+    /// Returns the status, and the end of the lease that belongs to it.
+    std::pair<std::shared_ptr<const GroupStatus>, base::Nanos> status_and_lease() const {
+        std::lock_guard lock(mutex_);
+        return {status_, lease_until()};
+    }
     void set_status(GroupStatus status) {
         // Built and freed outside of the lock: a reader that is preempted in it must not hold up
         // the worker for longer than a pointer takes.
         auto fresh = std::make_shared<const GroupStatus>(std::move(status));
-        std::lock_guard lock(mutex_);
-        status_.swap(fresh);
+        {
+            // Both under the lock, so that neither is ever older than what the other has shown.
+            std::lock_guard lock(mutex_);
+            summary_.store({fresh->id, fresh->leader, fresh->members.size(), fresh->quorum,
+                            fresh->epoch, fresh->term, lease_until()});
+            status_.swap(fresh);
+        }
+        retired_.add(std::move(fresh));
     }
 
     /// How full the mailbox is.
@@ -153,13 +195,17 @@ public:
     void set_elections(const std::deque<ElectionRecord>& elections) {
         auto fresh =
             std::make_shared<const std::vector<ElectionRecord>>(elections.begin(), elections.end());
-        std::lock_guard lock(mutex_);
-        elections_.swap(fresh);
+        {
+            std::lock_guard lock(mutex_);
+            elections_.swap(fresh);
+        }
+        retired_.add(std::move(fresh));
     }
 
 private:
     static_assert(std::atomic<std::int64_t>::is_always_lock_free);
-    std::atomic<std::int64_t> lease_until_{base::long_ago.count()};
+    SharedValue<StatusSummary> summary_;
+    RetiredValues retired_;
     std::atomic<std::uint64_t> commit_index_{0};
     std::atomic<std::int64_t> last_lateness_{0};
     std::atomic<std::int64_t> greatest_lateness_{0};
@@ -173,11 +219,11 @@ private:
     std::atomic<bool> watched_{false};
     std::atomic<bool> news_{false};
     std::atomic<bool> look_later_{false};
-    mutable std::mutex mutex_;
+    mutable base::Mutex mutex_;
     std::shared_ptr<const GroupStatus> status_ = std::make_shared<const GroupStatus>();
     std::shared_ptr<const std::vector<ElectionRecord>> elections_ =
         std::make_shared<const std::vector<ElectionRecord>>();
-    mutable std::mutex metrics_mutex_;
+    mutable base::Mutex metrics_mutex_;
     GroupMetrics metrics_;
 };
 
