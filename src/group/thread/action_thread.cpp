@@ -48,14 +48,16 @@ void Actuator::set(Act act) {
     auto fresh = std::make_shared<const Act>(std::move(act));
     std::lock_guard lock(mutex_);
     act_.swap(fresh);
+    ++version_;
 }
 
-void Actuator::run(const ActionDue& due) const {
-    std::shared_ptr<const Act> act;
-    {
-        std::lock_guard lock(mutex_);
-        act = act_;
-    }
+Actuator::Snapshot Actuator::snapshot() const {
+    std::lock_guard lock(mutex_);
+    return {act_, version_};
+}
+
+void Actuator::run(const Snapshot& prepared, const ActionDue& due) const {
+    const auto act = prepared.version == version_ ? prepared.act : snapshot().act;
     if (act && *act) (*act)(due);
 }
 
@@ -72,7 +74,7 @@ void ActionThread::stop() {
         std::lock_guard lock(mutex_);
         ends_ = true;
     }
-    changed_.notify_one();
+    changed_.notify();
     if (thread_.joinable()) thread_.join();
 }
 
@@ -80,9 +82,14 @@ void ActionThread::take(std::vector<io::Command>& into) {
     into.insert(into.end(), unarmed_.begin(), unarmed_.end());
     unarmed_.clear();
     if (!has_reports_.exchange(false)) return;
-    std::lock_guard lock(mutex_);
-    into.insert(into.end(), reports_.begin(), reports_.end());
-    reports_.clear();
+    Actions finished;
+    {
+        std::lock_guard lock(mutex_);
+        finished.swap(finished_);
+    }
+    for (const Action& action : finished) {
+        if (action.report) into.emplace_back(*action.report);
+    }
 }
 
 /// False: the machine has no thread to give.
@@ -102,28 +109,38 @@ void ActionThread::set(io::AlarmSetting setting) {
         unarmed_.push_back({0, setting.poll, {}, io::ActionWoke::Found::no_thread});
         return;
     }
+    cancel(setting.poll);
+    Actions added(1);
+    added.front().due = {setting.poll, std::move(setting.topic), setting.at, {}};
+    added.front().setting = std::move(setting);
     {
         std::lock_guard lock(mutex_);
-        const PollId poll = setting.poll;
-        settings_.insert_or_assign(poll, std::move(setting));
+        waiting_.splice(waiting_.end(), added);
+        added_ = true;
     }
-    changed_.notify_one();
+    changed_.notify();
 }
 
 bool ActionThread::cancel(PollId poll) {
     const auto is_it = [&](const io::ActionWoke& woke) { return woke.poll == poll; };
     if (std::erase_if(unarmed_, is_it) > 0) return true;
+    const auto has_poll = [&](const Action& action) { return action.setting.poll == poll; };
+    Actions cancelled;  // freed after the lock is released
     std::lock_guard lock(mutex_);
-    return settings_.erase(poll) > 0;
+    if (const auto found = std::ranges::find_if(waiting_, has_poll); found != waiting_.end()) {
+        cancelled.splice(cancelled.end(), waiting_, found);
+        return true;
+    }
+    return std::ranges::any_of(imminent_, has_poll) && !claimed_.exchange(true);
 }
 
-const io::AlarmSetting* ActionThread::find_next() const {
-    const io::AlarmSetting* next = nullptr;
+ActionThread::Actions::iterator ActionThread::find_next() {
+    auto next = waiting_.end();
     Nanos soonest = base::never;
-    for (const auto& [poll, setting] : settings_) {
-        const Nanos left = setting.at - clock_of(setting).read();
-        if (next != nullptr && left >= soonest) continue;
-        next = &setting;
+    for (auto action = waiting_.begin(); action != waiting_.end(); ++action) {
+        const Nanos left = action->setting.at - clock_of(action->setting).read();
+        if (next != waiting_.end() && left >= soonest) continue;
+        next = action;
         soonest = left;
     }
     return next;
@@ -136,43 +153,46 @@ void ActionThread::run() {
     (void)schedule_this_thread(scheduling_, "action", SeccompProbe::skip);
     std::unique_lock lock(mutex_);
     while (!ends_) {
-        const io::AlarmSetting* next = find_next();
-        if (next == nullptr) {
-            changed_.wait(lock);
-            continue;
-        }
-        const Nanos left = next->at - clock_of(*next).read();
+        changed_.wait(lock, [this] { return ends_ || !waiting_.empty(); });
+        if (ends_) break;
+        const auto next = find_next();
+        const Nanos left = next->setting.at - clock_of(next->setting).read();
         if (left > approach) {
-            changed_.wait_for(lock, std::min(left - approach, longest_wait));
+            const Nanos end = read_monotonic() + std::min(left - approach, longest_wait);
+            added_ = false;
+            changed_.wait_until(lock, io::to_timespec(end), [this] { return ends_ || added_; });
             continue;
         }
-        const io::AlarmSetting setting = *next;
+        imminent_.splice(imminent_.end(), waiting_, next);
+        claimed_ = false;
         lock.unlock();
-        wake_up_for(setting);
+        wake_up_for(*next);
+        lock.lock();
+        if (!claimed_) {  // the clock was set back
+            waiting_.splice(waiting_.end(), imminent_);
+            continue;
+        }
+        finished_.splice(finished_.end(), imminent_);
+        has_reports_.store(true);
+        lock.unlock();
+        wake_.raise();
         lock.lock();
     }
 }
 
-void ActionThread::wake_up_for(const io::AlarmSetting& setting) {
+void ActionThread::wake_up_for(Action& action) {
+    const io::AlarmSetting& setting = action.setting;
     // Before the moment, so that it costs none of it.
     const std::optional<Nanos> error = clock_of(setting).error(setting.strayed);
+    const Actuator::Snapshot prepared = actuator_.snapshot();
     const std::optional<Nanos> woke_at = sleep_until(clock_of(setting), setting.at);
     if (!woke_at) return;  // it is still set
     const Nanos actual = *woke_at;
-    {
-        std::lock_guard lock(mutex_);
-        if (settings_.erase(setting.poll) == 0) return;  // called off meanwhile
-    }
+    if (claimed_.exchange(true)) return;  // called off meanwhile
     const auto found = io::ActionWoke::judge(actual - setting.at, error, setting.tolerance);
-    if (found == io::ActionWoke::Found::in_time) {
-        actuator_.run({setting.poll, setting.topic, setting.at, actual});
-    }
-    {
-        std::lock_guard lock(mutex_);
-        reports_.push_back({0, setting.poll, actual, found});
-    }
-    has_reports_.store(true);
-    wake_.raise();
+    action.due.actual = actual;
+    if (found == io::ActionWoke::Found::in_time) actuator_.run(prepared, action.due);
+    action.report = {0, setting.poll, actual, found};
 }
 
 }  // namespace quorate::group

@@ -4,17 +4,21 @@
 // again.
 //
 // Everything belongs to the group's worker; the component's actuator runs on the thread itself.
+// The worker allocates and frees each action, and the thread only moves it between lists. Between
+// waking and calling the actuator the thread takes no lock, unless the actuator was just replaced.
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
+#include <cstdint>
 #include <functional>
-#include <map>
+#include <list>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
 
+#include "base/mutex.h"
 #include "group/thread/action_time.h"
 #include "group/thread/wake_up.h"
 #include "io/alarm.h"
@@ -28,11 +32,20 @@ class Actuator {
 public:
     using Act = std::function<void(const ActionDue&)>;
     void set(Act act);
-    void run(const ActionDue& due) const;
+
+    /// The function that was set at one moment.
+    struct Snapshot {
+        std::shared_ptr<const Act> act;
+        std::uint32_t version = 0;
+    };
+    Snapshot snapshot() const;
+    /// Calls the current function, if any. Lock-free unless set() was called after `prepared`.
+    void run(const Snapshot& prepared, const ActionDue& due) const;
 
 private:
-    mutable std::mutex mutex_;
+    mutable base::Mutex mutex_;
     std::shared_ptr<const Act> act_;
+    std::atomic<std::uint32_t> version_{0};  ///< written under mutex_
 };
 
 class ActionThread final : public io::Alarm {
@@ -58,12 +71,19 @@ public:
     void take(std::vector<io::Command>& into);
 
 private:
+    struct Action {
+        io::AlarmSetting setting;  ///< its topic has moved to `due`
+        ActionDue due;
+        std::optional<io::ActionWoke> report;  ///< empty until it is done, or if it was cancelled
+    };
+    using Actions = std::list<Action>;
+
     ActionTime clock_of(const io::AlarmSetting& setting) const { return {setting.clock, clocks_}; }
     bool start();
     void run();
-    const io::AlarmSetting* find_next() const;
+    Actions::iterator find_next();
     /// Looks at the clock's error just before the moment: with too great a one nothing is done.
-    void wake_up_for(const io::AlarmSetting& setting);
+    void wake_up_for(Action& action);
 
     const ClockSources clocks_;
     const ThreadOptions scheduling_;
@@ -74,10 +94,14 @@ private:
     /// Those for which there was no thread; the worker's alone.
     std::vector<io::ActionWoke> unarmed_;
 
-    std::mutex mutex_;
-    std::condition_variable changed_;
-    std::map<PollId, io::AlarmSetting> settings_;
-    std::vector<io::ActionWoke> reports_;
+    base::Mutex mutex_;
+    base::Signal changed_;
+    Actions waiting_;
+    Actions imminent_;  ///< at most one: the thread is sleeping for it, or running it
+    Actions finished_;
+    /// Set by the thread at the imminent action's moment, or by cancel(). The first one wins.
+    std::atomic<bool> claimed_{false};
+    bool added_ = false;  ///< to waiting_, while the thread waits for another action
     bool ends_ = false;
     std::thread thread_;
 };
