@@ -1,14 +1,16 @@
 // What others leave for a thread to do, in its order. Any thread leaves something; one does it.
 #pragma once
 
-#include <condition_variable>
+#include <algorithm>
 #include <deque>
 #include <functional>
 #include <mutex>
 #include <utility>
 
+#include "base/mutex.h"
 #include "base/time.h"
 #include "io/monotonic_clock.h"
+#include "io/timespec.h"
 
 namespace quorate::ensemble {
 
@@ -19,7 +21,7 @@ public:
             const std::scoped_lock lock(mutex_);
             tasks_.push_back(std::move(task));
         }
-        more_.notify_one();
+        more_.notify();
     }
     /// Does what waits, or waits for something until `deadline` (CLOCK_MONOTONIC).
     void work(base::Nanos deadline) {
@@ -28,16 +30,17 @@ public:
             std::unique_lock lock(mutex_);
             // Not for ever at once: the system's own clock would overflow.
             constexpr base::Nanos longest = std::chrono::hours(1);
-            const base::Nanos rest = std::min(deadline - io::read_monotonic(), longest);
-            more_.wait_for(lock, rest, [this] { return !tasks_.empty(); });
+            const base::Nanos now = io::read_monotonic();
+            const timespec end = io::to_timespec(std::clamp(deadline, now, now + longest));
+            more_.wait_until(lock, end, [this] { return !tasks_.empty(); });
             tasks.swap(tasks_);
         }
         for (const auto& task : tasks) task();
     }
 
 private:
-    std::mutex mutex_;
-    std::condition_variable more_;
+    base::Mutex mutex_;
+    base::Signal more_;
     std::deque<std::function<void()>> tasks_;
 };
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/hidden.h"
+#include "base/mutex.h"
 #include "ensemble/client.h"
 #include "ensemble/random_id.h"
 #include "group/component/registry_impl.h"
@@ -87,7 +88,7 @@ private:
     group::Published published_;
     group::WakeFlag events_wait_;
 
-    std::mutex mutex_;
+    base::Mutex mutex_;
     // guarded by mutex_:
     RequestId last_request_ = 0;
     std::map<RequestId, Completion> outstanding_;

@@ -19,6 +19,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/mutex.h"
 #include "base/time.h"
 #include "io/transport.h"
 #include "net/beacon.h"
@@ -96,7 +97,7 @@ private:
 
     const BeaconPlace place_;
     Fd wake_;  ///< an eventfd: there are newcomers, or it is time to end
-    std::mutex mutex_;
+    base::Mutex mutex_;
     // guarded by mutex_:
     std::list<Peer> newcomers_;
     bool ending_ = false;

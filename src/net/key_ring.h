@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "net/key_files.h"
 #include "quorate/result.h"
 
@@ -48,7 +49,7 @@ private:
 
     const std::string directory_;
     std::set<std::string> told_problems_;  // refresh() alone
-    mutable std::mutex mutex_;             // of keys_
+    mutable base::Mutex mutex_;            // of keys_
     std::shared_ptr<const AuthorizedKeys> keys_;
     std::atomic<std::uint64_t> generation_{1};
 };

@@ -21,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "base/time.h"
 #include "net/advertised.h"
 #include "net/interfaces.h"
@@ -65,7 +66,7 @@ private:
     const Surroundings surroundings_;
     FloatingAddresses floating_;  ///< only look() uses it
     bool was_on_named_ = false;   ///< look()'s: the choice was once on the interface that was named
-    std::mutex mutex_;
+    base::Mutex mutex_;
     Seen news_;  ///< under the mutex
     std::atomic<bool> has_news_{false};
     Seen seen_;
