@@ -1,20 +1,22 @@
 #include "quorate/log_to_stderr.h"
 
 #include <poll.h>
-#include <spdlog/async_logger.h>
-#include <spdlog/details/thread_pool.h>
+#include <spdlog/details/log_msg.h>
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/base_sink.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <climits>
+#include <iterator>
 #include <memory>
 #include <mutex>
 #include <system_error>
+#include <thread>
+#include <utility>
+#include <vector>
 
+#include "base/mutex.h"
 #include "io/blocked_signals.h"
 #include "io/fork_watch.h"
 #include "io/machine_refusals.h"
@@ -29,19 +31,17 @@ constexpr std::chrono::milliseconds patience{1000};
 
 /// Standard error, whose reader may have stopped: what it does not take in time is dropped, and
 /// told of when it reads again.
-class PatientStderr final : public spdlog::sinks::base_sink<std::mutex> {
-protected:
-    void sink_it_(const spdlog::details::log_msg& message) override {
-        spdlog::memory_buf_t line;
-        formatter_->format(message, line);
-        if (lost_ > 0) {
+class PatientStderr {
+public:
+    /// `overrun`: how many lines before this one were dropped from the queue.
+    void print(std::string_view line, std::uint64_t overrun) {
+        if (lost_ + overrun > 0) {
             const std::string told =
-                "level=warning msg=\"" + std::to_string(lost_) + " lines were lost\"\n";
-            if (write_all(told)) lost_ = 0;
+                "level=warning msg=\"" + std::to_string(lost_ + overrun) + " lines were lost\"\n";
+            lost_ = write_all(told) ? 0 : lost_ + overrun;
         }
-        if (lost_ > 0 || !write_all({line.data(), line.size()})) ++lost_;
+        if (lost_ > 0 || !write_all(line)) ++lost_;
     }
-    void flush_() override {}
 
 private:
     /// Once a line was lost, the next ones don't wait: a stopped reader costs `patience` once.
@@ -90,41 +90,98 @@ std::string quoted(const std::string& text) {
     return result + '"';
 }
 
-/// One spdlog logger a module, over one thread and one standard error.
+/// Queues lines for one thread, which writes them to standard error. spdlog's asynchronous logger
+/// is not used, because a worker would wait for its queue's mutex without priority inheritance.
 class StderrLog {
 public:
-    StderrLog() : pool_(start_thread()) {
-        const auto sink = std::make_shared<PatientStderr>();
-        sink->set_formatter(std::make_unique<spdlog::pattern_formatter>(
-            "time=%Y-%m-%dT%H:%M:%S.%fZ level=%l module=%n %v", spdlog::pattern_time_type::utc));
-        for (std::size_t i = 0; i < log_modules; ++i) {
-            loggers_[i] = std::make_shared<spdlog::async_logger>(
-                std::string(to_string(static_cast<LogModule>(i))), sink, pool_,
-                spdlog::async_overflow_policy::overrun_oldest);
-            // Which lines are wanted, the group has decided before it put them together.
-            loggers_[i]->set_level(spdlog::level::trace);
-        }
+    StderrLog() {
+        const io::BlockedSignals while_starting;
+        thread_ = std::thread([this] { run(); });
     }
+    /// Waits until the queue is empty.
+    ~StderrLog() {
+        {
+            const std::lock_guard lock(mutex_);
+            ends_ = true;
+        }
+        changed_.notify();
+        thread_.join();
+    }
+    StderrLog(const StderrLog&) = delete;
+    StderrLog& operator=(const StderrLog&) = delete;
 
     bool in_child() const { return fork_.in_child(); }
 
     void write(const LogLine& line) {
         if (in_child()) return;  // nobody would write it
-        loggers_[static_cast<std::size_t>(line.module)]->log(
-            level_of(line.level), "group={} name={} member={} msg={}", line.group,
-            quoted(line.name), line.member, quoted(line.text));
+        Entry entry{spdlog::log_clock::now(), line.module, line.level, spdlog::memory_buf_t()};
+        fmt::format_to(std::back_inserter(entry.text), "group={} name={} member={} msg={}",
+                       line.group, quoted(line.name), line.member, quoted(line.text));
+        {
+            const std::lock_guard lock(mutex_);
+            if (pushed_ - popped_ == waiting_lines) {
+                ++popped_;
+                ++overrun_;
+            }
+            queue_[pushed_++ % waiting_lines].assign(entry);
+        }
+        changed_.notify();
     }
 
 private:
-    static std::shared_ptr<spdlog::details::thread_pool> start_thread() {
-        const io::BlockedSignals while_starting;
-        return std::make_shared<spdlog::details::thread_pool>(waiting_lines, 1);
+    struct Entry {
+        spdlog::log_clock::time_point time;
+        LogModule module{};
+        LogLevel level{};
+        spdlog::memory_buf_t text;
+
+        /// Copies, so that the log's thread never frees memory that a worker allocated.
+        void assign(const Entry& other) {
+            time = other.time;
+            module = other.module;
+            level = other.level;
+            text.clear();
+            text.append(other.text.begin(), other.text.end());
+        }
+    };
+
+    void run() {
+        Entry entry;
+        spdlog::memory_buf_t line;
+        std::unique_lock lock(mutex_);
+        while (true) {
+            changed_.wait(lock, [this] { return ends_ || popped_ != pushed_; });
+            if (popped_ == pushed_) return;
+            entry.assign(queue_[popped_++ % waiting_lines]);
+            const std::uint64_t overrun = std::exchange(overrun_, 0);
+            lock.unlock();
+            line.clear();
+            formatter_.format({entry.time,
+                               {},
+                               to_string(entry.module),
+                               level_of(entry.level),
+                               {entry.text.data(), entry.text.size()}},
+                              line);
+            stderr_.print({line.data(), line.size()}, overrun);
+            lock.lock();
+        }
     }
 
     const io::ForkWatch fork_;
-    // The loggers go first: what they were given is written before the thread ends.
-    std::shared_ptr<spdlog::details::thread_pool> pool_;
-    std::array<std::shared_ptr<spdlog::async_logger>, log_modules> loggers_;
+    spdlog::pattern_formatter formatter_{"time=%Y-%m-%dT%H:%M:%S.%fZ level=%l module=%n %v",
+                                         spdlog::pattern_time_type::utc};
+    PatientStderr stderr_;
+
+    base::Mutex mutex_;
+    base::Signal changed_;
+    // guarded by mutex_:
+    std::vector<Entry> queue_ = std::vector<Entry>(waiting_lines);  ///< a ring
+    std::size_t pushed_ = 0;
+    std::size_t popped_ = 0;
+    std::uint64_t overrun_ = 0;
+    bool ends_ = false;
+
+    std::thread thread_;
 };
 
 }  // namespace

@@ -16,6 +16,7 @@
 
 #include "base/endpoint.h"
 #include "base/hidden.h"
+#include "base/mutex.h"
 #include "io/blocked_signals.h"
 #include "io/fork_watch.h"
 #include "io/spare.h"
@@ -50,7 +51,7 @@ public:
 
 private:
     std::vector<const Group*> groups_;
-    mutable std::mutex mutex_;
+    mutable base::Mutex mutex_;
     std::vector<ServerMetric> shown_;  ///< guarded by mutex_
 };
 
