@@ -24,6 +24,7 @@ public:
 
     /// Of the rest that is due; nothing: none is. `slept`: since the last call, but for that rest.
     std::optional<base::Nanos> end(base::Nanos now, base::Nanos slept) {
+        slept = std::max(slept - switch_cost, base::Nanos(0));
         const base::Nanos worked = std::max(now - counted_ - slept, base::Nanos(0));
         owed_ = std::clamp(owed_ + worked / work_for_each_rest - slept, base::Nanos(0), longest);
         counted_ = now;
@@ -38,6 +39,9 @@ public:
 
 private:
     static constexpr base::Nanos period = std::chrono::milliseconds(10);
+    /// The part of each sleep that the system call and two context switches take. If it counted as
+    /// rest, a worker that an ordinary thread wakes for each request would starve that thread.
+    static constexpr base::Nanos switch_cost = std::chrono::microseconds(10);
     static constexpr int work_for_each_rest = 8;
     static constexpr base::Nanos longest = std::chrono::microseconds(2500);
 

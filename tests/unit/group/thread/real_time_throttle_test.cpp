@@ -84,6 +84,13 @@ TEST(RealTimeThrottle, IsForNoWorkerThatSleepsAsLongByItself) {
     for (Nanos now = 1ms; now < 5s; now += 1ms) ASSERT_EQ(throttle.end(now, 200us), std::nullopt);
 }
 
+TEST(RealTimeThrottle, DoesNotCountSleepsThatAreOnlyContextSwitches) {
+    RealTimeThrottle throttle(0s);
+    std::optional<Nanos> end;
+    for (Nanos now = 25us; now < 10ms && !end; now += 25us) end = throttle.end(now, 5us);
+    EXPECT_EQ(end, 10ms);
+}
+
 TEST(RealTimeThrottle, EndsForAllAtTheSameTime) {
     RealTimeThrottle one(0s);
     RealTimeThrottle other(3ms);
