@@ -42,7 +42,7 @@ TEST(SharedValue, ReaderSeesCompleteValuesInOrder) {
     }
 }
 
-// A signal handler on the writer's thread stands in for a reader that has preempted it. If the
+// A signal handler on the writer's thread simulates a reader that has preempted it. If the
 // reader waited for the store to finish, this test would hang.
 TEST(SharedValue, ReaderDoesNotWaitForAnInterruptedWriter) {
     static group::SharedValue<EqualWords> value;
