@@ -16,7 +16,6 @@
 #include <span>
 #include <string>
 
-#include "base/mutex.h"
 #include "base/time.h"
 #include "ensemble/access_list.h"
 #include "ensemble/address.h"
@@ -24,6 +23,7 @@
 #include "ensemble/change.h"
 #include "ensemble/inbox.h"
 #include "ensemble/tree_copy.h"
+#include "io/mutex.h"
 
 namespace quorate::ensemble {
 
@@ -81,7 +81,7 @@ private:
     const Heard heard_;
     /// While it lives, what is in the inbox is of use.
     const std::shared_ptr<const bool> lives_ = std::make_shared<const bool>(true);
-    base::Mutex mutex_;
+    io::Mutex mutex_;
     std::map<std::uint64_t, std::shared_ptr<Call>> calls_;  ///< guarded by mutex_
     std::uint64_t last_call_ = 0;
     _zhandle* handle_ = nullptr;

@@ -7,9 +7,9 @@
 #include <mutex>
 #include <utility>
 
-#include "base/mutex.h"
 #include "base/time.h"
 #include "io/monotonic_clock.h"
+#include "io/mutex.h"
 #include "io/timespec.h"
 
 namespace quorate::ensemble {
@@ -39,8 +39,8 @@ public:
     }
 
 private:
-    base::Mutex mutex_;
-    base::Signal more_;
+    io::Mutex mutex_;
+    io::Signal more_;
     std::deque<std::function<void()>> tasks_;
 };
 

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/hidden.h"
-#include "base/mutex.h"
 #include "ensemble/client.h"
 #include "ensemble/random_id.h"
 #include "group/component/registry_impl.h"
@@ -16,6 +15,7 @@
 #include "group/thread/wake_up.h"
 #include "io/fork_watch.h"
 #include "io/machine_refusals.h"
+#include "io/mutex.h"
 #include "quorate/ensemble.h"
 #include "quorate/spec.h"
 
@@ -88,7 +88,7 @@ private:
     group::Published published_;
     group::WakeFlag events_wait_;
 
-    base::Mutex mutex_;
+    io::Mutex mutex_;
     // guarded by mutex_:
     RequestId last_request_ = 0;
     std::map<RequestId, Completion> outstanding_;

@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "base/mutex.h"
+#include "io/mutex.h"
 #include "net/network_changes.h"
 #include "net/own_endpoint.h"
 #include "quorate/result.h"
@@ -36,7 +36,7 @@ private:
     Fd bell_;  ///< readable when there is one more to look after, or the thread is to end
     std::atomic<bool> ends_{false};
     NetworkChanges changes_;
-    base::Mutex mutex_;
+    io::Mutex mutex_;
     std::vector<std::weak_ptr<OwnEndpoint>> all_;
     std::thread thread_;
 };

@@ -19,8 +19,8 @@
 #include <thread>
 #include <vector>
 
-#include "base/mutex.h"
 #include "base/time.h"
+#include "io/mutex.h"
 #include "io/transport.h"
 #include "net/beacon.h"
 #include "net/network_changes.h"
@@ -97,7 +97,7 @@ private:
 
     const BeaconPlace place_;
     Fd wake_;  ///< an eventfd: there are newcomers, or it is time to end
-    base::Mutex mutex_;
+    io::Mutex mutex_;
     // guarded by mutex_:
     std::list<Peer> newcomers_;
     bool ending_ = false;

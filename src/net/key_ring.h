@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "base/mutex.h"
+#include "io/mutex.h"
 #include "net/key_files.h"
 #include "quorate/result.h"
 
@@ -49,7 +49,7 @@ private:
 
     const std::string directory_;
     std::set<std::string> told_problems_;  // refresh() alone
-    mutable base::Mutex mutex_;            // of keys_
+    mutable io::Mutex mutex_;              // of keys_
     std::shared_ptr<const AuthorizedKeys> keys_;
     std::atomic<std::uint64_t> generation_{1};
 };

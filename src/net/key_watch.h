@@ -13,7 +13,7 @@
 #include <thread>
 #include <vector>
 
-#include "base/mutex.h"
+#include "io/mutex.h"
 #include "net/address.h"
 #include "net/key_ring.h"
 #include "quorate/result.h"
@@ -33,7 +33,7 @@ public:
 
 private:
     const std::shared_ptr<KeyRing> ring_;
-    base::Mutex mutex_;
+    io::Mutex mutex_;
     std::vector<std::string> problems_;
     std::atomic<bool> has_problems_{false};
 };
@@ -54,7 +54,7 @@ private:
     void run();
 
     Fd stop_;  ///< an eventfd: readable when the thread is to end
-    base::Mutex mutex_;
+    io::Mutex mutex_;
     std::vector<std::weak_ptr<WatchedKeys>> all_;
     std::thread thread_;
 };

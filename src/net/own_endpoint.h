@@ -21,8 +21,8 @@
 #include <string>
 #include <vector>
 
-#include "base/mutex.h"
 #include "base/time.h"
+#include "io/mutex.h"
 #include "net/advertised.h"
 #include "net/interfaces.h"
 
@@ -66,7 +66,7 @@ private:
     const Surroundings surroundings_;
     FloatingAddresses floating_;  ///< only look() uses it
     bool was_on_named_ = false;   ///< look()'s: the choice was once on the interface that was named
-    base::Mutex mutex_;
+    io::Mutex mutex_;
     Seen news_;  ///< under the mutex
     std::atomic<bool> has_news_{false};
     Seen seen_;

@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/mutex.h"
 #include "io/blocked_signals.h"
 #include "io/monotonic_clock.h"
+#include "io/mutex.h"
 #include "io/standard_descriptors.h"
 #include "net/interfaces.h"
 
@@ -105,7 +105,7 @@ std::optional<SocketAddress> resolve_blocking(const std::string& host) {
 
 struct Resolver::Shared {
     Fd wake;  // from the first look-up on: most members are told digits
-    base::Mutex mutex;
+    io::Mutex mutex;
     std::vector<std::pair<std::string, std::vector<SocketAddress>>> ended;
 };
 

@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <mutex>
 
-#include "base/mutex.h"
+#include "io/mutex.h"
 #include "net/listening.h"
 
 namespace quorate::net {
@@ -58,7 +58,7 @@ public:
         (former == places.end() ? places.emplace_back(Place{group}) : *former).bell = bell;
     }
 
-    base::Mutex mutex;
+    io::Mutex mutex;
     Fd listener;
     Security security;  ///< of the groups that are present, but for the token
     std::vector<Place> places;

@@ -16,10 +16,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/mutex.h"
 #include "io/blocked_signals.h"
 #include "io/fork_watch.h"
 #include "io/machine_refusals.h"
+#include "io/mutex.h"
 
 namespace quorate {
 
@@ -172,8 +172,8 @@ private:
                                          spdlog::pattern_time_type::utc};
     PatientStderr stderr_;
 
-    base::Mutex mutex_;
-    base::Signal changed_;
+    io::Mutex mutex_;
+    io::Signal changed_;
     // guarded by mutex_:
     std::vector<Entry> queue_ = std::vector<Entry>(waiting_lines);  ///< a ring
     std::size_t pushed_ = 0;

@@ -16,9 +16,9 @@
 
 #include "base/endpoint.h"
 #include "base/hidden.h"
-#include "base/mutex.h"
 #include "io/blocked_signals.h"
 #include "io/fork_watch.h"
+#include "io/mutex.h"
 #include "io/spare.h"
 #include "io/standard_descriptors.h"
 #include "net/address.h"
@@ -51,7 +51,7 @@ public:
 
 private:
     std::vector<const Group*> groups_;
-    mutable base::Mutex mutex_;
+    mutable io::Mutex mutex_;
     std::vector<ServerMetric> shown_;  ///< guarded by mutex_
 };
 

@@ -111,7 +111,7 @@ void Disk::work() {
 }
 
 /// Waits for something to do. True: nothing has come, and it is time for a mark.
-bool Disk::is_quiet(std::unique_lock<base::Mutex>& lock) {
+bool Disk::is_quiet(std::unique_lock<io::Mutex>& lock) {
     const auto comes = [this] { return ends_ || state_ || !waiting_.empty(); };
     if (!log_writer_.is_marked())
         return !wanted_.wait_until(lock, deadline_after(mark_after_), comes);
@@ -120,7 +120,7 @@ bool Disk::is_quiet(std::unique_lock<base::Mutex>& lock) {
 }
 
 /// Unlocked while it wakes its caller, who would have to wait for the lock.
-void Disk::tell(std::unique_lock<base::Mutex>& lock, io::Written written) {
+void Disk::tell(std::unique_lock<io::Mutex>& lock, io::Written written) {
     written.syncs = syncs_;
     written_ = std::move(written);
     lock.unlock();
@@ -155,7 +155,7 @@ Result<> Disk::work_ahead() {
 }
 
 /// One sync for all that waits.
-Result<> Disk::write_log(std::unique_lock<base::Mutex>& lock) {
+Result<> Disk::write_log(std::unique_lock<io::Mutex>& lock) {
     Queue writes;
     writes.swap(waiting_);
     const std::uint64_t number = writes.back().number;

@@ -19,8 +19,8 @@
 #include <mutex>
 #include <thread>
 
-#include "base/mutex.h"
 #include "base/recycling.h"
+#include "io/mutex.h"
 #include "storage/log_writer.h"
 
 namespace quorate::storage {
@@ -58,11 +58,11 @@ private:
     /// Writes change hands by splicing, so only the caller allocates and frees them.
     using Queue = std::list<Waiting, base::RecyclingAllocator<Waiting>>;
     void work();
-    bool is_quiet(std::unique_lock<base::Mutex>& lock);
-    void tell(std::unique_lock<base::Mutex>& lock, io::Written written);
+    bool is_quiet(std::unique_lock<io::Mutex>& lock);
+    void tell(std::unique_lock<io::Mutex>& lock, io::Written written);
     bool wait_for(Shortage shortage);
     Result<> work_ahead();
-    Result<> write_log(std::unique_lock<base::Mutex>& lock);
+    Result<> write_log(std::unique_lock<io::Mutex>& lock);
     Result<> carry_out(const Queue& writes);
 
     const std::unique_ptr<Folder> folder_;
@@ -74,8 +74,8 @@ private:
     std::uint64_t run_ = 0;
     bool rebooted_ = false;
 
-    base::Mutex mutex_;
-    base::Signal wanted_;
+    io::Mutex mutex_;
+    io::Signal wanted_;
     Queue waiting_;
     Queue finished_;  ///< freed by take()
     std::shared_ptr<const raft::Snapshot> state_;

@@ -47,8 +47,6 @@ EXCUSED = {("base/check.cpp", "atomic"): "the host's handler may be set from any
            ("base/block_owner.cpp", "atomic"): "any thread returns a block to its owner",
            ("base/large_blocks.cpp", "atomic"): "all threads of the process share its blocks",
            ("base/large_blocks.cpp", "sys/mman.h"): "the longest ones are on large pages",
-           **{("base/mutex.h", header): "threads of every module lock with it"
-              for header in ("mutex", "pthread.h")},
            **{("zookeeper/sockets.cpp", header): "where its clients connect"
               for header in ("sys/epoll.h", "sys/socket.h", "sys/timerfd.h", "unistd.h")}}
 # In group, only what runs on threads names ZeroMQ, or the transport on it.

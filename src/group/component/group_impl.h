@@ -19,7 +19,6 @@
 #include <variant>
 
 #include "base/hidden.h"
-#include "base/mutex.h"
 #include "group/component/outstanding_requests.h"
 #include "group/component/registry_impl.h"
 #include "group/component/served.h"
@@ -31,6 +30,7 @@
 #include "group/thread/shared_value.h"
 #include "group/thread/wake_up.h"
 #include "io/fork_watch.h"
+#include "io/mutex.h"
 #include "quorate/events.h"
 #include "quorate/group.h"
 
@@ -184,7 +184,7 @@ private:
     group::Actuator actuator_;
     group::WakeFlag events_wait_;  ///< in the mailbox, or pending
 
-    mutable base::Mutex mutex_;
+    mutable io::Mutex mutex_;
     // guarded by mutex_:
     Stage stage_ = Stage::outside;
     GroupSpec spec_;

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "base/hidden.h"
-#include "base/mutex.h"
 #include "group/component/persistent_node.h"
 #include "group/component/registry_backend.h"
+#include "io/mutex.h"
 #include "quorate/registry.h"
 #include "registry/changes.h"
 
@@ -101,7 +101,7 @@ private:
     const std::shared_ptr<group::RegistryBackend> backend_;
     group::Published& published_ = backend_->published;
     Registry handle_{*this};
-    mutable base::Mutex identities_mutex_;
+    mutable io::Mutex identities_mutex_;
     std::vector<std::string> identities_;
     View session_handler_;
     std::uint64_t seen_session_ = 0;  ///< its number; 0: there was none

@@ -18,11 +18,11 @@
 #include <thread>
 #include <vector>
 
-#include "base/mutex.h"
 #include "group/thread/action_time.h"
 #include "group/thread/wake_up.h"
 #include "io/alarm.h"
 #include "io/mailbox.h"
+#include "io/mutex.h"
 #include "quorate/real_time.h"
 
 namespace quorate::group {
@@ -43,7 +43,7 @@ public:
     void run(const Snapshot& prepared, const ActionDue& due) const;
 
 private:
-    mutable base::Mutex mutex_;
+    mutable io::Mutex mutex_;
     std::shared_ptr<const Act> act_;
     std::atomic<std::uint32_t> version_{0};  ///< written under mutex_
 };
@@ -94,8 +94,8 @@ private:
     /// Those for which there was no thread; the worker's alone.
     std::vector<io::ActionWoke> unarmed_;
 
-    base::Mutex mutex_;
-    base::Signal changed_;
+    io::Mutex mutex_;
+    io::Signal changed_;
     Actions waiting_;
     Actions imminent_;  ///< at most one: the thread is sleeping for it, or running it
     Actions finished_;

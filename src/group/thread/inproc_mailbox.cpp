@@ -70,7 +70,7 @@ InprocMailbox::~InprocMailbox() {
     take(asked, 0);
     {
         EventQueue unread(published_.returned_batches());
-        base::Mutex unshared;
+        io::Mutex unshared;
         receive(unread, unshared, all_events);
     }
     published_.returned_batches().free_all();
@@ -119,12 +119,12 @@ void InprocMailbox::wake_for(std::uint64_t asked, bool presses) {
     wake_.raise();
 }
 
-void InprocMailbox::collect(EventQueue& into, base::Mutex& senders_lock, std::size_t enough) {
+void InprocMailbox::collect(EventQueue& into, io::Mutex& senders_lock, std::size_t enough) {
     events_wait_.lower();
     receive(into, senders_lock, enough);
 }
 
-void InprocMailbox::receive(EventQueue& into, base::Mutex& senders_lock, std::size_t enough) {
+void InprocMailbox::receive(EventQueue& into, io::Mutex& senders_lock, std::size_t enough) {
     // Read before told_: the message that announces a run is sent before the run is counted.
     bool more = batches_.load(std::memory_order_acquire) > 0;
     for (std::size_t left = told_.load(std::memory_order_acquire); left > 0; --left) {

@@ -24,7 +24,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/mutex.h"
 #include "base/recycling.h"
 #include "group/thread/event_queue.h"
 #include "group/thread/inproc_socket.h"
@@ -32,6 +31,7 @@
 #include "group/thread/wake_up.h"
 #include "io/inputs.h"
 #include "io/mailbox.h"
+#include "io/mutex.h"
 
 namespace quorate::group {
 
@@ -56,7 +56,7 @@ public:
     /// The component's thread: lowers the flag, and appends the batches that arrived to `into`,
     /// until it has `enough` events. News for clients goes to Published::clients(). Holds
     /// `senders_lock` while it reads the socket.
-    void collect(EventQueue& into, base::Mutex& senders_lock, std::size_t enough = all_events);
+    void collect(EventQueue& into, io::Mutex& senders_lock, std::size_t enough = all_events);
     static constexpr std::size_t all_events = std::numeric_limits<std::size_t>::max();
     /// An event that was collected has been handled: its place is free again.
     void taken(const Event& event);
@@ -119,7 +119,7 @@ private:
     void wake_for(std::uint64_t asked, bool presses);
     void send_up(const Told& told);
     void post_batch(EventBatch* batch);
-    void receive(EventQueue& into, base::Mutex& senders_lock, std::size_t enough);
+    void receive(EventQueue& into, io::Mutex& senders_lock, std::size_t enough);
     void tell_of_news();
 
     /// What both sides write stands apart: each write takes its surroundings from the other side.

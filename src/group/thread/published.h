@@ -13,13 +13,13 @@
 #include <utility>
 #include <vector>
 
-#include "base/mutex.h"
 #include "base/time.h"
 #include "group/thread/action_time.h"
 #include "group/thread/clients_feed.h"
 #include "group/thread/event_queue.h"
 #include "group/thread/latest_value.h"
 #include "group/thread/shared_value.h"
+#include "io/mutex.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/metrics.h"
@@ -219,11 +219,11 @@ private:
     std::atomic<bool> watched_{false};
     std::atomic<bool> news_{false};
     std::atomic<bool> look_later_{false};
-    mutable base::Mutex mutex_;
+    mutable io::Mutex mutex_;
     std::shared_ptr<const GroupStatus> status_ = std::make_shared<const GroupStatus>();
     std::shared_ptr<const std::vector<ElectionRecord>> elections_ =
         std::make_shared<const std::vector<ElectionRecord>>();
-    mutable base::Mutex metrics_mutex_;
+    mutable io::Mutex metrics_mutex_;
     GroupMetrics metrics_;
 };
 

@@ -10,9 +10,9 @@
 #include <span>
 #include <vector>
 
-#include "base/mutex.h"
 #include "base/time.h"
 #include "io/descriptor.h"
+#include "io/mutex.h"
 
 namespace quorate::group {
 
@@ -109,7 +109,7 @@ private:
     bool used_ = false;
     bool has_descriptors_ = false;
     const std::shared_ptr<Sleeper> sleeper_ = std::make_shared<Sleeper>();
-    mutable base::Mutex mutex_;                ///< orders add() and the first get()
+    mutable io::Mutex mutex_;                  ///< orders add() and the first get()
     mutable std::atomic<bool> polled_{false};  ///< get() has been called
     std::vector<const WakeFlag*> flags_;
 };

@@ -34,7 +34,7 @@ protected:
         return events;
     }
     Published published_;
-    base::Mutex turns_;
+    io::Mutex turns_;
     std::atomic<RequestId> taken_{0};
     WakeFlag events_wait_;
     const std::unique_ptr<InprocContext> context_ = *InprocContext::open("a test");

@@ -7,8 +7,8 @@
 #include <chrono>
 #include <thread>
 
-#include "base/mutex.h"
 #include "base/recycling.h"
+#include "io/mutex.h"
 #include "io/timespec.h"
 #include "storage/disk.h"
 #include "tests/unit/storage/kept_log.h"
@@ -29,7 +29,7 @@ protected:
         disk_ = std::move(*disk);
     }
     bool await_write(std::uint64_t number) {
-        base::Mutex mutex;
+        io::Mutex mutex;
         std::unique_lock lock(mutex);
         const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
         return woken_.wait_until(lock, io::to_timespec(deadline.time_since_epoch()), [&] {
@@ -43,7 +43,7 @@ protected:
 
     sim::CutFolder folder_;
     Watch watch_;
-    base::Signal woken_;
+    io::Signal woken_;
     std::unique_ptr<Disk> disk_;
 };
 

@@ -1,7 +1,7 @@
 // Locking for threads of different priorities.
 //
-//   base::Mutex mutex;
-//   base::Signal changed;
+//   io::Mutex mutex;
+//   io::Signal changed;
 //   { const std::lock_guard lock(mutex); work = true; } changed.notify();      // any thread
 //   std::unique_lock lock(mutex); changed.wait(lock, [&] { return work; });    // one thread
 #pragma once
@@ -12,7 +12,7 @@
 #include <cerrno>
 #include <mutex>
 
-namespace quorate::base {
+namespace quorate::io {
 
 /// A mutex with priority inheritance: its owner runs at the priority of the highest waiter, so a
 /// thread of middle priority cannot prolong the wait. It is a plain mutex where the kernel lacks
@@ -81,4 +81,4 @@ private:
     sem_t semaphore_{};
 };
 
-}  // namespace quorate::base
+}  // namespace quorate::io
