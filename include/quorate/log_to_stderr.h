@@ -13,7 +13,7 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// Any number of groups may share the sink. A thread of spdlog's writes the lines. A slow reader
+/// Any number of groups may share the sink. A separate thread writes the lines. A slow reader
 /// costs lines (the oldest that wait; their number is told), but never delays the group. The thread
 /// ends with the last copy of the sink, when all is written, or after 1 s if the reader has stopped.
 /// Errors: not_permitted (the machine has no thread to give).

@@ -98,13 +98,14 @@ void Log::truncate_from(Index index) {
     while (configurations_.back().since >= index) configurations_.pop_back();
 }
 
-void Log::compact(std::shared_ptr<const Snapshot> snapshot, std::size_t keep) {
+Entries Log::compact(std::shared_ptr<const Snapshot> snapshot, std::size_t keep) {
     QUORATE_CHECK(snapshot->index >= snapshot_->index && snapshot->index <= last_index(),
                   "a log is compacted at an index that it holds");
     QUORATE_CHECK(term_at(snapshot->index) == snapshot->term, "a snapshot is of this very log");
     const Index covered = snapshot->index + 1 - first_index();
     const Index drop = covered - std::min<Index>(covered, keep);
     if (drop > 0) before_first_term_ = entries_[drop - 1].term;
+    Entries removed = entries_.part(0, drop);
     entries_.drop_front(drop);
     kept_ = covered - drop;
     // The last one at or before the snapshot keeps the index at which it was agreed.
@@ -113,6 +114,7 @@ void Log::compact(std::shared_ptr<const Snapshot> snapshot, std::size_t keep) {
     }
     snapshot_ = std::move(snapshot);
     configurations_.front().configuration = configuration_of(snapshot_);
+    return removed;
 }
 
 const Configuration& Log::configuration() const {

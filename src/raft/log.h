@@ -31,8 +31,8 @@ public:
     void append(const Entries& entries);  ///< likewise, one after the other
     void truncate_from(Index index);      ///< forgets `index` and all behind it
     /// A new snapshot at an index that the log holds; keeps `keep` entries before it for slow
-    /// followers.
-    void compact(std::shared_ptr<const Snapshot> snapshot, std::size_t keep);
+    /// followers. Returns the removed entries, so that the caller can free them gradually.
+    Entries compact(std::shared_ptr<const Snapshot> snapshot, std::size_t keep);
     /// Replaces everything by a snapshot.
     void reset(std::shared_ptr<const Snapshot> snapshot);
 

@@ -236,15 +236,15 @@ void Raft::give_out_messages(Moment now, Output& out) {
     replies_.clear();
 }
 
-void Raft::compact(Index index, State state, std::size_t keep) {
+Entries Raft::compact(Index index, State state, std::size_t keep) {
     QUORATE_CHECK(index <= handed_out_, "only what was applied can be covered by a state");
-    if (index <= log_.snapshot()->index) return;
+    if (index <= log_.snapshot()->index) return {};
     auto covered = std::make_shared<Snapshot>();
     covered->index = index;
     covered->term = *log_.term_at(index);
     covered->configuration = log_.configuration_at(index);
     covered->state = std::move(state);
-    log_.compact(std::move(covered), keep);
+    return log_.compact(std::move(covered), keep);
 }
 
 Nanos Raft::next_deadline() const {

@@ -203,8 +203,8 @@ public:
     /// What this member tells its followers of the group's backing while it leads.
     void tell_backing(Backing backing) { following_.backing = backing; }
     /// Entries up to `index` (applied) are covered by `state`: forget all but the last `keep` of
-    /// them.
-    void compact(Index index, State state, std::size_t keep);
+    /// them. Returns the removed entries.
+    Entries compact(Index index, State state, std::size_t keep);
     /// No wait any more (a founding acknowledged by all N, rule 5).
     void stop_withholding() { options_.withhold_until = base::long_ago; }
     /// Makes that wait longer.

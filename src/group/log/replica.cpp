@@ -36,6 +36,8 @@ Replica::Replica(Context& context, const GroupState& group, Proposer& proposer,
       applied_index_(group.raft->handed_out()) {}
 
 void Replica::go_on() {
+    constexpr std::size_t freed_per_call = 512;
+    free_compacted(freed_per_call);
     while (may_send_ > 0) {
         steps_.before_output();
         raft::Output output =
@@ -71,6 +73,7 @@ void Replica::carry_out(raft::Output& output) {
         may_apply_ -= std::min(may_apply_, entry.data.size());
         apply(entry);
     }
+    free_compacted(output.committed.size());
     if (!output.committed.empty()) compact_log(output.committed.back().index);
 }
 
@@ -117,9 +120,13 @@ void Replica::compact_log(raft::Index applied) {
         ++keep;
     }
     applied_bytes_ = 0;
-    raft.compact(applied, raft::State(std::make_shared<codec::SnapshotImage>(*group_.machine)),
-                 keep);
+    compacted_ = raft.compact(
+        applied, raft::State(std::make_shared<codec::SnapshotImage>(*group_.machine)), keep);
     writes_.compact(log.snapshot());
+}
+
+void Replica::free_compacted(std::size_t count) {
+    compacted_.shorten_to(compacted_.size() - std::min(count, compacted_.size()));
 }
 
 // ---- the disk ----

@@ -127,6 +127,7 @@ private:
     void carry_out(raft::Output& output);
     void apply(const raft::Entry& entry);
     void compact_log(raft::Index applied);
+    void free_compacted(std::size_t count);
 
     Context& context_;
     const GroupState& group_;
@@ -143,6 +144,9 @@ private:
     /// entry since. Else 0.
     raft::Term first_term_ = 0;
     std::size_t applied_bytes_ = 0;  ///< since the log was cut
+    /// Entries that compaction removed. Freeing 200,000 at once takes longer than a lease of the
+    /// profile `rt`, so go_on() frees a few, and one more for each entry that it applies.
+    raft::Entries compacted_;
 };
 
 }  // namespace quorate::group

@@ -56,6 +56,30 @@ struct Replicating : AmongOthers {
     std::optional<Replica> replica;
 };
 
+TEST(Replica, FreesCompactedEntriesGradually) {
+    constexpr std::size_t count = 5000;
+    Replicating here;
+    here.context.options.compaction.after_entries = count;
+    here.context.options.compaction.keep_entries = 0;
+    here.context.options.compaction.keep_entries_needed = 0;
+    const raft::Log& log = here.known.raft->log();
+    std::vector<std::weak_ptr<const void>> entries;
+    while (log.snapshot()->index == 0) {
+        here.say("entry");
+        entries.push_back(log.find(log.last_index())->data.owner());
+        here.replica->begin_turn();
+        here.replica->go_on();
+    }
+    const auto live = [&] {
+        return std::count_if(entries.begin(), entries.end(),
+                             [](const auto& entry) { return !entry.expired(); });
+    };
+    here.replica->go_on();
+    EXPECT_GT(live(), count / 2);
+    for (int iteration = 0; iteration < 20; ++iteration) here.replica->go_on();
+    EXPECT_EQ(live(), 0);
+}
+
 TEST(Replica, AppliesNoMoreInATurnThanItMay) {
     Replicating here;
     here.context.options.applied_a_turn = 1;
