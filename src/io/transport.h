@@ -90,7 +90,9 @@ public:
     }
     /// So much waits on the link that a sign of life would come late behind it.
     virtual bool is_held_up(const std::string& /*endpoint*/) const { return false; }
-    /// Writes short queues now. Without this call, frames may wait for the end of the iteration.
+    /// Writes every link's queue that has 64 KiB at most, before the iteration ends. So any frame
+    /// may leave as soon as it is queued: whatever must precede it, such as the withdrawal of a
+    /// lease, must precede send().
     virtual void flush() {}
     /// Drops the link to `endpoint`; what waits on it is still sent if that takes less than a
     /// second.

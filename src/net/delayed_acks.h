@@ -2,8 +2,9 @@
 //
 // A connection carries frames in one direction, so no data can carry an ACK, and Linux sends one
 // from every recv(). That costs as much as sending a frame, before the frame is handled. With
-// TCP_QUICKACK off, Linux acknowledges every second segment. It turns the option on again when the
-// delayed-ACK timer expires, so a connection that has become quiet behaves as before.
+// TCP_QUICKACK off, Linux acknowledges every second segment. The option is turned on again when
+// the connection is no longer busy: Linux does that itself only after a pause of about 40 ms, which
+// the heartbeats of the profile `rt` never leave.
 //
 // One thread; never blocks.
 #pragma once
@@ -32,13 +33,15 @@ public:
         if (++reads_ < busy_reads) return;
         reads_ = 0;
         const base::Nanos now = io::read_monotonic();
-        if (now >= std::exchange(since_, now) + busy_within) return;
-        const int off = 0;
-        setsockopt(socket, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof off);
+        const bool busy = now < std::exchange(since_, now) + busy_within;
+        if (!std::exchange(delayed_, busy) && !busy) return;
+        const int quick = busy ? 0 : 1;
+        setsockopt(socket, IPPROTO_TCP, TCP_QUICKACK, &quick, sizeof quick);
     }
 
 private:
     int reads_ = 0;
+    bool delayed_ = false;
     base::Nanos since_ = base::long_ago;  ///< when reads_ was last 0
 };
 

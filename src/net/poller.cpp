@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstdint>
 
 #include "io/monotonic_clock.h"
@@ -31,14 +32,15 @@ std::size_t Poller::wait(std::span<pollfd> fds, base::Nanos timeout) {
     const base::Nanos begun = io::read_monotonic();
     const int ready = epoll_ && !is_fraction ? wait_by_epoll(fds, timeout)
                                              : ppoll(fds.data(), fds.size(), &limit, nullptr);
+    const bool failed = ready < 0 && errno != EINTR;
     const base::Nanos took = io::read_monotonic() - begun;
     slept_ += took;
-    if (took >= short_wait) reset();
+    if (failed || took >= short_wait) reset();
     return static_cast<std::size_t>(std::max(ready, 0));
 }
 
 // A new set replaces the old one: a closed descriptor cannot be removed from a set, and stays in it
-// while a forked child holds the socket.
+// until a newly forked child has closed its copy of the socket.
 void Poller::reset() {
     short_waits_ = 0;
     epoll_ = {};

@@ -29,7 +29,7 @@ public:
     /// `revents`, which must be 0, and returns the number of ready descriptors.
     std::size_t wait(std::span<pollfd> fds, base::Nanos timeout);
     /// Must be called if a number in the list may now belong to another socket. That is unnecessary
-    /// for a socket whose first wait is for POLLOUT.
+    /// for a socket whose first wait is for POLLOUT, because that changes the list.
     void reset();
 
     /// Returns the time spent in all waits so far.

@@ -240,7 +240,7 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
     const base::Nanos deadline =
         group::read_monotonic() + std::min<base::Nanos>(timeout, std::chrono::hours(24));
     group::EventBatch* searched = nullptr;
-    const ShowAtEnd show_at_end{*this};  // no sooner: the descriptor is what this sleeps on
+    const ShowAtEnd show_at_end{*this};  // no sooner: this call sleeps on that flag
     while (true) {
         collect();
         if (std::optional<RequestDone> done = pending_.extract_outcome(*request, searched)) {

@@ -313,8 +313,9 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         }
         post_.send_bytes(endpoint, shared->append_for(outgoing.to, append->successor_rank, tick));
     }
-    // A durable leader first hands the entries to its own disk, which takes longer than sending.
-    if (store_ != nullptr && group_.leads()) return;
+    // A durable member first hands the entries to its own disk, which takes longer than sending.
+    // One sync also releases many acknowledgements, which should leave in one write.
+    if (store_ != nullptr) return;
     // The other members work on these while this one applies entries and wakes its component.
     const auto is_awaited = [this](const raft::Outgoing& outgoing) {
         return is_awaited_by_commit(outgoing, group_.raft->log().last_index());

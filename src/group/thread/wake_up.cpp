@@ -34,8 +34,10 @@ Sleeper::~Sleeper() {
     sem_destroy(&semaphore_);
 }
 
+// Only the sleeper clears asleep_. Otherwise a worker that is preempted before its post would keep
+// the workers of other groups from posting.
 void Sleeper::wake() {
-    if (asleep_ && asleep_.exchange(false)) sem_post(&semaphore_);
+    if (asleep_) sem_post(&semaphore_);
 }
 
 // Always a timed wait: SA_RESTART would restart an untimed one, and a signal must end the wait. The

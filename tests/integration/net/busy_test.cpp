@@ -127,6 +127,9 @@ TEST_F(TcpAcks, AreDelayedOnlyOnABusyConnection) {
     EXPECT_FALSE(are_delayed());
     for (int i = 0; i < 1000 && !are_delayed(); ++i) note_reads();
     EXPECT_TRUE(are_delayed());
+    std::this_thread::sleep_for(DelayedAcks::busy_within);
+    note_reads();
+    EXPECT_FALSE(are_delayed());
 }
 
 }  // namespace
