@@ -13,7 +13,6 @@
 #include <pthread.h>
 #include <quorate/quorate.h>
 
-#include <algorithm>
 #include <atomic>
 #include <csignal>
 #include <cstring>
@@ -98,8 +97,11 @@ private:
     std::atomic<std::uint64_t> term_ = 0;
 };
 
-int fail(const std::string& reason) {
-    std::cerr << reason << "\nTo run without real-time privileges: control_loop --no-rt NAME\n";
+int fail(const quorate::Error& error) {
+    std::cerr << error.message << '\n';
+    if (error.code == quorate::ErrorCode::not_permitted) {
+        std::cerr << "To run without real-time privileges: control_loop --no-rt NAME\n";
+    }
     return EXIT_FAILURE;
 }
 
@@ -123,23 +125,23 @@ int main(int argc, char** argv) {
     options.real_time.lock_memory = real_time;
     quorate::Coordinator coordinator{options};
     auto joined = coordinator.join_group("control_loop", "A", {.size = 3});
-    if (!joined && joined.error().code == quorate::ErrorCode::not_permitted) {
-        return fail(joined.error().message);
-    }
+    if (!joined) return fail(joined.error());
     Controller controller(coordinator, joined);
 
     std::jthread loop([&](const std::stop_token& stop) {
         // After an overrun the loop skips the missed cycles instead of running them in a burst.
         for (auto next = Clock::now(); !stop.stop_requested();) {
             controller.cycle();
-            next = std::max(next + 1ms, Clock::now());
+            next += (Clock::now() - next) / 1ms * 1ms + 1ms;
             std::this_thread::sleep_until(next);
         }
     });
     const sched_param priority{.sched_priority = loop_priority};
     if (real_time && pthread_setschedparam(loop.native_handle(), SCHED_FIFO, &priority) != 0) {
-        return fail("SCHED_FIFO is refused for the loop: grant CAP_SYS_NICE, or RLIMIT_RTPRIO of " +
-                    std::to_string(loop_priority));
+        return fail(
+            {quorate::ErrorCode::not_permitted,
+             "SCHED_FIFO is refused for the loop: grant CAP_SYS_NICE, or RLIMIT_RTPRIO of " +
+                 std::to_string(loop_priority)});
     }
     std::cout << arguments[0] << " listens at " << joined->status().endpoint << '\n';
     for (; !stopping; std::this_thread::sleep_for(500ms)) controller.report();

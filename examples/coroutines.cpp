@@ -104,7 +104,12 @@ int main(int argc, char** argv) {
     if (argc > 3) options.beacon.clear();
     options.clock = quorate::ActionClock::group;  // needs no time service
     quorate::Coordinator coordinator{options};
-    quorate::Group& group = coordinator.join_group("coroutines", "A", {.size = 3});
+    const auto joined = coordinator.join_group("coroutines", "A", {.size = 3});
+    if (!joined) {
+        std::cerr << joined.error().message << '\n';
+        return EXIT_FAILURE;
+    }
+    quorate::Group& group = *joined;
     std::cout << argv[1] << " listens at " << group.status().endpoint << '\n';
     group.on_vote_request([&](const quorate::VoteRequest& request) {
         (void)group.send_vote(request.poll, request.topic.starts_with("open"));

@@ -67,7 +67,9 @@ private:
             const auto token = group.fencing_token();
             if (!token || agreed_.erase(&group) == 0) return;
             std::cout << "switching, token " << token->epoch << '.' << token->term << '\n';
-            group.send_ordered(question);
+            group.send_ordered(question, [this, &group](const quorate::RequestDone& done) {
+                if (!done.ok()) agreed_.insert(&group);  // repeated with this member's next lease
+            });
         };
         group.on_lease(operate);  // a new leader's lease may begin after the vote
         group.on_vote_result([this, &group, question, operate](const quorate::VoteResult& result) {

@@ -72,7 +72,7 @@ TEST(ControlLoopExample, runs_under_sched_fifo_with_locked_memory) {
         scheduling.emplace(sched_getscheduler(thread), parameters.sched_priority);
     }
     ASSERT_EQ(scheduling.count({SCHED_FIFO, 45}), 1u);
-#ifndef __SANITIZE_ADDRESS__  // AddressSanitizer turns mlockall() into a no-op
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)  // they ignore mlockall()
     std::ifstream status("/proc/" + std::to_string(threads.front()) + "/status");
     std::string word;
     while (status >> word && word != "VmLck:") continue;
