@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <system_error>
+#include <tuple>
 
 #include "consensus/state_machine.h"
 #include "group/thread/scheduling.h"
@@ -48,16 +49,12 @@ void Actuator::set(Act act) {
     auto fresh = std::make_shared<const Act>(std::move(act));
     std::lock_guard lock(mutex_);
     act_.swap(fresh);
-    ++version_;
 }
 
-Actuator::Snapshot Actuator::snapshot() const {
-    std::lock_guard lock(mutex_);
-    return {act_, version_};
-}
-
-void Actuator::run(const Snapshot& prepared, const ActionDue& due) const {
-    const auto act = prepared.version == version_ ? prepared.act : snapshot().act;
+void Actuator::run(const ActionDue& due) const {
+    std::unique_lock lock(mutex_);
+    const std::shared_ptr<const Act> act = act_;
+    lock.unlock();
     if (act && *act) (*act)(due);
 }
 
@@ -134,16 +131,16 @@ bool ActionThread::cancel(PollId poll) {
     return std::ranges::any_of(imminent_, has_poll) && !claimed_.exchange(true);
 }
 
+/// Poll ids break a tie, so that all members run simultaneous actions in the same order.
 ActionThread::Actions::iterator ActionThread::find_next() {
-    auto next = waiting_.end();
-    Nanos soonest = base::never;
-    for (auto action = waiting_.begin(); action != waiting_.end(); ++action) {
-        const Nanos left = action->setting.at - clock_of(action->setting).read();
-        if (next != waiting_.end() && left >= soonest) continue;
-        next = action;
-        soonest = left;
-    }
-    return next;
+    return std::min_element(waiting_.begin(), waiting_.end(),
+                            [this](const Action& one, const Action& other) {
+                                const io::AlarmSetting& a = one.setting;
+                                const io::AlarmSetting& b = other.setting;
+                                if (a.clock == b.clock)
+                                    return std::tie(a.at, a.poll) < std::tie(b.at, b.poll);
+                                return a.at - clock_of(a).read() < b.at - clock_of(b).read();
+                            });
 }
 
 void ActionThread::run() {
@@ -184,14 +181,13 @@ void ActionThread::wake_up_for(Action& action) {
     const io::AlarmSetting& setting = action.setting;
     // Before the moment, so that it costs none of it.
     const std::optional<Nanos> error = clock_of(setting).error(setting.strayed);
-    const Actuator::Snapshot prepared = actuator_.snapshot();
     const std::optional<Nanos> woke_at = sleep_until(clock_of(setting), setting.at);
     if (!woke_at) return;  // it is still set
     const Nanos actual = *woke_at;
-    if (claimed_.exchange(true)) return;  // called off meanwhile
+    if (claimed_.exchange(true)) return;  // cancelled during the sleep
     const auto found = io::ActionWoke::judge(actual - setting.at, error, setting.tolerance);
     action.due.actual = actual;
-    if (found == io::ActionWoke::Found::in_time) actuator_.run(prepared, action.due);
+    if (found == io::ActionWoke::Found::in_time) actuator_.run(action.due);
     action.report = {0, setting.poll, actual, found};
 }
 

@@ -5,11 +5,11 @@
 //
 // Everything belongs to the group's worker; the component's actuator runs on the thread itself.
 // The worker allocates and frees each action, and the thread only moves it between lists. Between
-// waking and calling the actuator the thread takes no lock, unless the actuator was just replaced.
+// waking and calling the actuator the thread makes no heap call, and takes only the actuator's
+// lock.
 #pragma once
 
 #include <atomic>
-#include <cstdint>
 #include <functional>
 #include <list>
 #include <memory>
@@ -32,20 +32,12 @@ class Actuator {
 public:
     using Act = std::function<void(const ActionDue&)>;
     void set(Act act);
-
-    /// The function that was set at one moment.
-    struct Snapshot {
-        std::shared_ptr<const Act> act;
-        std::uint32_t version = 0;
-    };
-    Snapshot snapshot() const;
-    /// Calls the current function, if any. Lock-free unless set() was called after `prepared`.
-    void run(const Snapshot& prepared, const ActionDue& due) const;
+    /// Calls the current function, if any, without holding the lock.
+    void run(const ActionDue& due) const;
 
 private:
     mutable io::Mutex mutex_;
     std::shared_ptr<const Act> act_;
-    std::atomic<std::uint32_t> version_{0};  ///< written under mutex_
 };
 
 class ActionThread final : public io::Alarm {

@@ -59,5 +59,24 @@ TEST_F(ActionThreadTest, without_a_thread_tells_so_at_once_and_tries_again_with_
     EXPECT_EQ(acted, 1);
 }
 
+TEST_F(ActionThreadTest, RunsSimultaneousActionsInTheOrderOfTheirPollIds) {
+    // The first action holds the thread until the others are armed.
+    std::atomic<bool> armed = false;
+    actuator_.set([&](const ActionDue&) { armed.wait(false); });
+    io::AlarmSetting setting = soon(0);
+    actions_.set(setting);
+    for (const std::uint64_t number : {3, 1, 4, 2, 5}) {
+        setting.poll.low = number;
+        actions_.set(setting);
+    }
+    armed = true;
+    armed.notify_all();
+    std::vector<std::uint64_t> order;
+    while (order.size() < 6) {
+        for (const io::ActionWoke& woke : take()) order.push_back(woke.poll.low);
+    }
+    EXPECT_EQ(order, (std::vector<std::uint64_t>{0, 1, 2, 3, 4, 5}));
+}
+
 }  // namespace
 }  // namespace quorate::group

@@ -70,15 +70,5 @@ TEST_F(ImminentAction, IsEitherCancelledOrRunAndReported) {
     EXPECT_EQ(outcomes, std::vector<int>(count, 1));
 }
 
-TEST(Actuator, RunsAFunctionThatWasSetAfterTheSnapshot) {
-    Actuator actuator;
-    int ran = 0;
-    actuator.set([&](const ActionDue&) { ran = 1; });
-    const Actuator::Snapshot prepared = actuator.snapshot();
-    actuator.set([&](const ActionDue&) { ran = 2; });
-    actuator.run(prepared, {});
-    EXPECT_EQ(ran, 2);
-}
-
 }  // namespace
 }  // namespace quorate::group
