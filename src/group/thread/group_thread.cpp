@@ -178,7 +178,9 @@ private:
         const base::Nanos before = transport_->slept();
         transport_->wait(std::max(deadline - read_monotonic(), base::Nanos(0)), wake);
         if (!throttle_) return;
-        const auto end = throttle_->end(read_monotonic(), transport_->slept() - before);
+        const base::Nanos now = read_monotonic();
+        const auto end = throttle_->end(now, transport_->slept() - before);
+        throttle_->calibrate(now, read_thread_cpu_time);
         if (end) wait_until({}, *end);
     }
 

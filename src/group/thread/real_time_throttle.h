@@ -1,5 +1,5 @@
 // When a worker with real-time priority that is always busy rests for others: a millisecond for
-// each eight of work. Otherwise Linux takes its processor away, for 50 ms at once
+// each four of work. Otherwise Linux takes its processor away, for 50 ms at once
 // (docs/real_time.md).
 //
 //   RealTimeThrottle throttle(now);
@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "base/time.h"
 
@@ -24,7 +25,9 @@ public:
 
     /// Of the rest that is due; nothing: none is. `slept`: since the last call, but for that rest.
     std::optional<base::Nanos> end(base::Nanos now, base::Nanos slept) {
-        slept = std::max(slept - switch_cost, base::Nanos(0));
+        awake_ += std::max(now - counted_ - slept, base::Nanos(0));
+        ++sleeps_;
+        slept = std::max(slept - switch_cost_, base::Nanos(0));
         const base::Nanos worked = std::max(now - counted_ - slept, base::Nanos(0));
         owed_ = std::clamp(owed_ + worked / work_for_each_rest - slept, base::Nanos(0), longest);
         counted_ = now;
@@ -37,16 +40,34 @@ public:
         return counted_;
     }
 
+    /// Measures, once per period, the processor time that a sleep takes for its system call and its
+    /// context switches. If that counted as rest, a worker that an ordinary thread wakes for each
+    /// request would starve that thread. `read_cpu_time` returns the worker's processor time.
+    template <class Read>
+    void calibrate(base::Nanos now, Read read_cpu_time) {
+        if (now < calibrated_ + period || sleeps_ == 0) return;
+        calibrated_ = now;
+        const base::Nanos cpu_time = read_cpu_time();
+        const base::Nanos in_sleeps =
+            cpu_time - std::exchange(cpu_time_, cpu_time) - std::exchange(awake_, {});
+        switch_cost_ = std::max(in_sleeps, base::Nanos(0)) / std::exchange(sleeps_, 0);
+    }
+
 private:
     static constexpr base::Nanos period = std::chrono::milliseconds(10);
-    /// The part of each sleep that the system call and two context switches take. If it counted as
-    /// rest, a worker that an ordinary thread wakes for each request would starve that thread.
-    static constexpr base::Nanos switch_cost = std::chrono::microseconds(10);
-    static constexpr int work_for_each_rest = 8;
+    /// Ordinary threads need 5%. The margin is for other real-time threads, which may take half of
+    /// the processor, and with it half of each rest.
+    static constexpr int work_for_each_rest = 4;
     static constexpr base::Nanos longest = std::chrono::microseconds(2500);
 
     base::Nanos counted_;  ///< up to then
     base::Nanos owed_{};   ///< of rest
+    base::Nanos switch_cost_{};
+    // At the last calibration, and since then:
+    base::Nanos calibrated_ = counted_;
+    base::Nanos cpu_time_{};
+    base::Nanos awake_{};
+    int sleeps_ = 0;
 };
 
 }  // namespace quorate::group

@@ -93,6 +93,10 @@ base::Nanos read_raw() {
     return read(CLOCK_MONOTONIC_RAW);
 }
 
+base::Nanos read_thread_cpu_time() {
+    return read(CLOCK_THREAD_CPUTIME_ID);
+}
+
 base::Nanos read_elapsed() {
     // Should the machine sleep between the two, its sleep counts.
     const base::Nanos raw = read_raw();

@@ -57,6 +57,8 @@ private:
 base::Nanos read_elapsed();
 /// Moment::raw alone.
 base::Nanos read_raw();
+/// Returns the calling thread's processor time. Makes a system call.
+base::Nanos read_thread_cpu_time();
 /// CLOCK_MONOTONIC alone.
 using io::read_monotonic;
 

@@ -73,6 +73,10 @@ TEST(RealTimeThrottle, LeavesOthersEnoughOfTheProcessor) {
     }
 }
 
+TEST(RealTimeThrottle, LeavesAMarginForOtherRealTimeThreads) {
+    EXPECT_GE(BusyProcessor(1).run(100us), 3 * enough);
+}
+
 TEST(RealTimeThrottle, LeavesOthersEnoughWhereTwoWorkersShareTheProcessor) {
     for (const Nanos turn : {100us, 500us}) {
         EXPECT_GE(BusyProcessor(2).run(turn), enough) << turn.count();
@@ -84,17 +88,27 @@ TEST(RealTimeThrottle, IsForNoWorkerThatSleepsAsLongByItself) {
     for (Nanos now = 1ms; now < 5s; now += 1ms) ASSERT_EQ(throttle.end(now, 200us), std::nullopt);
 }
 
-TEST(RealTimeThrottle, DoesNotCountSleepsThatAreOnlyContextSwitches) {
+/// Returns whether a worker that works for 17 us and sleeps for 8 us has to rest within 100 ms.
+bool rests_if_a_sleep_costs(Nanos cpu_time_in_sleep) {
     RealTimeThrottle throttle(0s);
-    std::optional<Nanos> end;
-    for (Nanos now = 25us; now < 10ms && !end; now += 25us) end = throttle.end(now, 5us);
-    EXPECT_EQ(end, 10ms);
+    Nanos cpu_time{};
+    for (Nanos now = 25us; now < 100ms; now += 25us) {
+        cpu_time += 17us + cpu_time_in_sleep;
+        if (throttle.end(now, 8us)) return true;
+        throttle.calibrate(now, [&] { return cpu_time; });
+    }
+    return false;
+}
+
+TEST(RealTimeThrottle, CountsOnlyThePartOfASleepThatLeavesTheProcessor) {
+    EXPECT_TRUE(rests_if_a_sleep_costs(6us));
+    EXPECT_FALSE(rests_if_a_sleep_costs(1us));
 }
 
 TEST(RealTimeThrottle, EndsForAllAtTheSameTime) {
     RealTimeThrottle one(0s);
     RealTimeThrottle other(3ms);
-    for (Nanos now = 3ms; now < 8500us; now += 100us) {
+    for (Nanos now = 3ms; now < 7500us; now += 100us) {
         ASSERT_EQ(one.end(now, 0s), std::nullopt);
         ASSERT_EQ(other.end(now, 0s), std::nullopt);
     }
