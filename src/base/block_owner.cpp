@@ -9,7 +9,8 @@ namespace quorate::base {
 namespace {
 
 /// The stack of blocks returned to one owner. Blocks point to it and may outlive their owner, so it
-/// is never freed: the next owner reuses it.
+/// is never freed: the next owner reuses it. A forked child does not drain the stacks of its
+/// parent's workers, and so keeps at most the blocks that existed at the fork.
 struct ReturnStack {
     std::atomic<ReturnedBlock*> top{nullptr};  ///< &closed while it has no owner
     ReturnedBlock closed;

@@ -90,8 +90,9 @@ void give_block_back(void* block, std::size_t bytes) noexcept {
     }
     const std::size_t size = size_class(bytes);
     List& list = lists[size];
-    // Workers skip this check, because reading the block's owner may miss the cache.
-    if (kept_bytes != many_kept_bytes && return_to_owner(block, length_of(size))) return;
+    // Workers do not look for an owner, because reading the block's owner may miss the cache.
+    const bool is_worker = kept_bytes == many_kept_bytes;
+    if (!is_worker && return_to_owner(block, length_of(size))) return;
     if (ended || list.length >= kept_bytes / length_of(size)) {
         free_block(block, length_of(size));
         return;

@@ -160,7 +160,7 @@ public:
         // the worker for longer than a pointer takes.
         auto fresh = std::make_shared<const GroupStatus>(std::move(status));
         {
-            // Both under the lock, so that neither is ever older than what the other has shown.
+            // Both under the lock, so that no query returns an older state than a previous one.
             std::lock_guard lock(mutex_);
             summary_.store({fresh->id, fresh->leader, fresh->members.size(), fresh->quorum,
                             fresh->epoch, fresh->term, lease_until()});
