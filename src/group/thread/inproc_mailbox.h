@@ -111,7 +111,7 @@ private:
     /// more may come behind them until the worker has taken the last. Or what clients ask for,
     /// which goes with the message.
     using Asked = std::variant<QueuedRequest*, io::ClientRequests*>;
-    /// What comes up: the first batch of a run, or news for clients.
+    /// A message to the component: the first batch of a run, or news for clients.
     using Told = std::variant<EventBatch*, io::ClientNews*>;
 
     void send_down(const Asked& asked);

@@ -1,4 +1,4 @@
-// What a transport does differently while it is busy: epoll, early writes and delayed ACKs.
+// The behaviour of a busy transport: epoll, early writes and delayed ACKs.
 #include <netinet/tcp.h>
 #include <sys/eventfd.h>
 
