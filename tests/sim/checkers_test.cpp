@@ -632,7 +632,6 @@ TEST(RequestOutcomes, an_answer_too_many_or_too_late_is_caught) {
 
 TEST(VoteResults, CatchesAnEarlyASecondAndAMissingResult) {
     VoteResults rule;
-    const PollId poll{1, 1};
     for (RequestId request = 1; request <= 3; ++request) rule.expected(1, request);
     EXPECT_THROW(rule.received(1, {.poll = poll, .request = 1}), RuleBroken);
     rule.answered(1, {2, {}, 0, poll}, 0s);
