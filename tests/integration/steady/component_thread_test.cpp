@@ -226,6 +226,21 @@ TEST_F(ComponentThread, PayloadsKeptFromPulledEventsReturnToTheWorker) {
     EXPECT_EQ(calls.heap, 0U);
 }
 
+TEST_F(ComponentThread, HeldLockAndIdleWatchAddNoHeapCall) {
+    Registry& registry = follower_.registry();
+    Lock lock(registry, "/a/lock/with/a/long/path");
+    const View view = registry.watch("/a/watched/node/with/a/long/path", [](const Change&) {});
+    lock.acquire();
+    ASSERT_TRUE(room_.await([&] { return lock.held(); }));
+    ASSERT_TRUE(follower_.await(follower_.sync()));
+    room_.follower().coordinator.dispatch();
+    expect_no_heap_call("send_ordered", 3, [&](auto done) {
+        EXPECT_TRUE(lock.held() && lock.token() != 0 && registry.session() == Session::connected);
+        EXPECT_TRUE(registry.find("/a/lock/with/a/long/path").exists());
+        return follower_.send_ordered(bytes_, std::move(done));
+    });
+}
+
 TEST_F(ComponentThread, FullQueueRefusesAndDrainsWithoutHeapCall) {
     const std::size_t capacity = MemberOptions{}.mailbox_commands;
     ThreadCalls calls;
