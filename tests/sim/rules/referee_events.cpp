@@ -241,6 +241,9 @@ void Referee::told(Process& process, const quorate::VoteRequest& event) {
 void Referee::told(Process& process, const VoteResult& event) {
     if (event.request != 0) results_.received(process.life, event);
     if (event.error) return;  // no poll was opened
+    // A full mailbox drops other results, but only delays one that has a callback. It may then
+    // arrive after the iteration in which its poll was lost.
+    if (event.request != 0 && event.outcome == Outcome::lost && watch(process).may_miss) return;
     if (event.outcome != Outcome::lost) votes_.result(event);
     if (event.yes()) actions_.decided(process.loop->id(), event.poll);
     // A lost poll is told to the id that is being given up.
