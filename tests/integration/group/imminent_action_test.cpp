@@ -20,11 +20,12 @@ protected:
     }
     bool await_reports(std::size_t count) {
         const base::Nanos deadline = read_monotonic() + std::chrono::seconds(20);
-        for (actions_.take(reports_); reports_.size() < count; actions_.take(reports_)) {
-            if (read_monotonic() > deadline) return false;
-            std::this_thread::sleep_for(std::chrono::milliseconds(1));
+        while (true) {
+            wake_.lower();
+            actions_.take(reports_);
+            if (reports_.size() >= count) return true;
+            if (wake_.wait(deadline) == Woken::timeout) return false;
         }
-        return true;
     }
 
     Actuator actuator_;
