@@ -108,8 +108,8 @@ public:
     bool pulled_events_wait();
 
     // ---- requests; any thread ----
-    /// Refused at once while the group is not joined, while too many are outstanding, and where
-    /// what it sends is too long. A `topic` that is not empty is copied to the command.
+    /// Returns an error if the group is not joined, too many requests are outstanding, or the
+    /// message is too long. A `topic` that is not empty is copied to the command.
     template <class Command>
     Request issue(Command command, Completion done, std::string_view topic = {},
                   VoteCallback on_result = {});

@@ -27,7 +27,7 @@ GroupStatus Group::Impl::status() const {
     const auto [published, until] = published_.status_and_lease();
     GroupStatus status = *published;
     status.commit_index = std::max(status.commit_index, published_.commit_index());
-    // In this order, a caller that is held up is told too little of its lease.
+    // In this order, a preemption between the two readings can only shorten the reported lease.
     const auto now = std::chrono::steady_clock::now();
     const base::Nanos elapsed = group::read_elapsed();
     status.lease = elapsed < until && status.state == State::leader;

@@ -1,9 +1,8 @@
 // Events on their way to the component, over a mailbox that may be full.
 //
-// The outcome of a request, a vote's result that a request expects, Refused, a disk's failure and
-// Left are kept until there is room (their number is bounded by the requests outstanding), and wait
-// for nothing else, except that a result follows a replay; other events are dropped and counted,
-// and the component is told the count before the next of them that gets through (rule 11).
+// Events that must arrive (io::must_arrive) are kept until the mailbox has room; the outstanding
+// requests bound their number. They overtake a replay, except for a vote's result. Other events are
+// dropped and counted, and an EventsLost precedes the next one that is delivered.
 //
 // A replay may be longer than the mailbox: what has no room yet waits here, and new events behind
 // it, in their order. As many of them may wait as the replay itself had: a component that takes

@@ -34,8 +34,8 @@ base::Nanos read(clockid_t clock) {
     return std::chrono::seconds(time.tv_sec) + base::Nanos(time.tv_nsec);
 }
 
-/// What CLOCK_BOOTTIME is ahead of CLOCK_MONOTONIC. The readings of the clocks are not of one
-/// moment, so the answer is never less than the truth, and changes only when the machine has slept.
+/// Returns the offset of CLOCK_BOOTTIME from CLOCK_MONOTONIC: the time spent suspended. The clocks
+/// cannot be read atomically, so the result is an upper bound that changes only after a suspension.
 /// Sets `monotonic` to its last reading of CLOCK_MONOTONIC.
 base::Nanos read_slept(base::Nanos& monotonic) {
     // In a time namespace CLOCK_BOOTTIME may even be behind.
