@@ -1,7 +1,8 @@
 # The quorate executable. It sees include/quorate alone, like any user. All but its main() is a library, so that tests
 # can ask it what it would say.
-file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/run/*.cpp)
-list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
+list(FILTER sources EXCLUDE REGEX "/main\\.cpp$|/apps/page/[^/]*$")
+list(APPEND sources page/page_command.cpp)
 
 include(reading.cmake)
 list(REMOVE_ITEM sources ${reading})

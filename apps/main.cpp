@@ -8,11 +8,11 @@
 #include <string_view>
 #include <system_error>
 
-#include "encoding.h"
-#include "nearest.h"
+#include "apps/common/encoding.h"
+#include "apps/common/nearest.h"
+#include "apps/subcommands.h"
 #include "quorate/safety.h"
 #include "quorate/version.h"
-#include "subcommands.h"
 
 namespace quorate::apps {
 

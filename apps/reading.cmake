@@ -1,9 +1,10 @@
 # What reads text that people and programs write. The fuzzers link it too.
-set(reading command_line config_file cpu_list encoding event_output json_input line_io manual member_commands member_options
-            nearest option_values option_words registry_commands security_options words)
+set(reading common/command_line common/config_file common/cpu_list common/encoding common/event_output common/json_input
+            common/line_io common/manual common/nearest common/option_values common/option_words common/security_options
+            common/words member/member_commands member/member_options member/registry_commands)
 list(TRANSFORM reading PREPEND ${CMAKE_CURRENT_LIST_DIR}/)
 list(TRANSFORM reading APPEND .cpp)
 add_library(quorate_reading STATIC ${reading})
-target_include_directories(quorate_reading INTERFACE ${CMAKE_CURRENT_LIST_DIR})
+target_include_directories(quorate_reading PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorate_reading PUBLIC quorate::quorate Boost::program_options
                                              nlohmann_json::nlohmann_json PRIVATE quorate_flags)

@@ -1,4 +1,4 @@
-#include "subcommands.h"
+#include "apps/subcommands.h"
 
 namespace quorate::apps {
 

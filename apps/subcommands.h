@@ -5,8 +5,8 @@
 #include <span>
 #include <string_view>
 
-#include "manual.h"
-#include "subcommand.h"
+#include "apps/common/manual.h"
+#include "apps/common/subcommand.h"
 
 namespace quorate::apps {
 

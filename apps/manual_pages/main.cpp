@@ -4,8 +4,8 @@
 #include <fstream>
 #include <iostream>
 
-#include "bash_completion.h"
-#include "manual_page.h"
+#include "apps/manual_pages/bash_completion.h"
+#include "apps/manual_pages/manual_page.h"
 
 int main(int argc, char** argv) {
     using namespace quorate::apps;

@@ -1,5 +1,6 @@
 # The live page of `quorate page` and `quorate demo --page` (docs/page.md). The files of web/ go into the executable.
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
+list(FILTER sources EXCLUDE REGEX "/page_command\\.cpp$")
 file(GLOB web CONFIGURE_DEPENDS web/*)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/files.cpp)
 add_custom_command(OUTPUT ${embedded}

@@ -1,4 +1,4 @@
-#include "board.h"
+#include "apps/page/board.h"
 
 #include <functional>
 

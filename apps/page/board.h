@@ -8,7 +8,7 @@
 #include <mutex>
 #include <string>
 
-#include "../event_output.h"
+#include "apps/common/event_output.h"
 
 namespace quorate::apps::page {
 

@@ -1,7 +1,7 @@
 # Puts the files of web/ into a source, as they are (files.h). It is written again when one of them changes.
 #   cmake -DOUTPUT=FILE -P embed.cmake
 file(GLOB names RELATIVE ${CMAKE_CURRENT_LIST_DIR}/web ${CMAKE_CURRENT_LIST_DIR}/web/*)
-set(source "#include \"page/files.h\"\n\nstd::span<const quorate::apps::page::File> quorate::apps::page::files() {\n")
+set(source "#include \"apps/page/files.h\"\n\nstd::span<const quorate::apps::page::File> quorate::apps::page::files() {\n")
 string(APPEND source "static constexpr File all[] = {\n")
 foreach(name IN LISTS names)
   file(READ ${CMAKE_CURRENT_LIST_DIR}/web/${name} text)

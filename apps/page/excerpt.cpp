@@ -1,11 +1,11 @@
-#include "excerpt.h"
+#include "apps/page/excerpt.h"
 
 #include <algorithm>
 #include <deque>
 #include <map>
 
-#include "../inspect_options.h"
-#include "text.h"
+#include "apps/page/text.h"
+#include "apps/query/query_options.h"
 
 namespace quorate::apps::page {
 

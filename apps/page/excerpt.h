@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "../event_output.h"
+#include "apps/common/event_output.h"
 #include "quorate/inspector.h"
 
 namespace quorate::apps::page {

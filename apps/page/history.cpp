@@ -1,9 +1,9 @@
-#include "history.h"
+#include "apps/page/history.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "text.h"
+#include "apps/page/text.h"
 
 namespace quorate::apps::page {
 

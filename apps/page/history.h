@@ -9,7 +9,7 @@
 #include <tuple>
 #include <vector>
 
-#include "../event_output.h"
+#include "apps/common/event_output.h"
 #include "quorate/inspector.h"
 
 namespace quorate::apps::page {

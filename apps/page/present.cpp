@@ -1,10 +1,10 @@
-#include "present.h"
+#include "apps/page/present.h"
 
 #include <algorithm>
 #include <set>
 #include <tuple>
 
-#include "text.h"
+#include "apps/page/text.h"
 
 namespace quorate::apps::page {
 

@@ -1,4 +1,4 @@
-#include "server.h"
+#include "apps/page/server.h"
 
 #include <arpa/inet.h>
 #include <civetweb.h>
@@ -11,8 +11,8 @@
 #include <cstring>
 #include <system_error>
 
-#include "../encoding.h"
-#include "files.h"
+#include "apps/common/encoding.h"
+#include "apps/page/files.h"
 
 namespace quorate::apps::page {
 

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "board.h"
+#include "apps/page/board.h"
 #include "quorate/result.h"
 
 struct mg_connection;

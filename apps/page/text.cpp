@@ -1,10 +1,10 @@
-#include "text.h"
+#include "apps/page/text.h"
 
 #include <algorithm>
 #include <cstdio>
 
-#include "../encoding.h"
-#include "../event_output.h"
+#include "apps/common/encoding.h"
+#include "apps/common/event_output.h"
 
 namespace quorate::apps::page {
 

@@ -1,4 +1,4 @@
-#include "watch.h"
+#include "apps/page/watch.h"
 
 #include <algorithm>
 #include <condition_variable>
@@ -6,9 +6,9 @@
 #include <system_error>
 #include <utility>
 
-#include "../option_words.h"
-#include "excerpt.h"
-#include "text.h"
+#include "apps/common/option_words.h"
+#include "apps/page/excerpt.h"
+#include "apps/page/text.h"
 
 namespace quorate::apps::page {
 

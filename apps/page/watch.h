@@ -14,9 +14,9 @@
 #include <optional>
 #include <thread>
 
-#include "board.h"
-#include "history.h"
-#include "present.h"
+#include "apps/page/board.h"
+#include "apps/page/history.h"
+#include "apps/page/present.h"
 #include "quorate/inspector.h"
 
 namespace quorate::apps::page {

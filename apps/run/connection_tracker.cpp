@@ -1,4 +1,4 @@
-#include "run/connection_tracker.h"
+#include "apps/run/connection_tracker.h"
 
 #include <linux/netlink.h>
 #include <linux/sock_diag.h>

@@ -11,7 +11,7 @@
 #include <mutex>
 #include <thread>
 
-#include "run/connections.h"
+#include "apps/run/connections.h"
 
 namespace quorate::apps {
 

@@ -1,4 +1,4 @@
-#include "run/connections.h"
+#include "apps/run/connections.h"
 
 #include <linux/sockios.h>
 #include <sys/ioctl.h>

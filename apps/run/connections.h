@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 
-#include "run/processes.h"
+#include "apps/run/processes.h"
 
 namespace quorate::apps {
 

@@ -1,4 +1,4 @@
-#include "run/guard.h"
+#include "apps/run/guard.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -15,11 +15,11 @@
 #include <cstdlib>
 #include <system_error>
 
-#include "ending_signals.h"
-#include "run/connections.h"
-#include "run/guard_checks.h"
-#include "run/watchdog.h"
-#include "subcommand.h"
+#include "apps/common/ending_signals.h"
+#include "apps/common/subcommand.h"
+#include "apps/run/connections.h"
+#include "apps/run/guard_checks.h"
+#include "apps/run/watchdog.h"
 
 namespace quorate::apps {
 

@@ -2,7 +2,7 @@
 // lease that it has heard of does. It needs no word from the member for that.
 #pragma once
 
-#include "run/guard_line.h"
+#include "apps/run/guard_line.h"
 
 namespace quorate::apps {
 

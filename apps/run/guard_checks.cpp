@@ -1,4 +1,4 @@
-#include "run/guard_checks.h"
+#include "apps/run/guard_checks.h"
 
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -6,7 +6,7 @@
 
 #include <csignal>
 
-#include "run/connection_tracker.h"
+#include "apps/run/connection_tracker.h"
 
 namespace quorate::apps {
 

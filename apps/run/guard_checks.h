@@ -4,8 +4,8 @@
 
 #include <vector>
 
+#include "apps/run/kill_timer.h"
 #include "quorate/doctor.h"
-#include "run/kill_timer.h"
 
 namespace quorate::apps {
 

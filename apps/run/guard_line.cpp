@@ -1,4 +1,4 @@
-#include "run/guard_line.h"
+#include "apps/run/guard_line.h"
 
 #include <nlohmann/json.hpp>
 

@@ -19,9 +19,9 @@
 #include <utility>
 #include <vector>
 
+#include "apps/run/inheritance.h"
 #include "quorate/id.h"
 #include "quorate/spec.h"
-#include "run/inheritance.h"
 
 namespace quorate::apps {
 

@@ -1,4 +1,4 @@
-#include "run/inheritance.h"
+#include "apps/run/inheritance.h"
 
 #include <sched.h>
 #include <sys/prctl.h>

@@ -1,4 +1,4 @@
-#include "run/kill_timer.h"
+#include "apps/run/kill_timer.h"
 
 #include <fcntl.h>
 #include <linux/sockios.h>

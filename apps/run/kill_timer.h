@@ -10,7 +10,7 @@
 
 #include <array>
 
-#include "run/guard_line.h"
+#include "apps/run/guard_line.h"
 
 namespace quorate::apps {
 

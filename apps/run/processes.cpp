@@ -1,4 +1,4 @@
-#include "run/processes.h"
+#include "apps/run/processes.h"
 
 #include <fcntl.h>
 #include <sys/prctl.h>
@@ -11,7 +11,7 @@
 #include <sstream>
 #include <system_error>
 
-#include "subcommand.h"
+#include "apps/common/subcommand.h"
 
 namespace quorate::apps {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "run/guard_line.h"
-#include "run/kill_timer.h"
+#include "apps/run/guard_line.h"
+#include "apps/run/kill_timer.h"
 
 namespace quorate::apps {
 

@@ -1,8 +1,8 @@
-#include "run/run_options.h"
+#include "apps/run/run_options.h"
 
 #include <algorithm>
 
-#include "manual.h"
+#include "apps/common/manual.h"
 
 namespace quorate::apps {
 

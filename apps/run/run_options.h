@@ -1,8 +1,8 @@
 // The options of `quorate run`: those of a member, and what it runs.
 #pragma once
 
-#include "member_options.h"
-#include "run/guard_line.h"
+#include "apps/member/member_options.h"
+#include "apps/run/guard_line.h"
 
 namespace quorate::apps {
 

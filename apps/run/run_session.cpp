@@ -1,4 +1,4 @@
-#include "run/run_session.h"
+#include "apps/run/run_session.h"
 
 #include <poll.h>
 #include <sys/signalfd.h>
@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <csignal>
 
-#include "run/guard.h"
+#include "apps/run/guard.h"
 
 namespace quorate::apps {
 

@@ -5,11 +5,11 @@
 // told holds, until this session resigns.
 #pragma once
 
-#include "member_groups.h"
-#include "run/connection_tracker.h"
-#include "run/processes.h"
-#include "run/run_options.h"
-#include "service_manager.h"
+#include "apps/member/member_groups.h"
+#include "apps/member/service_manager.h"
+#include "apps/run/connection_tracker.h"
+#include "apps/run/processes.h"
+#include "apps/run/run_options.h"
 
 namespace quorate::apps {
 

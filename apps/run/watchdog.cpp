@@ -1,4 +1,4 @@
-#include "run/watchdog.h"
+#include "apps/run/watchdog.h"
 
 #include <sys/un.h>
 
@@ -10,7 +10,7 @@
 #include <sstream>
 #include <utility>
 
-#include "service_manager.h"
+#include "apps/member/service_manager.h"
 
 namespace quorate::apps {
 

@@ -8,7 +8,7 @@
 
 #include <string_view>
 
-#include "run/processes.h"
+#include "apps/run/processes.h"
 
 namespace quorate::apps {
 

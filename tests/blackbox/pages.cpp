@@ -5,8 +5,8 @@
 #include <regex>
 #include <set>
 
-#include "bash_completion.h"
-#include "manual_page.h"
+#include "apps/manual_pages/bash_completion.h"
+#include "apps/manual_pages/manual_page.h"
 #include "process.h"
 #include "quorate/version.h"
 

@@ -10,12 +10,12 @@
 #include <sstream>
 #include <utility>
 
-#include "event_output.h"
+#include "apps/common/event_output.h"
+#include "apps/common/subcommand.h"
+#include "apps/member/member_commands.h"
+#include "apps/member/member_options.h"
+#include "apps/registry/registry_tool.h"
 #include "group_of_members.h"
-#include "member_commands.h"
-#include "member_options.h"
-#include "registry_tool.h"
-#include "subcommand.h"
 
 namespace quorate::blackbox {
 namespace {

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <vector>
 
-#include "encoding.h"
-#include "line_io.h"
-#include "member_commands.h"
+#include "apps/common/encoding.h"
+#include "apps/common/line_io.h"
+#include "apps/member/member_commands.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace quorate::fuzz {

@@ -3,7 +3,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "member_options.h"
+#include "apps/member/member_options.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace quorate::fuzz {

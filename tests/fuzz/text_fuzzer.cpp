@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <cctype>
 
+#include "apps/common/encoding.h"
 #include "base/endpoint.h"
 #include "base/text.h"
-#include "encoding.h"
 #include "registry/path.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -19,12 +19,12 @@ def strings(file: pathlib.Path) -> str:
 
 
 def main(root: pathlib.Path) -> int:
-    known = set(OF_LIBRARY.findall(strings(root / "apps/option_words.cpp")))
+    known = set(OF_LIBRARY.findall(strings(root / "apps/common/option_words.cpp")))
     wrong = []
     for file in sorted(path for path in (root / "src").rglob("*") if path.suffix in (".h", ".cpp")):
         text = strings(file)
         wrong += [f"{file.relative_to(root)}: {name} is no name in C++" for name in OF_COMMAND_LINE.findall(text)]
-        wrong += [f"{file.relative_to(root)}: apps/option_words.cpp doesn't know {name}"
+        wrong += [f"{file.relative_to(root)}: apps/common/option_words.cpp doesn't know {name}"
                   for name in OF_LIBRARY.findall(text) if name not in known]
     if len(known) < 20:
         wrong.append(f"only {len(known)} names found below {root}: is this the repository?")

@@ -1,5 +1,5 @@
 // What `quorate watch` tells of a group's nodes, from one look to the next.
-#include "known_nodes.h"
+#include "apps/query/known_nodes.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>

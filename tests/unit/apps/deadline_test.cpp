@@ -1,4 +1,4 @@
-#include "deadline.h"
+#include "apps/common/deadline.h"
 
 #include <gtest/gtest.h>
 

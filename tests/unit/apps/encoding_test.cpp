@@ -1,5 +1,5 @@
 // Texts as people save them.
-#include "encoding.h"
+#include "apps/common/encoding.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The steps by which a group becomes the ensemble that is wanted.
-#include "ensemble_plan.h"
+#include "apps/serve/ensemble_plan.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
 // Events and replies as people read them.
-#include "event_output.h"
+#include "apps/common/event_output.h"
 
 #include <gtest/gtest.h>
 
-#include "encoding.h"
+#include "apps/common/encoding.h"
 
 namespace quorate::apps {
 namespace {

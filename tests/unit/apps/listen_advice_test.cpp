@@ -1,5 +1,5 @@
 // Whom a member warns that no other host reaches it.
-#include "listen_advice.h"
+#include "apps/member/listen_advice.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Commands of `quorate member` about the registry, as they are typed.
-#include "member_commands.h"
+#include "apps/member/member_commands.h"
 
 #include <gtest/gtest.h>
 

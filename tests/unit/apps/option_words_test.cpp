@@ -1,5 +1,5 @@
 // The library's sentences at the command line.
-#include "option_words.h"
+#include "apps/common/option_words.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
 // What the page makes of answers that are hard to get from real members on demand.
 #include <gtest/gtest.h>
 
-#include "page/history.h"
-#include "page/present.h"
+#include "apps/page/history.h"
+#include "apps/page/present.h"
 
 namespace quorate::apps::page {
 namespace {

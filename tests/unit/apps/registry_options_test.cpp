@@ -1,7 +1,7 @@
 // What `quorate registry` refuses before it asks anybody.
 #include <gtest/gtest.h>
 
-#include "inspect_options.h"
+#include "apps/query/query_options.h"
 
 namespace quorate::apps {
 namespace {

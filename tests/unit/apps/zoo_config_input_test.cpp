@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "zoo_config.h"
+#include "apps/serve/zoo_config.h"
 
 namespace quorate::apps {
 namespace {

@@ -1,5 +1,5 @@
 // What a zoo.cfg makes of a member.
-#include "zoo_config.h"
+#include "apps/serve/zoo_config.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,270 @@
+#include "apps/common/config_file.h"
+
+#include <algorithm>
+#include <cctype>
+#include <filesystem>
+#include <fstream>
+#include <set>
+#include <utility>
+
+#include "apps/common/command_line.h"
+#include "apps/common/encoding.h"
+#include "apps/common/nearest.h"
+#include "apps/common/option_words.h"
+#include "quorate/spec.h"
+
+namespace quorate::apps {
+
+namespace po = boost::program_options;
+
+namespace {
+
+constexpr std::size_t most_bytes = 1 << 20;
+
+std::string trimmed(const std::string& text) {
+    const std::size_t begin = text.find_first_not_of(" \t");
+    if (begin == std::string::npos) return {};
+    return text.substr(begin, text.find_last_not_of(" \t") - begin + 1);
+}
+
+/// For a sentence: a line may be long.
+std::string shortened(const std::string& text) {
+    return quoted(text.size() > 80 ? text.substr(0, 77) + "..." : text);
+}
+
+/// `--Max_Voters` is `max-voters`.
+std::string plain_name(const std::string& written) {
+    std::string name = written.starts_with("--") ? written.substr(2) : written;
+    for (char& c : name) {
+        c = c == '_' ? '-' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    }
+    return name;
+}
+
+/// What a process has once, however many groups it is in.
+bool is_of_process(const std::string& name) {
+    return name == "name" || name == "json" || name == "hold" || name == "metrics";
+}
+
+bool is_comment(const std::string& text) {
+    return text.starts_with('#') || text.starts_with(';');
+}
+
+/// Whether a comment may begin in `value`: behind a blank, unless it is a number (`bay #3`).
+bool may_hold_comment(const std::string& value) {
+    for (std::size_t i = 1; i < value.size(); ++i) {
+        if ((value[i] != '#' && value[i] != ';') || (value[i - 1] != ' ' && value[i - 1] != '\t'))
+            continue;
+        const std::size_t end = std::min(value.find_first_of(" \t", i), value.size());
+        const bool number = value[i] == '#' && end > i + 1 &&
+                            std::all_of(value.begin() + static_cast<std::ptrdiff_t>(i) + 1,
+                                        value.begin() + static_cast<std::ptrdiff_t>(end),
+                                        [](unsigned char c) { return std::isdigit(c) != 0; });
+        if (!number) return true;
+    }
+    return false;
+}
+
+/// What pages and word processors put in the place of quotes and blanks, and nobody sees.
+bool holds_lookalike(const std::string& value) {
+    constexpr const char* all[] = {"\xC2\xA0",     "\xE2\x80\x8B", "\xE2\x80\x9C", "\xE2\x80\x9D",
+                                   "\xE2\x80\x9E", "\xE2\x80\x98", "\xE2\x80\xAF", "\xEF\xBB\xBF"};
+    return std::any_of(std::begin(all), std::end(all),
+                       [&](const char* sign) { return value.find(sign) != std::string::npos; });
+}
+
+}  // namespace
+
+ConfigFile::ConfigFile(const std::string& file, const po::options_description& all) : file_(file) {
+    for (const auto& option : all.options()) names_.push_back(option->long_name());
+    std::ifstream stream(file, std::ios::binary);
+    if (!stream || std::filesystem::is_directory(file)) {
+        throw Unusable{"--config " + quoted(file) + " can't be read"};
+    }
+    TextLines lines(stream, most_bytes);
+    std::string line;
+    for (std::size_t number = 1; lines.next(line); ++number) {
+        // /dev/zero is a file too.
+        if (lines.bytes_read() > most_bytes) {
+            throw Unusable{"--config " + quoted(file) + " is longer than 1 MiB"};
+        }
+        read_line(number, trimmed(line));
+    }
+}
+
+void ConfigFile::refuse(std::size_t line, const std::string& why) const {
+    throw Unusable{"--config " + quoted(file_) + ", line " + std::to_string(line) + ": " + why};
+}
+
+void ConfigFile::read_line(std::size_t number, const std::string& line) {
+    if (line.empty() || is_comment(line)) return;
+    // A shell command may well have one (`date +%s%N`), and Boost finds no fault with any.
+    const bool is_command = plain_name(line).starts_with("on-");
+    if (!is_command && holds_placeholder(line)) refuse(number, placeholder_sentence);
+    if (line.find('\0') != std::string::npos) refuse(number, "this is no text");
+    if (line.front() == '[') return begin_section(number, line);
+    const std::size_t equals = line.find('=');
+    if (equals == std::string::npos) {
+        refuse(number, shortened(line) + " is no option: write name = value");
+    }
+    Line read{number, section_, read_name(number, trimmed(line.substr(0, equals))),
+              trimmed(line.substr(equals + 1))};
+    read.value = read_value(read);
+    if (!section_.empty() && is_of_process(read.name)) {
+        refuse(number, read.name + " holds for all groups: write it above the first section");
+    }
+    const auto before = std::find_if(lines_.begin(), lines_.end(), [&](const Line& each) {
+        return each.section == section_ && each.name == read.name;
+    });
+    if (before != lines_.end() && read.name != "seed") {
+        refuse(number, read.name + " stands in line " + std::to_string(before->number) +
+                           " already: leave one of them out");
+    }
+    lines_.push_back(std::move(read));
+}
+
+/// A section's first line names its group.
+void ConfigFile::begin_section(std::size_t number, const std::string& line) {
+    const std::size_t end = std::min(line.find(']'), line.size());
+    const std::string rest = end < line.size() ? trimmed(line.substr(end + 1)) : "";
+    const std::string group = trimmed(line.substr(1, end - 1));
+    const std::size_t dot = std::min(group.find('.'), group.size());
+    const bool named =
+        end < line.size() && dot < group.size() && (rest.empty() || is_comment(rest)) &&
+        !find_problem_in_name(group.substr(0, dot)) && !find_problem_in_name(group.substr(dot + 1));
+    if (!named)
+        refuse(number, shortened(line) + " begins no group's section: write [TYPE.INSTANCE]");
+    for (const Line& before : lines_) {
+        if (before.name != "group" || (!before.section.empty() && before.value != group)) continue;
+        refuse(number,
+               "line " + std::to_string(before.number) + " names " +
+                   (before.section.empty() ? "a group for the whole file: give it a section, too"
+                                           : group + " already: one section holds all of it"));
+    }
+    section_ = group;
+    lines_.push_back({number, section_, "group", group});
+}
+
+std::vector<std::string> ConfigFile::groups() const {
+    std::vector<std::string> groups;
+    for (const Line& line : lines_) {
+        if (line.name == "group" && !line.section.empty()) groups.push_back(line.section);
+    }
+    return groups;
+}
+
+ConfigFile ConfigFile::part_for(const std::string& group) const {
+    ConfigFile part = *this;
+    std::erase_if(part.lines_, [&](const Line& line) {
+        if (!line.section.empty()) return line.section != group;
+        return std::any_of(lines_.begin(), lines_.end(), [&](const Line& own) {
+            return own.section == group && own.name == line.name;
+        });
+    });
+    return part;
+}
+
+bool ConfigFile::says_the_same(const ConfigFile& other) const {
+    const auto options_in = [](const ConfigFile& file) {
+        std::multiset<std::pair<std::string, std::string>> options;
+        for (const Line& line : file.lines_) {
+            const bool of_timing = line.name == "profile" || line.name == "heartbeat-ms" ||
+                                   line.name.starts_with("election-") ||
+                                   line.name == "peer-timeout-ms";
+            if (!is_of_process(line.name) && !of_timing) options.emplace(line.name, line.value);
+        }
+        return options;
+    };
+    return options_in(*this) == options_in(other);
+}
+
+std::string ConfigFile::read_name(std::size_t number, const std::string& written) const {
+    const std::string name = plain_name(written);
+    if (name == "config" || name == "help") {
+        refuse(number, shortened(written) + " is for the command line alone; one file holds all");
+    }
+    if (std::find(names_.begin(), names_.end(), name) != names_.end()) return name;
+    refuse(number, "there is no option " + shortened(written) + did_you_mean(name, names_));
+}
+
+std::string ConfigFile::read_value(const Line& line) const {
+    const std::string& value = line.value;
+    if (value.starts_with('"') || value.starts_with('\'')) return read_quoted(line);
+    if (is_comment(value) || may_hold_comment(value)) {
+        refuse(line.number, shortened(value) + " may have a comment behind the value of --" +
+                                line.name +
+                                ": give it a line of its own, or put quotes around what is meant");
+    }
+    if (line.name == "name") check_name(line, value);
+    check_signs(line, value);
+    return value;
+}
+
+std::string ConfigFile::read_quoted(const Line& line) const {
+    const std::string& value = line.value;
+    const std::size_t end = value.find(value.front(), 1);
+    const std::string rest = end == std::string::npos ? "" : trimmed(value.substr(end + 1));
+    if (end == std::string::npos || (!rest.empty() && !is_comment(rest))) {
+        refuse(line.number, shortened(value) +
+                                " must end with the quote that it begins with, for --" + line.name);
+    }
+    const std::string quoted = value.substr(1, end - 1);
+    if (line.name == "name") check_name(line, quoted);
+    return quoted;
+}
+
+/// Others read it: what they would see has to be what was typed.
+void ConfigFile::check_name(const Line& line, const std::string& value) const {
+    if (!is_utf8(value)) {
+        refuse(line.number,
+               "--name is not in UTF-8, so others would read another one: save the "
+               "file as UTF-8");
+    }
+    check_signs(line, value);
+}
+
+void ConfigFile::check_signs(const Line& line, const std::string& value) const {
+    if (holds_lookalike(value)) {
+        refuse(line.number, shortened(value) +
+                                " has typographic quotes or blanks that can't be seen: type --" +
+                                line.name + " again, with plain ones");
+    }
+}
+
+void ConfigFile::store(po::variables_map& map, const po::options_description& all) {
+    // The command line wins.
+    std::erase_if(lines_, [&](const Line& line) {
+        return map.count(line.name) > 0 && !map[line.name].defaulted();
+    });
+    po::parsed_options parsed(&all);
+    for (const Line& line : lines_) {
+        parsed.options.emplace_back(line.name, std::vector<std::string>{line.value});
+        parsed.options.back().original_tokens = {line.name, line.value};
+    }
+    try {
+        po::store(parsed, map);
+    } catch (const po::error_with_option_name& error) {
+        std::string name = error.get_option_name();
+        name.erase(0, name.find_first_not_of('-'));
+        throw Unusable{"--" + name + ": " + error.what()};
+    }
+}
+
+std::string ConfigFile::locate(const std::string& said) const {
+    std::string sentence = in_options(said);
+    const std::size_t begin = sentence.find("--");
+    if (begin == std::string::npos) return sentence;
+    const std::size_t end =
+        std::min(sentence.find_first_not_of("abcdefghijklmnopqrstuvwxyz-", begin), sentence.size());
+    const std::string name = sentence.substr(begin + 2, end - begin - 2);
+    const Line* found = nullptr;
+    for (const Line& line : lines_) {
+        if (line.name != name) continue;
+        // Of several seeds, the one that is complained about.
+        if (found == nullptr || sentence.find(line.value) != std::string::npos) found = &line;
+    }
+    if (found == nullptr) return sentence;
+    return sentence + " (" + file_ + ", line " + std::to_string(found->number) + ")";
+}
+
+}  // namespace quorate::apps

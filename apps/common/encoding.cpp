@@ -1,0 +1,164 @@
+#include "apps/common/encoding.h"
+
+#include <algorithm>
+#include <boost/locale/encoding_utf.hpp>
+#include <cstdint>
+
+namespace quorate::apps {
+
+namespace {
+
+constexpr std::string_view base64_digits =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+/// The length of the well-formed sequence at the front, or 0.
+std::size_t sequence_length(std::string_view bytes) {
+    const auto at = [&](std::size_t i) { return static_cast<unsigned char>(bytes[i]); };
+    const unsigned char first = at(0);
+    if (first < 0x80) return 1;
+    const std::size_t length = first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : 2;
+    if (first < 0xC2 || first > 0xF4 || bytes.size() < length) return 0;
+    // The second byte is where overlong forms, surrogates and what lies beyond U+10FFFF show.
+    unsigned char low = 0x80;
+    unsigned char high = 0xBF;
+    if (first == 0xE0) low = 0xA0;
+    if (first == 0xED) high = 0x9F;
+    if (first == 0xF0) low = 0x90;
+    if (first == 0xF4) high = 0x8F;
+    if (at(1) < low || at(1) > high) return 0;
+    for (std::size_t i = 2; i < length; ++i) {
+        if ((at(i) & 0xC0) != 0x80) return 0;
+    }
+    return length;
+}
+
+}  // namespace
+
+std::string utf16_to_utf8(const std::u16string& text) {
+    try {
+        return boost::locale::conv::utf_to_utf<char>(text, boost::locale::conv::stop);
+    } catch (const boost::locale::conv::conversion_error&) {
+        return boost::locale::conv::utf_to_utf<char>(text) + '\xFF';
+    }
+}
+
+bool is_utf8(std::string_view bytes) {
+    while (!bytes.empty()) {
+        const std::size_t length = sequence_length(bytes);
+        if (length == 0) return false;
+        bytes.remove_prefix(length);
+    }
+    return true;
+}
+
+TextLines::TextLines(std::istream& input, std::size_t longest) : input_(input), longest_(longest) {
+    for (int byte = 0; begun_.size() < 3 && (byte = take_byte()) >= 0;) {
+        begun_ += static_cast<char>(byte);
+    }
+    const bool marked = begun_.starts_with("\xFF\xFE") || begun_.starts_with("\xFE\xFF");
+    // Without a mark, a text that begins with a letter or sign of ASCII shows itself.
+    is_wide_ = marked || (begun_.size() >= 2 && (begun_[0] == 0) != (begun_[1] == 0));
+    is_little_endian_ = is_wide_ && (marked ? begun_[0] == '\xFF' : begun_[1] == 0);
+    if (marked) begun_.erase(0, 2);
+    if (begun_ == "\xEF\xBB\xBF") begun_.clear();
+    std::reverse(begun_.begin(), begun_.end());
+    next_ = take_unit();
+}
+
+int TextLines::take_byte() {
+    const int byte = input_.get();
+    if (byte >= 0) ++bytes_read_;
+    return byte;
+}
+
+/// A byte, or two that belong together; -1 at the end.
+int TextLines::take_unit() {
+    const auto take = [this] {
+        if (begun_.empty()) return take_byte();
+        const auto byte = static_cast<unsigned char>(begun_.back());
+        begun_.pop_back();
+        return int{byte};
+    };
+    const int first = take();
+    if (!is_wide_ || first < 0) return first;
+    const int second = take();
+    if (second < 0) return second;
+    return is_little_endian_ ? second << 8 | first : first << 8 | second;
+}
+
+bool TextLines::next(std::string& line) {
+    line.clear();
+    if (next_ < 0) return false;
+    std::u16string wide;
+    while (next_ >= 0 && next_ != '\n' && next_ != '\r') {
+        if (std::max(line.size(), wide.size()) == longest_) break;
+        if (is_wide_) {
+            wide += static_cast<char16_t>(next_);
+        } else {
+            line += static_cast<char>(next_);
+        }
+        next_ = take_unit();
+    }
+    if (is_wide_) line = utf16_to_utf8(wide);
+    if (next_ == '\r' && (next_ = take_unit()) != '\n') return true;
+    if (next_ == '\n') next_ = take_unit();
+    return true;
+}
+
+std::string without_controls(std::string_view text) {
+    constexpr std::string_view digits = "0123456789abcdef";
+    std::string shown;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        auto code = static_cast<unsigned char>(text[i]);
+        // U+0080 to U+009F: the second byte is the character's number.
+        const unsigned char next =
+            i + 1 < text.size() ? static_cast<unsigned char>(text[i + 1]) : 0;
+        const bool high = code == 0xC2 && next >= 0x80 && next < 0xA0;
+        if (!high && (code == '\t' || (code >= 0x20 && code != 0x7F))) {
+            shown += text[i];
+            continue;
+        }
+        if (high) {
+            code = next;
+            ++i;
+        }
+        shown += "\\x";
+        shown += digits[code >> 4];
+        shown += digits[code & 15];
+    }
+    return shown;
+}
+
+std::string to_base64(std::string_view bytes) {
+    std::string text;
+    text.reserve((bytes.size() + 2) / 3 * 4);
+    for (std::size_t i = 0; i < bytes.size(); i += 3) {
+        const std::size_t rest = bytes.size() - i;
+        std::uint32_t group = 0;
+        for (std::size_t j = 0; j < 3; ++j) {
+            group = group << 8 | (j < rest ? static_cast<unsigned char>(bytes[i + j]) : 0U);
+        }
+        for (std::size_t j = 0; j < 4; ++j) {
+            text += j <= rest ? base64_digits[group >> (18 - 6 * j) & 63] : '=';
+        }
+    }
+    return text;
+}
+
+std::optional<std::string> from_base64(std::string_view text) {
+    std::string bytes;
+    std::uint32_t group = 0;
+    const std::size_t end = std::min(text.find('='), text.size());
+    for (std::size_t i = 0; i < end; ++i) {
+        const std::size_t digit = base64_digits.find(text[i]);
+        if (digit == std::string_view::npos) return std::nullopt;
+        group = group << 6 | static_cast<std::uint32_t>(digit);
+        // Each digit but the first of four completes a byte.
+        if (i % 4 != 0) bytes += static_cast<char>(group >> (6 - 2 * (i % 4)) & 0xFF);
+    }
+    // One spelling for each: padding and the bits that are left over are as they should be.
+    if (to_base64(bytes) != text) return std::nullopt;
+    return bytes;
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,25 @@
+// Strict reading of JSON that users write. Each error message names the cause. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "apps/common/event_output.h"
+
+namespace quorate::apps {
+
+/// Parses one JSON value. Returns bad_argument for invalid UTF-8, a syntax error or a duplicate
+/// key.
+Result<Json> parse_strict_json(std::string_view text);
+
+/// Returns bad_argument unless `value` is an object whose keys are all in `known`.
+Result<> check_json_keys(const Json& value, const std::vector<std::string>& known);
+
+/// Returns the string under `key`, or bad_argument if it is missing or has another type.
+Result<std::string> json_string_at(const Json& object, const std::string& key);
+
+/// Returns the bytes under `key`, which holds a string or {"base64": "…"}, or else bad_argument.
+Result<std::string> json_bytes_at(const Json& object, const std::string& key);
+
+}  // namespace quorate::apps

@@ -1,0 +1,69 @@
+#include "apps/common/option_values.h"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <optional>
+
+#include "apps/common/command_line.h"
+#include "apps/common/encoding.h"
+
+namespace quorate::apps {
+
+namespace {
+
+constexpr std::uint64_t longest_ms = std::uint64_t{365} * 24 * 3600 * 1000;
+
+std::optional<std::uint64_t> parse_number(const std::string& text) {
+    std::uint64_t number = 0;
+    const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
+    if (problem != std::errc() || end != text.data() + text.size()) return std::nullopt;
+    return number;
+}
+
+}  // namespace
+
+void refuse(const std::string& option, const std::string& what) {
+    throw Unusable{"--" + option + " " + what};
+}
+
+std::uint64_t number_in(const Values& values, const std::string& option, std::uint64_t low,
+                        std::uint64_t high) {
+    const std::string text = values.text(option);
+    const auto number = parse_number(text);
+    if (!number || *number < low || *number > high) {
+        refuse(option, "takes a whole number from " + std::to_string(low) + " to " +
+                           std::to_string(high) + ", not " + quoted(text));
+    }
+    return *number;
+}
+
+Duration milliseconds_in(const Values& values, const std::string& option) {
+    return std::chrono::milliseconds(number_in(values, option, 1, longest_ms));
+}
+
+const std::vector<std::string>& choices_of(const std::string& option) {
+    static const std::map<std::string, std::vector<std::string>> all = {
+        {"clock", {"realtime", "tai", "monotonic", "group"}},
+        {"kind", {"coordinated", "membership", "default"}},
+        {"output", {"table", "json"}},
+        {"profile", {"rt", "lan", "wan", "riaps"}},
+        {"role", {"member", "observer", "witness"}},
+        {"rt-policy", {"other", "fifo", "rr"}},
+        {"vote", {"yes", "no", "ask"}},
+    };
+    static const std::vector<std::string> none;
+    const auto found = all.find(option);
+    return found == all.end() ? none : found->second;
+}
+
+std::string choice_in(const Values& values, const std::string& option) {
+    const std::vector<std::string>& all = choices_of(option);
+    const std::string text = values.text(option);
+    if (std::find(all.begin(), all.end(), text) != all.end()) return text;
+    std::string choices;
+    for (const std::string& choice : all) choices += (choices.empty() ? "" : ", ") + choice;
+    refuse(option, "takes " + choices + ", not " + quoted(text));
+}
+
+}  // namespace quorate::apps

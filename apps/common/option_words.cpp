@@ -1,0 +1,71 @@
+#include "apps/common/option_words.h"
+
+#include <string_view>
+
+namespace quorate::apps {
+
+namespace {
+
+struct Name {
+    std::string_view in_library;
+    std::string_view here;
+};
+/// None begins with one that stands before it.
+constexpr Name names[] = {
+    {"CoordinatorOptions::component", "--name"},
+    {"GroupSpec::kind", "--kind"},
+    {"GroupSpec::size", "--size"},
+    {"GroupSpec::max_voters", "--max-voters"},
+    {"GroupSpec::durable", "--data-dir"},
+    {"GroupSpec::refound_after", "--refound-after-ms"},
+    {"Kind::coordinated", "--kind coordinated"},
+    {"Role::witness", "--role witness"},
+    {"Timing::heartbeat", "--heartbeat-ms"},
+    {"Timing::election_min", "--election-min-ms"},
+    {"Timing::election_max", "--election-max-ms"},
+    {"Timing::peer_timeout", "--peer-timeout-ms"},
+    {"MemberOptions::listen", "--listen"},
+    {"MemberOptions::advertise", "--advertise"},
+    {"MemberOptions::seeds", "--seed"},
+    {"MemberOptions::beacon_interface", "--beacon-interface"},
+    {"MemberOptions::beacon_hops", "--beacon-hops"},
+    {"MemberOptions::beacon", "--beacon"},
+    {"MemberOptions::clock_error", "--clock-error-us"},
+    {"ActionClock::group", "--clock group"},
+    {"ActionClock::monotonic", "--clock monotonic"},
+    {"Security::secret_key", "--key"},
+    {"Security::authorized_keys", "--authorized-keys"},
+    {"Security::token", "--token-file"},
+    {"ThreadOptions::policy", "--rt-policy"},
+    {"ThreadOptions::priority", "--rt-priority"},
+    {"ThreadOptions::cpus", "--cpus"},
+    {"RealTime::lock_memory", "--lock-memory"},
+    {"MetricsServer::start", "--metrics"},
+    {"ServeOptions::most_request_bytes", "jute.maxbuffer"},
+    {"ServeOptions::needed_schemes", "enforce.auth.schemes"},
+    {"InspectorOptions::endpoint", "--connect"},
+    {"InspectorOptions::listen", "--listen"},
+    {"InspectorOptions::group", "--group"},
+    {"InspectorOptions::seeds", "--seed"},
+    {"InspectorOptions::search_time", "--search-ms"},
+    {"InspectorOptions::beacon_interface", "--beacon-interface"},
+    {"InspectorOptions::beacon", "--beacon"},
+    {"ExaminationOptions::expect_others", "--expect"},
+    {"CopyOptions::identities", "--map"},
+    {"CopyOptions::most_steps", "--most-steps"},
+    {"CopyOptions::trim", "--trim"},
+};
+
+}  // namespace
+
+std::string in_options(std::string sentence) {
+    for (const Name& name : names) {
+        for (std::size_t at = 0; (at = sentence.find(name.in_library, at)) != std::string::npos;) {
+            sentence.replace(at, name.in_library.size(), name.here);
+            at += name.here.size();
+        }
+    }
+    return sentence;
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,230 @@
+// quorate inspect, repair and recover: a durable member's data directory, while no member uses it.
+#include <unistd.h>
+
+#include <iostream>
+
+#include "apps/common/command_line.h"
+#include "apps/common/manual.h"
+#include "apps/common/subcommand.h"
+#include "apps/query/query_output.h"
+#include "quorate/quorate.h"
+
+namespace quorate::apps {
+
+namespace po = boost::program_options;
+
+namespace {
+
+struct DataOptions {
+    std::string directory;
+    bool json = false;
+    bool yes = false;
+};
+
+/// --help, --data-dir, and what only one of the three looks at.
+OptionGroups data_options(bool json, bool yes) {
+    OptionGroups all;
+    po::options_description& options = all.add("Options");
+    options.add_options()("help,h", "print this");
+    options.add_options()("data-dir", po::value<std::string>(), "the directory (required)");
+    if (json) options.add_options()("json", po::bool_switch(), "one line of JSON");
+    if (yes) options.add_options()("yes", po::bool_switch(), "go on without a question");
+    return all;
+}
+
+std::variant<DataOptions, HelpWanted, BadUsage> parse(const Arguments& arguments) {
+    return parse_options<DataOptions>(
+        arguments, data_options(true, true).together(),
+        [](const po::variables_map& map) -> std::variant<DataOptions, HelpWanted, BadUsage> {
+            if (map.count("data-dir") == 0 || map["data-dir"].as<std::string>().empty()) {
+                return BadUsage{"--data-dir is missing: the directory that the member was given"};
+            }
+            return DataOptions{map["data-dir"].as<std::string>(), map["json"].as<bool>(),
+                               map["yes"].as<bool>()};
+        });
+}
+
+int fail(const char* command, const Error& error) {
+    complain(command, error.message);
+    return exit_code_of(error);
+}
+
+/// Reads the options, and leaves the rest to `run`.
+template <class Run>
+int with_options(const char* command, Manual (*manual)(), const Arguments& arguments, Run&& run) {
+    const auto parsed = parse(arguments);
+    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
+        complain(command, bad->sentence);
+        return exit_usage;
+    }
+    const auto* options = std::get_if<DataOptions>(&parsed);
+    if (options != nullptr) return run(*options);
+    std::cout << help_text(manual());
+    return exit_ok;
+}
+
+Json describe(const KeptData& kept) {
+    Json files = Json::array();
+    for (const KeptFile& file : kept.files) {
+        files.push_back({{"name", file.name},
+                         {"bytes", file.bytes},
+                         {"first_index", file.first_index},
+                         {"last_index", file.last_index},
+                         {"term", file.term}});
+        if (file.damage) files.back()["damage"] = file.damage->message;
+    }
+    Json line{{"group", kept.group},
+              {"id", kept.id.hex()},
+              {"members", kept.members},
+              {"runs", kept.runs},
+              {"in_use", kept.in_use},
+              {"stopped", kept.stopped},
+              {"term", kept.term},
+              {"vote", kept.vote ? Json(kept.vote.hex()) : Json()},
+              {"state_index", kept.state_index},
+              {"state_bytes", kept.state_bytes},
+              {"last_index", kept.last_index},
+              {"told_index", kept.told_index},
+              {"files", std::move(files)}};
+    if (kept.damage) line["damage"] = kept.damage->message;
+    return line;
+}
+
+void print(const KeptData& kept) {
+    std::cout << "group     " << kept.group << '\n'
+              << "member    " << (kept.id ? kept.id.hex() : "none (it has not joined a group yet)")
+              << '\n'
+              << "started   " << kept.runs << " times; "
+              << (kept.in_use    ? "running now"
+                  : kept.stopped ? "the last run stopped cleanly"
+                                 : "the last run ended in a kill, crash or power loss")
+              << '\n'
+              << "members  ";
+    for (const std::string& name : kept.members) std::cout << ' ' << name;
+    std::cout << "\nterm      " << kept.term
+              << (kept.vote ? ", vote for " + kept.vote.hex().substr(0, 8) : ", no vote") << '\n'
+              << "state     up to entry " << kept.state_index << ", " << kept.state_bytes
+              << " bytes\n"
+              << "log       up to entry " << kept.last_index
+              << "; delivered to the component up to entry " << kept.told_index << "\n\n";
+    for (const KeptFile& file : kept.files) {
+        std::cout << file.name << "  " << file.bytes << " bytes";
+        if (file.first_index > 0) {
+            std::cout << ", entries " << file.first_index << " to " << file.last_index;
+        } else if (file.last_index > 0) {
+            std::cout << ", up to entry " << file.last_index;
+        }
+        if (file.last_index > 0) std::cout << ", which is of term " << file.term;
+        std::cout << '\n';
+        if (file.damage) std::cout << "  " << file.damage->message << '\n';
+    }
+}
+
+void print_recovery_effects(const KeptData& kept) {
+    std::cout << "Recovery starts a new group " << kept.group
+              << " from this member's log, up to entry " << kept.last_index << ".\n"
+              << "- Every entry up to there is kept and will now count as committed, including\n"
+                 "  entries at the end that may never have been decided.\n"
+              << "- Any later entry that only the other members have will be lost.\n"
+              << "- Run `quorate repair` on every other member before it starts again. Otherwise "
+                 "a majority\n  of the old members could keep running as a second group.\n";
+    if (kept.damage) {
+        std::cout << "- This directory is damaged, so only its readable entries are kept: "
+                  << kept.damage->message << ".\n";
+    }
+}
+
+/// Whether whoever is there wants it.
+bool agrees() {
+    if (isatty(STDIN_FILENO) == 0) return false;
+    std::cout << "Type yes to recover: " << std::flush;
+    std::string answer;
+    return std::getline(std::cin, answer) && answer == "yes";
+}
+
+std::string told_place(const std::string& aside) {
+    return aside.empty() ? "The directory had no files to set aside.\n"
+                         : "The old files were moved to " + aside + ".\n";
+}
+
+constexpr auto data_statuses = {exit_ok, exit_usage, exit_data_dir, exit_output};
+
+}  // namespace
+
+Manual inspect_manual() {
+    return {.usage = {"inspect --data-dir DIR [--json]"},
+            .about =
+                "Tells what a member has kept there: whose it is, its term and vote, its state "
+                "and its log.\nChanges nothing; works while the member runs, and on a damaged "
+                "directory (exit status 73).\n",
+            .options = data_options(true, false),
+            .ends_with = data_statuses};
+}
+
+Manual repair_manual() {
+    return {.usage = {"repair --data-dir DIR"},
+            .about =
+                "For a member whose directory is damaged or an old copy: moves its files aside, "
+                "so that it\nstarts as a new member and copies the data from the others. It "
+                "restores no data itself:\nif no other member has the data, use `quorate "
+                "recover` instead.\n",
+            .options = data_options(false, false),
+            .ends_with = data_statuses};
+}
+
+Manual recover_manual() {
+    return {.usage = {"recover --data-dir DIR [--yes]"},
+            .about =
+                "For a group that has permanently lost more than half of its members: starts a "
+                "new group\nfrom this member's data. Prints what is kept and what may be lost, "
+                "and asks for\nconfirmation unless --yes is given.\n",
+            .options = data_options(false, true),
+            .ends_with = data_statuses};
+}
+
+int inspect_command(const Arguments& arguments) {
+    return with_options("inspect", inspect_manual, arguments,
+                        [](const DataOptions& options) -> int {
+                            const auto kept = inspect_data(options.directory);
+                            if (!kept) return fail("inspect", kept.error());
+                            if (options.json) {
+                                std::cout << json_line(describe(*kept));
+                            } else {
+                                print(*kept);
+                            }
+                            return kept->damage ? fail("inspect", *kept->damage) : exit_ok;
+                        });
+}
+
+int repair_command(const Arguments& arguments) {
+    return with_options("repair", repair_manual, arguments, [](const DataOptions& options) -> int {
+        const auto aside = repair_data(options.directory);
+        if (!aside) return fail("repair", aside.error());
+        std::cout << told_place(*aside)
+                  << "The member now has no data. Start it with the same options: it joins as a "
+                     "new member\nand copies the data from the others.\n";
+        return exit_ok;
+    });
+}
+
+int recover_command(const Arguments& arguments) {
+    return with_options(
+        "recover", recover_manual, arguments, [](const DataOptions& options) -> int {
+            const auto kept = inspect_data(options.directory);
+            // One that was interrupted has no label: it was agreed to before.
+            if (!kept && !options.yes) return fail("recover", kept.error());
+            if (kept) print_recovery_effects(*kept);
+            if (!options.yes && !agrees()) {
+                complain("recover", "cancelled, and nothing was changed: confirm with --yes");
+                return exit_usage;
+            }
+            const auto aside = recover_data(options.directory);
+            if (!aside) return fail("recover", aside.error());
+            std::cout << "Done. " << told_place(*aside)
+                      << "Start this member first. Run `quorate repair` on every "
+                         "other member before you start it.\n";
+            return exit_ok;
+        });
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,107 @@
+// quorate demo: options, signals, and how it ends.
+#include <signal.h>
+
+#include <iostream>
+#include <system_error>
+
+#include "apps/common/command_line.h"
+#include "apps/common/ending_signals.h"
+#include "apps/common/manual.h"
+#include "apps/common/option_values.h"
+#include "apps/common/subcommand.h"
+#include "apps/demo/demo.h"
+
+namespace quorate::apps {
+
+namespace po = boost::program_options;
+
+namespace {
+
+struct DemoOptions {
+    std::size_t members = 0;
+    bool raw = false;
+    bool page = false;
+    std::string address;
+    Duration pause{};
+};
+
+OptionGroups demo_options() {
+    OptionGroups all;
+    all.add("Options").add_options()("help,h", "print this")(
+        "members", po::value<std::string>()->default_value("5"), "how many members, 3 to 25")(
+        "json", po::bool_switch(),
+        "instead of the story, the events of all members as one JSON object per line");
+    // clang-format off
+    all.add("In a browser").add_options()
+        ("page", po::bool_switch(), "tells the story on a live page of the group, too")
+        ("listen", po::value<std::string>()->default_value(page::default_address), "where the page is served, HOST:PORT")
+        ("pause-ms", po::value<std::string>()->default_value("5000"), "how long each sentence stays, 0 to 600000");
+    // clang-format on
+    return all;
+}
+
+DemoOptions take_demo_options(const po::variables_map& map) {
+    const bool page = map["page"].as<bool>();
+    for (const std::string option : {"listen", "pause-ms"}) {
+        if (!page && !map[option].defaulted()) throw Unusable{"--" + option + " is for --page"};
+    }
+    const auto members = static_cast<std::size_t>(number_in({map}, "members", 3, 25));
+    return {members, map["json"].as<bool>(), page, map["listen"].as<std::string>(),
+            std::chrono::milliseconds(number_in({map}, "pause-ms", 0, 600'000))};
+}
+
+int play(const DemoOptions& options) {
+    const int signals = take_over_signals({SIGINT, SIGTERM, SIGHUP});
+    signal(SIGCHLD, SIG_DFL);  // the demo needs its members' exit statuses, also as PID 1
+    DemoPage page;
+    if (options.page) {
+        auto server = page::Server::start(options.address, page.board);
+        if (!server) {
+            complain("demo", server.error().message);
+            return exit_code_of(server.error());
+        }
+        page.server = std::move(*server);
+        page.pause = options.pause;
+    }
+    DemoStage stage(options.members, signals, options.raw, options.page ? &page : nullptr);
+    std::string problem;
+    try {
+        tell_story(stage);
+    } catch (const NotSeen& not_seen) {
+        problem = not_seen.sentence;
+    }
+    if (const int failure = stage.finish(); failure != 0) {
+        complain("demo",
+                 "standard output can't be written: " + std::generic_category().message(failure));
+        return exit_output;
+    }
+    if (problem.empty()) return exit_ok;
+    complain("demo", problem);
+    return exit_not_seen;
+}
+
+}  // namespace
+
+Manual demo_manual() {
+    return {.usage = {"demo [OPTION...]"},
+            .about =
+                "Starts members of a group as processes on this machine, and tells what they "
+                "do, up to\nthe leader's violent end and beyond. Exit status 0 only if every "
+                "step was seen to happen.\n",
+            .options = demo_options(),
+            .ends_with = {exit_ok, exit_not_seen, exit_usage, exit_cannot_bind, exit_output}};
+}
+
+int demo_command(const Arguments& arguments) {
+    const auto parsed =
+        parse_options<DemoOptions>(arguments, demo_options().together(), take_demo_options);
+    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
+        complain("demo", bad->sentence);
+        return exit_usage;
+    }
+    if (const auto* options = std::get_if<DemoOptions>(&parsed)) return play(*options);
+    std::cout << help_text(demo_manual());
+    return exit_ok;
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,96 @@
+// A member's process: how it starts, what it tells and is told, and how it ends.
+#include "apps/demo/demo.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <system_error>
+
+namespace quorate::apps {
+
+DemoMember::DemoMember(const std::string& name, const std::vector<std::string>& options)
+    : name_(name), lines_(std::size_t{1} << 20) {
+    std::vector<std::string> words = {"quorate", "member", "--json", "--name", name};
+    words.insert(words.end(), options.begin(), options.end());
+    std::vector<char*> argv;
+    for (std::string& word : words) argv.push_back(word.data());
+    argv.push_back(nullptr);
+
+    int input[2];
+    int output[2];
+    if (pipe2(input, O_CLOEXEC) != 0 || pipe2(output, O_CLOEXEC) != 0) {
+        throw std::system_error(errno, std::generic_category(), "no pipe");
+    }
+    pid_ = fork();
+    if (pid_ == 0) {
+        // If the parent has ended before this, the member leaves: its standard input is at its end.
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        dup2(input[0], STDIN_FILENO);
+        dup2(output[1], STDOUT_FILENO);
+        execv("/proc/self/exe", argv.data());
+        _exit(127);
+    }
+    if (pid_ < 0) throw std::system_error(errno, std::generic_category(), "no process");
+    close(input[0]);
+    close(output[1]);
+    input_ = input[1];
+    output_ = output[0];
+}
+
+DemoMember::~DemoMember() {
+    if (end_.empty()) {
+        kill();
+        waitpid(pid_, nullptr, 0);
+    }
+    close(input_);
+    close(output_);
+}
+
+std::vector<Json> DemoMember::read() {
+    char bytes[64 * 1024];
+    const ssize_t size = ::read(output_, bytes, sizeof bytes);
+    if (size == 0) {
+        int status = 0;
+        waitpid(pid_, &status, 0);
+        end_ = WIFSIGNALED(status) ? "signal " + std::to_string(WTERMSIG(status))
+                                   : "exit code " + std::to_string(WEXITSTATUS(status));
+    }
+    if (size > 0) lines_.add(bytes, static_cast<std::size_t>(size));
+    std::vector<Json> fresh;
+    while (const auto line = lines_.next()) {
+        fresh.push_back(Json::parse(line->text));
+        fresh.back()["member"] = name_;
+    }
+    events_.insert(events_.end(), fresh.begin(), fresh.end());
+    return fresh;
+}
+
+const Json* DemoMember::told(const Json& fields) const {
+    const auto has_them = [&](const Json& event) {
+        return std::ranges::all_of(fields.items(), [&](const auto& field) {
+            return event.value(field.key(), Json()) == field.value();
+        });
+    };
+    const auto found = std::find_if(events_.rbegin(), events_.rend(), has_them);
+    return found == events_.rend() ? nullptr : &*found;
+}
+
+void DemoMember::command(const std::string& line) {
+    command_ = line;
+    ++commands_;
+    // A pipe takes so few bytes as a whole. A process that has ended takes none: its output tells.
+    const std::string text = line + '\n';
+    (void)!write(input_, text.data(), text.size());
+}
+
+void DemoMember::kill() {
+    killed_ = true;
+    ::kill(pid_, SIGKILL);
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,90 @@
+#include "apps/manual_pages/bash_completion.h"
+
+#include <map>
+#include <set>
+#include <sstream>
+
+#include "apps/common/option_values.h"
+#include "apps/subcommands.h"
+
+namespace quorate::apps {
+
+namespace {
+
+constexpr const char* script_head =
+    R"(# Tab completion of quorate for bash, made of the tables that --help prints.
+_quorate() {
+    local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]} words=
+    # To bash --size=5 is three words.
+    if [[ $word == = ]]; then
+        word=
+    elif [[ $before == = ]]; then
+        before=${COMP_WORDS[COMP_CWORD - 2]}
+    fi
+    case $before in
+)";
+
+constexpr const char* script_words = R"(        *)
+            case $COMP_CWORD:${COMP_WORDS[1]} in
+)";
+
+constexpr const char* script_end = R"(            esac
+            ;;
+    esac
+    mapfile -t COMPREPLY < <(compgen -W "$words" -- "$word")
+}
+complete -F _quorate quorate
+)";
+
+/// What completes an option's value: compgen's option for paths, or the words that there are.
+std::string completion_of(const std::string& option) {
+    static const std::map<std::string, std::string> paths = {
+        {"authorized-keys", "-d"}, {"config", "-f"}, {"data-dir", "-d"},
+        {"from-auth-file", "-f"},  {"key", "-f"},    {"to-auth-file", "-f"},
+        {"token-file", "-f"}};
+    const auto path = paths.find(option);
+    if (path != paths.end()) {
+        return "compopt -o filenames 2>/dev/null\n"
+               "            mapfile -t COMPREPLY < <(compgen " +
+               path->second + " -- \"$word\")\n            return";
+    }
+    std::string words;
+    for (const std::string& word : choices_of(option)) words += (words.empty() ? "" : " ") + word;
+    // Of other values nobody knows more than who types them.
+    return words.empty() ? "return" : "words=\"" + words + '"';
+}
+
+}  // namespace
+
+std::string bash_completion() {
+    std::string first = "--help --version";
+    std::ostringstream behind;
+    std::set<std::string> with_value;
+    for (const Subcommand& subcommand : subcommands()) {
+        first += " " + std::string(subcommand.name);
+        const Manual manual = subcommand.manual();
+        behind << "                *:" << subcommand.name << ") words=\"";
+        for (const std::string& word : manual.words) behind << word << ' ';
+        const auto described = manual.options.together();
+        for (const auto& option : described.options()) {
+            behind << "--" << option->long_name() << ' ';
+            if (option->semantic()->max_tokens() > 0) with_value.insert(option->long_name());
+        }
+        behind << "\" ;;\n";
+    }
+    std::map<std::string, std::string> options;  // by what completes their values
+    for (const std::string& option : with_value) {
+        std::string& alike = options[completion_of(option)];
+        alike += (alike.empty() ? "--" : " | --") + option;
+    }
+    std::ostringstream script;
+    script << script_head;
+    for (const auto& [completion, alike] : options) {
+        script << "        " << alike << ")\n            " << completion << "\n            ;;\n";
+    }
+    script << script_words << "                1:*) words=\"" << first << "\" ;;\n"
+           << behind.str() << script_end;
+    return script.str();
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,116 @@
+#include "apps/manual_pages/manual_page.h"
+
+#include <algorithm>
+#include <cctype>
+#include <sstream>
+
+#include "apps/common/option_values.h"
+#include "quorate/version.h"
+
+namespace quorate::apps {
+
+namespace po = boost::program_options;
+
+namespace {
+
+/// For troff, as plain text: hyphens that can be copied, and no line that is taken for a request.
+std::string plain(std::string_view text) {
+    std::string escaped;
+    bool line_begins = true;
+    for (const char c : text) {
+        if (line_begins && (c == '.' || c == '\'')) escaped += "\\&";
+        line_begins = c == '\n';
+        if (c == '-') {
+            escaped += "\\-";
+        } else if (c == '\\') {
+            escaped += "\\e";
+        } else {
+            escaped += c;
+        }
+    }
+    return escaped;
+}
+
+std::string capitals(std::string text) {
+    for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    return text;
+}
+
+std::string begin_page(const std::string& title, std::string_view summary) {
+    return ".TH " + capitals(title) + " 1 \"\" \"Quorate " QUORATE_VERSION "\" \"Quorate\"\n" +
+           ".SH NAME\n" + plain(title) + " \\- " + plain(summary) + "\n";
+}
+
+/// What an option takes, in words; nothing for a switch.
+std::string value_of(const po::option_description& option) {
+    if (option.semantic()->max_tokens() == 0) return "";
+    std::string choices;
+    for (const std::string& word : choices_of(option.long_name())) {
+        choices += (choices.empty() ? "" : "|") + word;
+    }
+    return choices.empty() ? "VALUE" : choices;
+}
+
+/// The default, as --help writes it; nothing where there is none.
+std::string default_of(const po::option_description& option) {
+    const std::string shown = option.format_parameter();
+    const std::size_t begin = shown.find("(=");
+    return begin == std::string::npos ? "" : shown.substr(begin + 2, shown.size() - begin - 3);
+}
+
+void describe(std::ostream& page, const po::option_description& option) {
+    const std::string value = value_of(option);
+    page << ".TP\n\\fB\\-\\-" << plain(option.long_name()) << "\\fR";
+    if (!value.empty()) page << " \\fI" << plain(value) << "\\fR";
+    page << '\n' << plain(option.description()) << '\n';
+    const std::string otherwise = default_of(option);
+    if (!otherwise.empty()) page << "(default: " << plain(otherwise) << ")\n";
+}
+
+void describe(std::ostream& page, const std::vector<ExitStatus>& statuses) {
+    page << ".SH EXIT STATUS\n";
+    for (const ExitStatus& status : statuses) {
+        page << ".TP\n.B " << status.code << '\n' << plain(status.meaning) << '\n';
+    }
+}
+
+}  // namespace
+
+std::string overview_page() {
+    std::ostringstream page;
+    page << begin_page("quorate", "groups of components that elect, decide and act together")
+         << ".SH SYNOPSIS\n.B quorate\n.I SUBCOMMAND\n[\\fIOPTION\\fR...]\n.br\n"
+            ".B quorate \\-\\-help\n.br\n.B quorate \\-\\-version\n"
+            ".SH SUBCOMMANDS\nEach has a manual page of its own.\n";
+    for (const Subcommand& subcommand : subcommands()) {
+        page << ".TP\n.BR quorate\\-" << subcommand.name << " (1)\n"
+             << plain(subcommand.summary) << '\n';
+    }
+    describe(page, {std::begin(exit_statuses), std::end(exit_statuses)});
+    return page.str();
+}
+
+std::string manual_page(const Subcommand& subcommand) {
+    const Manual manual = subcommand.manual();
+    std::ostringstream page;
+    page << begin_page("quorate-" + std::string(subcommand.name), subcommand.summary)
+         << ".SH SYNOPSIS\n";
+    for (const std::string& form : manual.usage) {
+        page << (&form == &manual.usage.front() ? "" : ".br\n") << "quorate " << plain(form)
+             << '\n';
+    }
+    page << ".SH DESCRIPTION\n" << plain(manual.about) << ".SH OPTIONS\n";
+    for (const OptionGroups::Group& group : manual.options.all()) {
+        if (manual.options.all().size() > 1) page << ".SS " << plain(group.heading) << '\n';
+        for (const auto& option : group.options.options()) describe(page, *option);
+    }
+    for (const Chapter& chapter : manual.chapters) {
+        page << ".SH " << plain(capitals(chapter.heading)) << "\n.nf\n"
+             << plain(chapter.text) << ".fi\n";
+    }
+    describe(page, exit_statuses_of(manual));
+    page << ".SH SEE ALSO\n.BR quorate (1)\n";
+    return page.str();
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,93 @@
+// quorate doctor: the options of `quorate member`, and whether this machine lets a member live by
+// them.
+#include <algorithm>
+#include <iostream>
+#include <tuple>
+
+#include "apps/common/manual.h"
+#include "apps/common/option_words.h"
+#include "apps/common/subcommand.h"
+#include "apps/member/member_options.h"
+#include "apps/query/query_output.h"
+#include "apps/run/guard_checks.h"
+
+namespace quorate::apps {
+
+namespace {
+
+/// `group`: whose finding it is, where several are looked at.
+void print_json(const Finding& finding, const std::string& group) {
+    Json line{
+        {"check", finding.check}, {"verdict", to_string(finding.verdict)}, {"what", finding.what}};
+    if (!group.empty()) line["group"] = group;
+    if (!finding.why.empty()) line["why"] = finding.why;
+    if (!finding.advice.empty()) line["advice"] = finding.advice;
+    std::cout << json_line(line);
+}
+
+void print_text(const Finding& finding) {
+    std::cout << to_string(finding.verdict) << "  " << finding.check << ": " << finding.what
+              << '\n';
+    if (!finding.why.empty()) std::cout << "        " << finding.why << '\n';
+    if (!finding.advice.empty()) std::cout << "        " << finding.advice << '\n';
+}
+
+/// What an examination goes by.
+auto examined_of(const MemberOptions& member) {
+    return std::tie(member.listen, member.advertise, member.seeds, member.beacon,
+                    member.beacon_interface, member.beacon_hops, member.security, member.clock,
+                    member.clock_error, member.real_time);
+}
+
+/// Groups that share their port and all else are examined once: a doctor on another host is there
+/// only once, too.
+class Examinations {
+public:
+    std::vector<Finding> findings_of(const ExaminationOptions& options) {
+        const auto same = std::find_if(done_.begin(), done_.end(), [&](const auto& each) {
+            return examined_of(each.first) == examined_of(options.member);
+        });
+        if (same != done_.end()) return same->second;
+        std::vector<Finding> findings = examine(options);
+        for (Finding& finding : examine_guard()) findings.push_back(std::move(finding));
+        return done_.emplace_back(options.member, std::move(findings)).second;
+    }
+
+private:
+    std::vector<std::pair<MemberOptions, std::vector<Finding>>> done_;
+};
+
+}  // namespace
+
+int doctor_command(const Arguments& arguments) {
+    const auto parsed = parse_doctor_options(arguments);
+    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
+        complain("doctor", bad->sentence);
+        return exit_usage;
+    }
+    const auto* options = std::get_if<DoctorCommandOptions>(&parsed);
+    if (options == nullptr) {
+        std::cout << help_text(doctor_manual());
+        return exit_ok;
+    }
+    bool well = true;
+    Examinations examinations;
+    const bool several = options->groups.size() > 1;
+    for (const auto& [group, examination] : options->groups) {
+        if (several && !options->json) std::cout << group << ":\n";
+        for (Finding& finding : examinations.findings_of(examination)) {
+            for (std::string* text : {&finding.what, &finding.why, &finding.advice}) {
+                *text = in_options(std::move(*text));
+            }
+            if (options->json) {
+                print_json(finding, several ? group : "");
+            } else {
+                print_text(finding);
+            }
+            well &= finding.verdict != Verdict::failed;
+        }
+    }
+    return well ? exit_ok : exit_not_seen;
+}
+
+}  // namespace quorate::apps

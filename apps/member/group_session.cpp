@@ -1,0 +1,150 @@
+#include "apps/member/group_session.h"
+
+#include "apps/member/listen_advice.h"
+
+namespace quorate::apps {
+
+namespace {
+
+/// The library gives up on leaving after 2 s; this is for what nobody thought of.
+constexpr std::int64_t leave_bound_ms = 4000;
+/// When a vote is sent again that the group had no room for.
+constexpr std::int64_t vote_again_ms = 10;
+/// For how long a line waits for room while no request is done.
+constexpr std::int64_t room_bound_ms = 3000;
+
+/// A line for people, who would wonder at the silence; empty: it waits for nobody.
+std::string what_it_waits_for(const GroupOptions& options) {
+    const GroupSpec& spec = options.spec;
+    const bool observes = options.member.role == Role::observer;
+    if (spec.kind != Kind::coordinated || (spec.founders() == 1 && !observes)) return {};
+    return "Waiting for others: " + options.name() + " begins with " +
+           std::to_string(spec.founders()) + " of its " + std::to_string(spec.size) +
+           " members. If they run and don't come, ask quorate doctor.\n";
+}
+
+}  // namespace
+
+GroupSession::GroupSession(const GroupOptions& options, Coordinator& coordinator, Group& group,
+                           MemberOutput& output)
+    : options_(options),
+      coordinator_(coordinator),
+      group_(group),
+      output_(output),
+      registry_(group.registry(), [this](const Json& line) { write(line); }) {
+    group_.pull_events();
+}
+
+std::optional<Event> GroupSession::next_event() {
+    auto event = group_.next_event();
+    left_ |= event && std::holds_alternative<Left>(*event);
+    return event;
+}
+
+void GroupSession::tell(const Event& event) {
+    // `left` is the last line.
+    if (std::holds_alternative<Left>(event)) answer_all();
+    if (const auto described = describe_event(event)) write(*described);
+    if (const auto* done = std::get_if<RequestDone>(&event)) {
+        const auto awaited = awaited_.extract(done->request);
+        if (!awaited.empty()) reply_when_done(awaited.mapped(), *done);
+    } else if (const auto* asked = std::get_if<VoteRequest>(&event)) {
+        polls_.opened(asked->poll);
+        if (options_.vote) owed_votes_.push_back(asked->poll);
+        vote();
+    } else if (const auto* result = std::get_if<VoteResult>(&event)) {
+        polls_.closed(result->poll);
+    } else if (const auto* question = std::get_if<Question>(&event)) {
+        questions_.asked(question->question);
+    } else if (const auto* started = std::get_if<Started>(&event)) {
+        started_ = true;
+        name_ = started->name;
+        registry_.tell_session();
+        if (!metrics_url_.empty()) write(Json{{"event", "metrics"}, {"url", metrics_url_}});
+        const std::string problem = group_.status().beacon_problem;
+        if (!problem.empty()) complain(problem);
+        const auto loopback = find_unwanted_loopback(options_.member, started->endpoint);
+        if (loopback) complain(*loopback);
+        if (output_.style() == Style::readable) output_.write_text(what_it_waits_for(options_));
+    } else if (const auto* refused = std::get_if<Refused>(&event)) {
+        refused_ = true;
+        complain("refused: " + refused->reason);
+    } else if (const auto* notice = std::get_if<SecurityNotice>(&event)) {
+        complain(notice->sentence);
+    } else if (const auto* disk = std::get_if<DiskChanged>(&event)) {
+        complain(disk->sentence);
+        disk_failed_ |= disk->state == DiskState::failed;
+    }
+}
+
+void GroupSession::vote() {
+    while (!owed_votes_.empty()) {
+        const Request sent = group_.send_vote(owed_votes_.front(), *options_.vote);
+        if (!sent && sent.error().code == ErrorCode::would_block) return;
+        owed_votes_.pop_front();
+    }
+}
+
+/// Whoever pipes in a file of commands can't wait for replies: lines wait instead, as long as
+/// requests are being done.
+bool GroupSession::has_room() {
+    const std::size_t most = options_.member.mailbox_commands;
+    // The rest is for what isn't awaited.
+    const bool full = awaited_.size() + reads_.size() >= most - most / 8;
+    if (!full || leaving()) {
+        room_deadline_ms_ = never_ms;
+        return true;
+    }
+    if (room_deadline_ms_ == never_ms) room_deadline_ms_ = now_ms() + room_bound_ms;
+    return is_past(room_deadline_ms_);
+}
+
+void GroupSession::answer_overdue() {
+    registry_.tell_overdue();
+    answer_reads();
+}
+
+void GroupSession::answer_all() {
+    registry_.tell_all_that_left();
+    while (const auto read = reads_.take_any()) {
+        fail(read->name, {ErrorCode::no_quorum, "this member has left the group"});
+    }
+}
+
+std::int64_t GroupSession::next_look_ms() const {
+    if (gone()) return never_ms;
+    if (leaving()) return leave_deadline_ms_;
+    if (!owed_votes_.empty()) return now_ms() + vote_again_ms;
+    const std::int64_t overdue = std::min(registry_.next_deadline_ms(), reads_.deadline_ms());
+    return lines_wait() ? std::min(room_deadline_ms_, overdue) : overdue;
+}
+
+void GroupSession::begin_to_leave() {
+    leave_deadline_ms_ = now_ms() + leave_bound_ms;
+}
+
+void GroupSession::stop() {
+    if (leaving()) return;
+    begin_to_leave();
+    (void)coordinator_.stop_group(group_);
+}
+
+int GroupSession::exit_code() const {
+    if (refused_) return exit_refused;
+    return disk_failed_ ? exit_data_dir : exit_ok;
+}
+
+void GroupSession::write(const Json& described) {
+    const bool named = output_.style() == Style::readable;
+    if (!named) return output_.write(group_.name(), described);
+    // JSON names the group anyway; people need it where there are several.
+    Json line = options_.only_one ? Json::object() : Json{{"group", group_.name()}};
+    line.update(described);
+    output_.write(group_.name(), line, group_.members());
+}
+
+void GroupSession::complain(const std::string& sentence) {
+    output_.complain(options_.only_one ? sentence : group_.name() + ": " + sentence);
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,85 @@
+// quorate keygen FILE: a member's key pair, or a deployment's token.
+#include <iostream>
+
+#include "apps/common/command_line.h"
+#include "apps/common/manual.h"
+#include "apps/common/subcommand.h"
+#include "quorate/quorate.h"
+
+namespace quorate::apps {
+
+namespace po = boost::program_options;
+
+namespace {
+
+OptionGroups keygen_options() {
+    OptionGroups all;
+    // clang-format off
+    all.add("Options").add_options()
+        ("help,h", "print this")
+        ("token", po::bool_switch(), "make a deployment's token instead, for --token-file of all its members");
+    // clang-format on
+    return all;
+}
+
+int make_keys(const std::string& file) {
+    auto keys = generate_keys();
+    if (!keys) {
+        complain("keygen", keys.error().message);
+        return exit_internal;
+    }
+    if (const auto saved = save_keys(*keys, file); !saved) {
+        complain("keygen", saved.error().message);
+        return exit_usage;
+    }
+    std::cout << "secret key: " << file << "\npublic key: " << file << ".pub  " << keys->public_key
+              << '\n';
+    return exit_ok;
+}
+
+int make_token(const std::string& file) {
+    if (const auto saved = save_token(file); !saved) {
+        complain("keygen", saved.error().message);
+        return exit_usage;
+    }
+    std::cout << "token: " << file << '\n';
+    return exit_ok;
+}
+
+}  // namespace
+
+Manual keygen_manual() {
+    return {.usage = {"keygen FILE", "keygen --token FILE"},
+            .about =
+                "Makes a key pair: FILE gets the secret key, readable by its owner alone, for "
+                "--key;\nFILE.pub gets the public key: put it into the --authorized-keys "
+                "directory of the other\nmembers. Nothing is ever overwritten.\n",
+            .options = keygen_options(),
+            .ends_with = {exit_ok, exit_usage, exit_internal, exit_output}};
+}
+
+int keygen_command(const Arguments& arguments) {
+    po::options_description described = keygen_options().together();
+    described.add_options()("file", po::value<std::string>());
+    po::positional_options_description positionals;
+    positionals.add("file", 1);
+    try {
+        const po::variables_map map = read_command_line(arguments, described, positionals);
+        if (map.count("help") > 0) {
+            std::cout << help_text(keygen_manual());
+            return exit_ok;
+        }
+        if (map.count("file") > 0 && !map["file"].as<std::string>().empty()) {
+            const auto& file = map["file"].as<std::string>();
+            return map["token"].as<bool>() ? make_token(file) : make_keys(file);
+        }
+        complain("keygen", "the file for the secret is missing: quorate keygen FILE");
+    } catch (const po::too_many_positional_options_error&) {
+        complain("keygen", "takes one file; see quorate keygen --help");
+    } catch (const po::error& error) {
+        complain("keygen", error.what());
+    }
+    return exit_usage;
+}
+
+}  // namespace quorate::apps

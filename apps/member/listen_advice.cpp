@@ -1,0 +1,46 @@
+#include "apps/member/listen_advice.h"
+
+#include <net/if.h>
+#include <netdb.h>
+#include <strings.h>
+
+#include <string_view>
+
+namespace quorate::apps {
+
+namespace {
+
+/// Of tcp://HOST:PORT, without brackets.
+std::string host_in(std::string_view endpoint) {
+    constexpr std::string_view scheme = "tcp://";
+    if (endpoint.starts_with(scheme)) endpoint.remove_prefix(scheme.size());
+    endpoint = endpoint.substr(0, endpoint.rfind(':'));
+    if (endpoint.starts_with('[')) endpoint = endpoint.substr(1, endpoint.rfind(']') - 1);
+    return std::string(endpoint);
+}
+
+bool is_digits(const std::string& host) {
+    addrinfo hints{};
+    hints.ai_flags = AI_NUMERICHOST;
+    addrinfo* found = nullptr;
+    if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return false;
+    freeaddrinfo(found);
+    return true;
+}
+
+}  // namespace
+
+std::optional<std::string> find_unwanted_loopback(const MemberOptions& member,
+                                                  const std::string& endpoint) {
+    const std::string told = host_in(endpoint);
+    if (!member.advertise.empty() || !(told.starts_with("127.") || told == "::1")) return {};
+    const std::string name = host_in(member.listen);
+    const bool meant = strcasecmp(name.c_str(), "localhost") == 0 || name == "*" ||
+                       is_digits(name) || if_nametoindex(name.c_str()) != 0;
+    if (meant) return {};
+    return "--listen: " + name + " stands for " + told +
+           " on this machine, which no other host reaches: for members of other hosts, listen on "
+           "an address or an interface (tcp://eth0:5600), or correct /etc/hosts";
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,90 @@
+#include "apps/member/member_output.h"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <system_error>
+
+#include "apps/common/option_words.h"
+
+namespace quorate::apps {
+
+namespace {
+
+/// How long standard output that failed is left alone.
+constexpr std::chrono::seconds until_tried_again{1};
+/// How long readers that have stopped reading may hold up the end.
+constexpr int last_events_ms = 1000;
+constexpr int last_errors_ms = 100;
+
+}  // namespace
+
+MemberOutput::MemberOutput(Style style, std::string group, std::string subcommand)
+    : style_(style),
+      group_(std::move(group)),
+      subcommand_(std::move(subcommand)),
+      events_(STDOUT_FILENO),
+      errors_(STDERR_FILENO) {}
+
+void MemberOutput::write(const std::string& group, const Json& described,
+                         const std::vector<MemberInfo>& members) {
+    tell(format_line(style_, group, described, members));
+}
+
+void MemberOutput::tell(const std::string& lines) {
+    if (failing_ && Clock::now() >= again_at_) try_again();
+    events_.add(lines);
+}
+
+/// A gap among the lines says how long it is, in its place.
+void MemberOutput::try_again() {
+    const std::uint64_t dropped = events_.dropped();
+    const std::uint64_t lost = dropped - accounted_;
+    events_.resume();
+    events_.add(format_line(style_, group_, {{"event", "events_lost"}, {"count", lost}}));
+    events_.flush();
+    if (events_.failure() != 0) {
+        // Dropped, that line itself is no loss; begun, it will be there and says what was lost.
+        accounted_ += events_.dropped() > dropped ? 1 : lost;
+        return notice_failure();
+    }
+    failing_ = false;
+    accounted_ += lost;
+    complain("standard output can be written again; lines that were lost: " + std::to_string(lost));
+}
+
+void MemberOutput::notice_failure() {
+    again_at_ = Clock::now() + until_tried_again;
+    if (failing_) return;
+    failing_ = true;
+    complain("standard output can't be written (" +
+             std::generic_category().message(events_.failure()) +
+             "): events and replies are lost, and this member goes on");
+}
+
+void MemberOutput::complain(const std::string& sentence) {
+    errors_.resume();
+    if (!errors_.full()) errors_.add("quorate " + subcommand_ + ": " + in_options(sentence) + '\n');
+    errors_.flush();
+}
+
+void MemberOutput::flush() {
+    events_.flush();
+    if (events_.failure() != 0 && !failing_) notice_failure();
+    errors_.flush();
+}
+
+void MemberOutput::drop_backlog() {
+    if (events_.overfull()) events_.give_up(ENOBUFS);
+}
+
+void MemberOutput::finish() {
+    if (failing_) try_again();
+    events_.flush_for(last_events_ms);
+    if (!events_.empty() && !failing_) {
+        complain("nobody reads standard output: its last lines are missing");
+    }
+    errors_.flush_for(last_errors_ms);
+}
+
+}  // namespace quorate::apps

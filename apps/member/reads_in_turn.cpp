@@ -1,0 +1,22 @@
+#include "apps/member/reads_in_turn.h"
+
+#include <utility>
+
+namespace quorate::apps {
+
+std::optional<ReadsInTurn::Read> ReadsInTurn::take(std::int64_t now_ms) {
+    if (waiting_.empty()) return std::nullopt;
+    const Waiting& next = waiting_.front();
+    const bool first = changes_.empty() || *changes_.begin() > next.read.name.seq;
+    if (!first && now_ms < next.deadline_ms) return std::nullopt;
+    return take_any();
+}
+
+std::optional<ReadsInTurn::Read> ReadsInTurn::take_any() {
+    if (waiting_.empty()) return std::nullopt;
+    Read read = std::move(waiting_.front().read);
+    waiting_.pop_front();
+    return read;
+}
+
+}  // namespace quorate::apps

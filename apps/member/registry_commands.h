@@ -1,0 +1,32 @@
+// The commands of `quorate member` that are about the group's registry, taken apart and checked.
+// Pure.
+#pragma once
+
+#include "apps/common/words.h"
+#include "apps/member/member_commands.h"
+
+namespace quorate::apps {
+
+MemberCommand parse_create(Words words);
+MemberCommand parse_set(Words words);
+MemberCommand parse_announce(Words words);
+MemberCommand parse_remove(Words words);
+MemberCommand parse_view(Words words);
+/// A list of {"do": "check"|"create"|"set"|"remove", "path": …, "data": …, "version": …}.
+MemberCommand parse_transaction(Words words);
+
+/// What is wrong with one in other ways the group says.
+inline bool is_path(std::string_view path) {
+    return path.starts_with('/');
+}
+
+template <class OfPath>
+MemberCommand parse_path(Words words) {
+    auto path = words.next_name();
+    if (!path || !is_path(*path) || !words.at_end()) {
+        return command::Bad{"takes a path, which begins with /, in quotes where it has blanks"};
+    }
+    return OfPath{std::move(*path)};
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,55 @@
+#include "apps/query/known_nodes.h"
+
+#include <utility>
+
+namespace quorate::apps {
+
+namespace {
+
+constexpr std::uint32_t whole_tree = 64;
+
+/// Whoever answers so never holds a registry.
+bool has_none(const Error& answer) {
+    return answer.code == ErrorCode::not_coordinated || answer.code == ErrorCode::bad_argument;
+}
+
+Json describe(const InspectedNode& node, bool exists) {
+    return {{"event", "node"},
+            {"path", node.path},
+            {"exists", exists},
+            {"data", describe_bytes(node.data)},
+            {"version", node.version}};
+}
+
+}  // namespace
+
+std::vector<Json> KnownNodes::look(Inspector& inspector, std::uint64_t commit_index) {
+    if (known_at_ == commit_index) return {};
+    // All of it is read only where something has changed.
+    const auto root = inspector.registry("/");
+    const bool same = root && looked_ && root->changed_at == changed_at_;
+    if (same || (!root && has_none(root.error()))) known_at_ = commit_index;
+    if (!root || same) return {};
+    const auto all = inspector.registry("/", whole_tree);
+    if (!all || all->nodes.empty()) return {};
+    known_at_ = commit_index;
+    changed_at_ = all->changed_at;
+    std::vector<Json> changes;
+    std::map<std::string, Known> former;
+    former.swap(nodes_);
+    for (const InspectedNode& node : all->nodes) {
+        nodes_[node.path] = {node.created_at, node.changed_at};
+        const auto before = former.extract(node.path);
+        const bool as_before = !before.empty() && before.mapped().created_at == node.created_at &&
+                               before.mapped().changed_at == node.changed_at;
+        if (!as_before) changes.push_back(describe(node, true));
+    }
+    for (const auto& [path, known] : former) {
+        InspectedNode gone;
+        gone.path = path;
+        changes.push_back(describe(gone, false));
+    }
+    return std::exchange(looked_, true) ? changes : std::vector<Json>();
+}
+
+}  // namespace quorate::apps

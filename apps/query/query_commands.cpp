@@ -1,0 +1,177 @@
+// quorate status, members, watch, elections, registry, groups: what running members know, asked
+// from outside.
+#include <unistd.h>
+
+#include <iostream>
+
+#include "apps/common/manual.h"
+#include "apps/common/option_words.h"
+#include "apps/common/subcommand.h"
+#include "apps/query/known_nodes.h"
+#include "apps/query/query_options.h"
+#include "apps/query/query_output.h"
+#include "apps/query/reader_watch.h"
+#include "apps/registry/registry_tool.h"
+
+namespace quorate::apps {
+
+namespace {
+
+int end_with(const std::string& name, const Result<>& done) {
+    if (done) return exit_ok;
+    complain(name, done.error().message);
+    return exit_code_of(done.error());
+}
+
+/// Reads the options, and leaves the rest to `run`.
+template <class Run>
+int with_inspect_options(const std::string& name, Manual (*manual)(), const Arguments& arguments,
+                         Run&& run) {
+    const auto parsed = parse_inspect_options(name, arguments);
+    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
+        complain(name, bad->sentence);
+        return exit_usage;
+    }
+    const auto* options = std::get_if<InspectCommandOptions>(&parsed);
+    if (options == nullptr) {
+        std::cout << help_text(manual());
+        return exit_ok;
+    }
+    return run(*options);
+}
+
+/// The same, with an open inspector.
+template <class Run>
+int inspect(const std::string& name, Manual (*manual)(), const Arguments& arguments, Run&& run) {
+    return with_inspect_options(name, manual, arguments, [&](const InspectCommandOptions& options) {
+        if (options.copy) return run_copy(*options.copy);
+        auto opened = Inspector::open(options.inspector);
+        return end_with(name, opened ? run(**opened, options) : Result<>(opened.error()));
+    });
+}
+
+void print(const std::vector<Json>& lines) {
+    for (const Json& line : lines) std::cout << json_line(line);
+}
+
+/// Looks again and again: a member keeps nothing of who watches it.
+class Watcher {
+public:
+    Watcher(Inspector& inspector, const InspectCommandOptions& options)
+        : inspector_(inspector), options_(options) {}
+
+    /// Until the reader of standard output is gone. An error if nobody answers the first time.
+    Result<> run() {
+        auto first = inspector_.status();
+        if (!first) return first.error();
+        tell("watching", describe_status(*first), *first);
+        nodes_.look(inspector_, first->status.commit_index);
+        while (wait_for_next_look(options_.interval)) look();
+        return Done{};
+    }
+
+private:
+    void look() {
+        auto answer = inspector_.status();
+        if (!answer) {
+            if (!silent_)
+                write({{"event", "silent"}, {"message", in_options(answer.error().message)}});
+            silent_ = true;
+            return;
+        }
+        const Json now = describe_status(*answer);
+        const Json changes = changes_between(known_, now);
+        if (silent_ || !changes.is_null()) {
+            tell(silent_ ? "answers" : "changed", changes, *answer);
+        }
+        silent_ = false;
+        for (const Json& change : nodes_.look(inspector_, answer->status.commit_index)) {
+            write(change);
+        }
+    }
+    void tell(const char* event, const Json& fields, const InspectedStatus& answer) {
+        group_ = answer.group;
+        known_ = describe_status(answer);
+        Json line{{"event", event}};
+        if (!fields.is_null()) line.update(fields);
+        write(line);
+    }
+    void write(const Json& line) {
+        std::cout << format_line(options_.json ? Style::json : Style::readable, group_, line)
+                  << std::flush;
+    }
+
+    Inspector& inspector_;
+    const InspectCommandOptions& options_;
+    std::string group_;
+    Json known_;
+    KnownNodes nodes_;
+    bool silent_ = false;
+};
+
+}  // namespace
+
+int status_command(const Arguments& arguments) {
+    return inspect("status", status_manual, arguments,
+                   [](Inspector& inspector, const auto& options) -> Result<> {
+                       const auto answer = inspector.status();
+                       if (!answer) return answer.error();
+                       std::cout << (options.json
+                                         ? json_line(describe_status(*answer))
+                                         : readable_status(*answer, Screen::of(STDOUT_FILENO)));
+                       return Done{};
+                   });
+}
+
+int members_command(const Arguments& arguments) {
+    return inspect("members", members_manual, arguments,
+                   [](Inspector& inspector, const auto& options) -> Result<> {
+                       const auto answer = inspector.status();
+                       if (!answer) return answer.error();
+                       if (options.json) {
+                           print(describe_members(*answer));
+                       } else {
+                           std::cout << readable_members(*answer, Screen::of(STDOUT_FILENO));
+                       }
+                       return Done{};
+                   });
+}
+
+int elections_command(const Arguments& arguments) {
+    return inspect("elections", elections_manual, arguments,
+                   [](Inspector& inspector, const auto& options) -> Result<> {
+                       const auto answer = inspector.elections();
+                       if (!answer) return answer.error();
+                       if (options.json) {
+                           print(describe_elections(*answer));
+                       } else {
+                           std::cout << readable_elections(*answer);
+                       }
+                       return Done{};
+                   });
+}
+
+int watch_command(const Arguments& arguments) {
+    return inspect("watch", watch_manual, arguments, [](Inspector& inspector, const auto& options) {
+        return Watcher(inspector, options).run();
+    });
+}
+
+int registry_command(const Arguments& arguments) {
+    return inspect("registry", registry_manual, arguments, use_registry);
+}
+
+int groups_command(const Arguments& arguments) {
+    return with_inspect_options("groups", groups_manual, arguments, [](const auto& options) {
+        const auto found = find_groups(options.inspector);
+        if (!found) return end_with("groups", found.error());
+        if (options.json) {
+            print(describe_groups(*found));
+        } else {
+            std::cout << readable_groups(*found, options.inspector);
+        }
+        return int{exit_ok};
+    });
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,188 @@
+#include "apps/registry/copy_command.h"
+
+#include <signal.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+#include <fstream>
+#include <iostream>
+#include <limits>
+#include <sstream>
+
+#include "apps/common/command_line.h"
+#include "apps/common/encoding.h"
+#include "apps/common/option_values.h"
+#include "apps/common/option_words.h"
+#include "apps/query/query_output.h"
+
+namespace quorate::apps {
+
+namespace po = boost::program_options;
+
+namespace {
+
+volatile std::sig_atomic_t copy_is_to_end = 0;
+
+/// The first signal begins the last pass. A second one ends the process, as it would have.
+void end_copy_at_a_signal() {
+    struct sigaction action {};
+    action.sa_handler = [](int) {
+        copy_is_to_end = 1;
+        signal(SIGINT, SIG_DFL);
+        signal(SIGTERM, SIG_DFL);
+    };
+    action.sa_flags = SA_RESTART;
+    sigaction(SIGINT, &action, nullptr);
+    sigaction(SIGTERM, &action, nullptr);
+}
+
+/// No sentence shows what was read: it may be a password.
+void read_logins(std::istream& input, const std::string& source, std::vector<std::string>& logins) {
+    constexpr std::size_t most_bytes = 64 << 10;
+    const std::size_t before = logins.size();
+    TextLines lines(input, most_bytes);
+    for (std::string line; lines.next(line);) {
+        if (lines.bytes_read() >= most_bytes) throw Unusable{source + " is too long for logins"};
+        if (line.empty()) continue;
+        if (line.find(':') == std::string::npos) {
+            throw Unusable{source + " has a line that isn't USER:PASSWORD"};
+        }
+        logins.push_back(line);
+    }
+    if (logins.size() == before) throw Unusable{source + " has no USER:PASSWORD, or can't be read"};
+}
+
+std::vector<std::string> logins_in(const po::variables_map& map, const std::string& option,
+                                   const char* variable) {
+    std::vector<std::string> logins;
+    if (map.count(option) > 0) {
+        std::istringstream given(map[option].as<std::string>());
+        read_logins(given, "--" + option, logins);
+    }
+    if (map.count(option + "-file") > 0) {
+        const auto& name = map[option + "-file"].as<std::string>();
+        std::ifstream file(name, std::ios::binary);
+        read_logins(file, "--" + option + "-file " + name, logins);
+    }
+    const char* value = std::getenv(variable);
+    if (logins.empty() && value != nullptr && *value != '\0') {
+        std::istringstream given(value);
+        read_logins(given, variable, logins);
+    }
+    return logins;
+}
+
+/// An id may have a = of its own, so the second identity is found by its scheme.
+std::pair<std::string, std::string> identities_in(const std::string& text) {
+    std::size_t at = std::string::npos;
+    for (const char* scheme : {"=digest:", "=ip:", "=sasl:", "=world:", "=x509:"}) {
+        at = std::min(at, text.find(scheme));
+    }
+    if (at == std::string::npos || text.find(':') > at) {
+        throw Unusable{"--map takes SCHEME:ID=SCHEME:ID, such as sasl:ann=digest:ann:DIGEST, not " +
+                       quoted(text)};
+    }
+    return {text.substr(0, at), text.substr(at + 1)};
+}
+
+void write_copy_news(const CopyNews& news, bool json) {
+    using Kind = CopyNews::Kind;
+    if (news.kind == Kind::notice) return complain("registry", news.text);
+    const char* deed = news.kind == Kind::would_make     ? "make"
+                       : news.kind == Kind::would_change ? "change"
+                                                         : "remove";
+    Json line = {{"would", deed}, {"path", news.path}};
+    std::string text = std::string("would ") + deed + ' ' + news.path;
+    if (news.kind == Kind::differs) {
+        line = {{"differs", news.path}, {"reason", in_options(news.text)}};
+        text = "differs " + news.path + ": " + in_options(news.text);
+    } else if (news.kind == Kind::caught_up) {
+        line = {{"caught_up", true}};
+        text = "caught up";
+    }
+    std::cout << (json ? json_line(line) : without_controls(text) + '\n') << std::flush;
+}
+
+void write_copy_report(const CopyReport& report, const CopyCommandOptions& options) {
+    if (options.json) {
+        std::cout << json_line({{"nodes", report.nodes},
+                                {"made", report.made},
+                                {"changed", report.changed},
+                                {"removed", report.removed},
+                                {"ephemeral", report.ephemeral},
+                                {"differing", report.differing},
+                                {"whole", report.is_whole()}});
+        return;
+    }
+    std::cout << report.nodes << " nodes: " << (options.copy.dry_run ? "there would be " : "")
+              << report.made << " made, " << report.changed << " changed, " << report.removed
+              << " removed; " << report.ephemeral << " ephemeral left out\n";
+}
+
+}  // namespace
+
+void add_copy_options(po::options_description& described) {
+    const auto text = [] { return po::value<std::string>(); };
+    const CopyOptions usual;
+    // clang-format off
+    described.add_options()
+        ("follow", po::bool_switch(), "follows FROM until SIGINT or SIGTERM, and then makes a last pass")
+        ("from-auth-file", text(), "file of logins at FROM, a USER:PASSWORD a line\n(default: the variable QUORATE_FROM_AUTH)")
+        ("to-auth-file", text(), "the same at TO (default: QUORATE_TO_AUTH)")
+        ("from-auth", text(), "USER:PASSWORD at FROM; other users of this machine can read it")
+        ("to-auth", text(), "the same at TO")
+        ("map", po::value<std::vector<std::string>>(), "SCHEME:ID=SCHEME:ID: replaces an identity in access lists; may be repeated")
+        ("patience-ms", text()->default_value(std::to_string(usual.patience.count())), "how long a side may be out of reach; no bound while following")
+        ("most-steps", text()->default_value(std::to_string(usual.most_steps)), "how far a node's version or next number is raised at Apache's server");
+    // clang-format on
+}
+
+CopyCommandOptions take_copy_options(const po::variables_map& map,
+                                     const std::vector<std::string>& words) {
+    CopyCommandOptions options;
+    CopyOptions& copy = options.copy;
+    copy.from = {words.at(1), logins_in(map, "from-auth", "QUORATE_FROM_AUTH")};
+    copy.to = {words.at(2), logins_in(map, "to-auth", "QUORATE_TO_AUTH")};
+    if (words.size() > 3) copy.path = words[3];
+    if (map.count("map") > 0) {
+        for (const std::string& text : map["map"].as<std::vector<std::string>>()) {
+            const auto [entry, is_new] = copy.identities.insert(identities_in(text));
+            if (!is_new) throw Unusable{"--map names " + quoted(entry->first) + " twice"};
+        }
+    }
+    copy.trim = map["trim"].as<bool>();
+    copy.dry_run = map["dry-run"].as<bool>();
+    constexpr std::uint32_t most = std::numeric_limits<std::uint32_t>::max();
+    copy.patience = std::chrono::milliseconds(number_in({map}, "patience-ms", 0, most));
+    copy.most_steps = static_cast<std::uint32_t>(number_in({map}, "most-steps", 0, most));
+    options.follow = map["follow"].as<bool>();
+    if (options.follow && copy.dry_run) throw Unusable{"--dry-run doesn't go with --follow"};
+    return options;
+}
+
+int run_copy(CopyCommandOptions options) {
+    options.copy.on_news = [&](const CopyNews& news) { write_copy_news(news, options.json); };
+    if (options.follow) {
+        end_copy_at_a_signal();
+        options.copy.follow_while = [] { return copy_is_to_end == 0; };
+    }
+    const auto report = copy_registry(options.copy);
+    if (!report) {
+        complain("registry", without_controls(report.error().message));
+        return exit_code_of(report.error());
+    }
+    write_copy_report(*report, options);
+    if (report->differing > 0) {
+        complain("registry", "the copy is not whole: " + std::to_string(report->differing) +
+                                 (report->differing == 1 ? " node differs" : " nodes differ"));
+    }
+    if (!report->is_settled) {
+        complain("registry",
+                 "the copy is not whole: nodes still changed during its last pass; stop the "
+                 "clients, and run it again with --trim");
+    }
+    return report->is_whole() ? exit_ok : exit_not_seen;
+}
+
+}  // namespace quorate::apps

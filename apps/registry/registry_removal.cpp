@@ -1,0 +1,45 @@
+#include "apps/registry/registry_removal.h"
+
+#include <vector>
+
+#include "apps/registry/many_changes.h"
+
+namespace quorate::apps {
+
+namespace {
+
+/// Of others who go on putting nodes there.
+constexpr int most_looks = 100;
+
+/// Somebody else has changed what was seen.
+bool was_overtaken(const Error& error) {
+    return error.code == ErrorCode::no_node || error.code == ErrorCode::not_empty;
+}
+
+/// `nodes`: parents first.
+Result<> remove_all_of(const std::vector<InspectedNode>& nodes, Inspector& inspector,
+                       const InspectCommandOptions& options) {
+    ManyChanges changes(inspector, options);
+    for (auto node = nodes.rbegin(); node != nodes.rend(); ++node) {
+        if (node->path != "/") changes.remove(node->path);
+    }
+    return changes.send();
+}
+
+}  // namespace
+
+Result<> remove_with_all_below(Inspector& inspector, const InspectCommandOptions& options,
+                               const std::string& path) {
+    Result<> removed = Error{ErrorCode::no_node, path + ": there is no such node"};
+    for (int looks = 0; looks < most_looks; ++looks) {
+        const auto there = inspector.registry(path, all_levels);
+        if (!there) return there.error();
+        // Whoever overtook this one may have removed the rest.
+        if (there->nodes.empty()) return looks == 0 ? removed : Result<>(Done{});
+        removed = remove_all_of(there->nodes, inspector, options);
+        if (removed || !was_overtaken(removed.error())) return removed;
+    }
+    return removed;
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,254 @@
+#include "apps/registry/registry_tool.h"
+
+#include <algorithm>
+#include <iomanip>
+#include <iostream>
+#include <sstream>
+
+#include "apps/common/encoding.h"
+#include "apps/common/event_output.h"
+#include "apps/common/nearest.h"
+#include "apps/common/words.h"
+#include "apps/query/query_output.h"
+#include "apps/registry/registry_import.h"
+#include "apps/registry/registry_removal.h"
+#include "apps/registry/registry_watch.h"
+
+namespace quorate::apps {
+
+namespace {
+
+struct Tool {
+    Inspector& inspector;
+    const InspectCommandOptions& options;
+    const std::string path;
+    const std::optional<std::string> data;
+};
+
+Error no_node(const std::string& path) {
+    return {ErrorCode::no_node, path + ": there is no such node"};
+}
+
+Error no_access(const std::string& path) {
+    return {ErrorCode::no_access, path + ": not everybody may read its data"};
+}
+
+std::string name_in(const std::string& path) {
+    return path.substr(path.rfind('/') + 1);
+}
+
+Json describe(const InspectedNode& node) {
+    return {{"path", node.path},
+            {"data", describe_data(node)},
+            {"version", node.version},
+            {"ephemeral", node.ephemeral},
+            {"children", node.children},
+            {"created_at", node.created_at},
+            {"changed_at", node.changed_at},
+            {"created_ms", node.created_ms},
+            {"changed_ms", node.changed_ms}};
+}
+
+/// The node itself first; an error if there is none.
+Result<std::vector<InspectedNode>> read(const Tool& tool, std::uint32_t levels) {
+    auto registry = tool.inspector.registry(tool.path, levels);
+    if (!registry) return registry.error();
+    if (registry->nodes.empty()) return no_node(tool.path);
+    return std::move(registry->nodes);
+}
+
+Result<> list(const Tool& tool) {
+    const auto nodes = read(tool, 1);
+    if (!nodes) return nodes.error();
+    Json names = Json::array();
+    for (std::size_t i = 1; i < nodes->size(); ++i) names.push_back(name_in((*nodes)[i].path));
+    if (tool.options.json) {
+        std::cout << json_line(names);
+    } else {
+        for (const Json& name : names) std::cout << name.get<std::string>() << '\n';
+    }
+    return Done{};
+}
+
+Result<> get(const Tool& tool) {
+    const auto nodes = read(tool, 0);
+    if (!nodes) return nodes.error();
+    const InspectedNode& node = nodes->front();
+    if (node.withheld) return no_access(node.path);
+    if (tool.options.json) {
+        std::cout << json_line(describe(node));
+    } else {
+        std::cout << node.data << (node.data.ends_with('\n') ? "" : "\n");
+    }
+    return Done{};
+}
+
+Result<> stat(const Tool& tool) {
+    const auto nodes = read(tool, 0);
+    if (!nodes) return nodes.error();
+    const Json fields = describe(nodes->front());
+    if (tool.options.json) {
+        std::cout << json_line(fields);
+        return Done{};
+    }
+    for (const auto& [field, value] : fields.items()) {
+        const bool data = field == "data";
+        std::cout << std::left << std::setw(12) << (data ? "bytes" : field)
+                  << (value.is_null()     ? "withheld"
+                      : data              ? std::to_string(nodes->front().data.size())
+                      : value.is_string() ? value.get<std::string>()
+                                          : value.dump())
+                  << '\n';
+    }
+    return Done{};
+}
+
+Result<> tree(const Tool& tool) {
+    const auto nodes = read(tool, all_levels);
+    if (!nodes) return nodes.error();
+    for (const InspectedNode& node : *nodes) {
+        if (tool.options.json) {
+            std::cout << json_line(describe(node));
+            continue;
+        }
+        // As much of it as is one line of text.
+        std::string shown = node.data.substr(0, std::min(node.data.find('\n'), std::size_t{60}));
+        const bool cut = shown.size() < node.data.size();
+        for (int i = 0; cut && i < 3 && !is_utf8(shown); ++i) shown.pop_back();  // half a character
+        if (!is_utf8(shown)) shown = std::to_string(node.data.size()) + " bytes";
+        if (node.withheld) shown = "(withheld)";
+        std::cout << without_controls(node.path + (shown.empty() ? "" : "  ") + shown) << '\n';
+    }
+    return Done{};
+}
+
+Result<> change(const Tool& tool, const Transaction& parts) {
+    const auto done = tool.inspector.change(parts);
+    if (!done) return done.error();
+    if (done->error) return *done->error;
+    if (done->parts.size() != 1) return Done{};
+    const PartDone& part = done->parts.front();
+    if (tool.options.json) {
+        std::cout << json_line(
+            {{"path", part.path.empty() ? tool.path : part.path}, {"version", part.version}});
+    } else if (tool.options.sequential) {
+        std::cout << part.path << '\n';
+    }
+    return Done{};
+}
+
+Result<> set(const Tool& tool) {
+    return change(tool, Transaction{}.set(tool.path, *tool.data, tool.options.version));
+}
+Result<> create(const Tool& tool) {
+    return change(tool, Transaction{}.create(tool.path, tool.data.value_or(""),
+                                             {.sequential = tool.options.sequential,
+                                              .make_parents = tool.options.make_parents}));
+}
+Result<> remove(const Tool& tool) {
+    if (tool.options.recursive) {
+        return remove_with_all_below(tool.inspector, tool.options, tool.path);
+    }
+    return change(tool, Transaction{}.remove(tool.path, tool.options.version));
+}
+
+/// All or nothing of what import_nodes() reads. Ephemeral nodes belong to whoever runs now, and are
+/// left out.
+Result<> write_out(const Tool& tool) {
+    auto nodes = read(tool, all_levels);
+    if (!nodes) return nodes.error();
+    std::erase_if(*nodes, [](const InspectedNode& node) { return node.ephemeral; });
+    // Written as empty, it would be empty where it is imported.
+    const auto withheld = std::find_if(nodes->begin(), nodes->end(),
+                                       [](const InspectedNode& node) { return node.withheld; });
+    if (withheld != nodes->end()) return no_access(withheld->path);
+    for (const InspectedNode& node : *nodes) {
+        std::cout << json_line({{"path", node.path}, {"data", describe_bytes(node.data)}});
+    }
+    return Done{};
+}
+
+Result<> read_in(const Tool& tool) {
+    return import_nodes(tool.inspector, tool.options);
+}
+
+Result<> watch(const Tool& tool) {
+    return watch_node(tool.inspector, tool.options, tool.path);
+}
+
+struct Deed {
+    const char* word;
+    const char* words;
+    const char* what;
+    std::size_t least;  ///< words behind it
+    std::size_t most;
+    Result<> (*run)(const Tool&);  ///< null: it asks no member
+};
+constexpr Deed deeds[] = {
+    {"ls", "[PATH]", "the names of its children", 0, 1, list},
+    {"get", "PATH", "its data", 1, 1, get},
+    {"set", "PATH DATA", "changes its data", 2, 2, set},
+    {"create", "PATH [DATA]", "makes it", 1, 2, create},
+    {"rm", "PATH", "removes it, if it has no children; with --recursive, them too", 1, 1, remove},
+    {"stat", "PATH", "all but its data", 1, 1, stat},
+    {"tree", "[PATH]", "it and all below it", 0, 1, tree},
+    {"watch", "PATH", "how it is, and each change that lasts", 1, 1, watch},
+    {"export", "[PATH]", "all below it, a JSON object a line; what goes with a member is left out",
+     0, 1, write_out},
+    {"import", "", "makes and changes what standard input has, as export wrote it", 0, 0, read_in},
+    {"copy", "FROM TO [PATH]", "copies it and all below it between two ZooKeeper ensembles", 2, 3,
+     nullptr},
+};
+
+/// Null: there is none.
+const Deed* find_deed(const std::string& word) {
+    const auto deed = std::find_if(std::begin(deeds), std::end(deeds),
+                                   [&](const Deed& each) { return word == each.word; });
+    return deed == std::end(deeds) ? nullptr : deed;
+}
+
+}  // namespace
+
+std::string registry_help() {
+    std::ostringstream help;
+    for (const Deed& deed : deeds) {
+        help << "  " << std::left << std::setw(21)
+             << std::string(deed.word) + (*deed.words ? " " : "") + deed.words << deed.what << '\n';
+    }
+    return help.str();
+}
+
+std::vector<std::string> registry_words() {
+    std::vector<std::string> words;
+    for (const Deed& deed : deeds) words.emplace_back(deed.word);
+    return words;
+}
+
+std::optional<std::string> find_problem_in(const std::vector<std::string>& words) {
+    if (words.empty()) return "what to do is missing: ls, get, set, ... (see --help)";
+    const std::string& wanted = words.front();
+    const Deed* deed = find_deed(wanted);
+    if (deed == nullptr) {
+        return "there is no " + quoted(wanted) + "; see --help" +
+               did_you_mean(wanted, registry_words());
+    }
+    const std::size_t given = words.size() - 1;
+    if (given < deed->least || given > deed->most) {
+        return wanted + " takes " + (*deed->words ? deed->words : "nothing more");
+    }
+    const std::size_t path = wanted == "copy" ? 3 : 1;
+    if (given >= path && !words[path].starts_with('/')) {
+        return "a path begins with /, which " + quoted(words[path]) + " does not";
+    }
+    if (given > path && !bytes_meant(words[2])) return "the data are no base64";
+    return std::nullopt;
+}
+
+Result<> use_registry(Inspector& inspector, const InspectCommandOptions& options) {
+    const std::vector<std::string>& words = options.words;
+    const std::string path = words.size() > 1 ? words[1] : "/";
+    const auto data = words.size() > 2 ? bytes_meant(words[2]) : std::nullopt;
+    return find_deed(words.front())->run({inspector, options, path, data});
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,99 @@
+#include "apps/registry/registry_watch.h"
+
+#include <cstdint>
+#include <iostream>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "apps/common/event_output.h"
+#include "apps/query/query_output.h"
+#include "apps/query/reader_watch.h"
+
+namespace quorate::apps {
+
+namespace {
+
+/// How a node and its children are, to be compared.
+struct Seen {
+    std::optional<InspectedNode> node;
+    std::map<std::string, std::uint64_t> children;  ///< by name, when each was made
+
+    static Seen of(const std::vector<InspectedNode>& nodes) {
+        Seen seen;
+        for (const InspectedNode& node : nodes) {
+            if (!seen.node) {
+                seen.node = node;
+            } else {
+                seen.children.emplace(node.path.substr(node.path.rfind('/') + 1), node.created_at);
+            }
+        }
+        return seen;
+    }
+    /// Those that are here, and not in `other`, or made anew since.
+    Json beyond(const Seen& other) const {
+        Json names = Json::array();
+        for (const auto& [name, made] : children) {
+            const auto known = other.children.find(name);
+            if (known == other.children.end() || known->second != made) names.push_back(name);
+        }
+        return names;
+    }
+    /// By the node alone: nothing there has changed.
+    bool is_as_known(const std::vector<InspectedNode>& alone) const {
+        if (!node || alone.empty()) return !node && alone.empty();
+        const InspectedNode& now = alone.front();
+        const bool told = now.children_changed_at != 0 || (now.children == 0 && children.empty());
+        return told && now.created_at == node->created_at && now.changed_at == node->changed_at &&
+               now.children_changed_at == node->children_changed_at;
+    }
+    bool is(const Seen& other) const {
+        if (node.has_value() != other.node.has_value() || children != other.children) return false;
+        return !node || (node->created_at == other.node->created_at &&
+                         node->changed_at == other.node->changed_at);
+    }
+};
+
+Json describe(const std::string& path, const Seen& before, const Seen& now) {
+    Json names = Json::array();
+    for (const auto& [name, made] : now.children) names.push_back(name);
+    return {{"event", "node"},
+            {"path", path},
+            {"exists", now.node.has_value()},
+            {"data", describe_data(now.node.value_or(InspectedNode()))},
+            {"version", now.node ? now.node->version : 0},
+            {"children", std::move(names)},
+            {"joined", now.beyond(before)},
+            {"left", before.beyond(now)}};
+}
+
+}  // namespace
+
+Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
+                    const std::string& path) {
+    // Answers about nodes don't say which group they are of.
+    const auto whom = inspector.status();
+    if (!whom) return whom.error();
+    const auto tell = [&](const Seen& before, const Seen& now) {
+        std::cout << format_line(options.json ? Style::json : Style::readable, whom->group,
+                                 describe(path, before, now))
+                  << std::flush;
+    };
+    const auto first = inspector.registry(path, 1);
+    if (!first) return first.error();
+    Seen known = Seen::of(first->nodes);
+    tell({}, known);
+    while (wait_for_next_look(options.interval)) {
+        const auto alone = inspector.registry(path);
+        if (!alone || known.is_as_known(alone->nodes)) continue;
+        const auto nodes = inspector.registry(path, 1);
+        if (!nodes) continue;  // a member that restarts answers again
+        Seen now = Seen::of(nodes->nodes);
+        if (!now.is(known)) tell(known, now);
+        known = std::move(now);
+    }
+    return Done{};
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,163 @@
+#include "apps/serve/ensemble_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/common/subcommand.h"
+#include "apps/serve/ensemble_plan.h"
+#include "quorate/data_directory.h"
+
+namespace quorate::apps {
+
+namespace {
+
+constexpr const char* config_folder = "/zookeeper";
+constexpr const char* config_node = "/zookeeper/config";
+
+/// No servers: there is no such text, or nobody can read it.
+EnsembleConfig servers_in(std::string_view text) {
+    auto parsed = parse_ensemble(text);
+    return parsed ? std::move(*parsed) : EnsembleConfig{};
+}
+
+}  // namespace
+
+EnsembleKeeper::EnsembleKeeper(const ZooConfig& config)
+    : config_(config),
+      notes_(read_notes(config.member.data_dir)),
+      role_(notes_ ? notes_->role : config.member.role) {
+    if (notes_ && config.spec.size == 1 && servers_in(notes_->own_file).participants() > 1) {
+        complain(
+            "serve",
+            "warning: the server.N lines have become one or none. An ensemble that has had two "
+            "participants keeps two: to go on alone, copy its data to a new server");
+    }
+}
+
+MemberOptions EnsembleKeeper::member_options() const {
+    MemberOptions options = config_.member;
+    options.role = role_;
+    if (!notes_ || config_.ensemble.servers.empty()) return options;
+    // The servers of its file may all have been replaced by now.
+    for (const auto& [id, server] : servers_in(notes_->agreed).servers) {
+        if (!config_.ensemble.servers.contains(id) && !is_any_address(server.host)) {
+            options.seeds.push_back(endpoint_of(server));
+        }
+    }
+    return options;
+}
+
+bool EnsembleKeeper::look(Group& group) {
+    if (is_busy_ || config_.ensemble.servers.empty()) return false;
+    const Node node = group.registry().find(config_node);
+    const Step step = find_step(group.status(), node);
+    const bool is_confirmed = std::exchange(is_synced_, false) && step == found_;
+    found_ = step;
+    if (step.kind == Step::Kind::none) return false;
+    if (!is_confirmed) {
+        is_busy_ = bool(group.sync([this](const RequestDone& done) {
+            is_busy_ = false;
+            is_synced_ = !done.error;
+        }));
+        return false;
+    }
+    // What fails is found again by a later look.
+    switch (step.kind) {
+        case Step::Kind::tell_id:
+            is_busy_ = bool(
+                group.set_property(server_id_property, std::to_string(config_.id), when_done()));
+            break;
+        case Step::Kind::tell_file:
+            tell_file(group.registry(), node);
+            break;
+        case Step::Kind::take_notes:
+            take_notes(node);
+            break;
+        case Step::Kind::resize:
+            asked_size_ = step.size;
+            is_busy_ = bool(group.resize(step.size, when_done()));
+            break;
+        case Step::Kind::change_role:
+        case Step::Kind::none:
+            break;
+    }
+    return step.kind == Step::Kind::change_role;
+}
+
+Completion EnsembleKeeper::when_done() {
+    return [this](const RequestDone&) { is_busy_ = false; };
+}
+
+EnsembleKeeper::Step EnsembleKeeper::find_step(const GroupStatus& status, const Node& node) const {
+    const auto own = std::find_if(status.members.begin(), status.members.end(),
+                                  [&](const MemberInfo& member) { return member.id == status.id; });
+    if (own == status.members.end() || !status.quorum) return {};
+    // One that has served alone keeps the name that it had then.
+    if (server_id_of(*own) != config_.id) return {Step::Kind::tell_id};
+    if (has_news(status, node)) return {Step::Kind::tell_file};
+    if (notes_ != notes_of(node)) return {Step::Kind::take_notes};
+    const EnsembleConfig wanted = servers_in(node.data());
+    if (wanted.participants() == 0) return {};
+    if (changes_role(wanted, status, config_.id, role_)) return {Step::Kind::change_role};
+    const std::uint32_t size = next_size(wanted, status);
+    // A group of one may still wait for a second that is wanted no more: this calls that off.
+    const bool resizes = size != status.size || (size == 1 && asked_size_ != 1);
+    return status.leader == status.id && resizes ? Step{Step::Kind::resize, size} : Step{};
+}
+
+/// The file of a new server may be older than what the group has: it says nothing, unless the
+/// ensemble was never changed, and has to grow for it.
+bool EnsembleKeeper::has_news(const GroupStatus& status, const Node& node) const {
+    const bool has_changed = notes_ && notes_->own_file != config_.serve.ensemble;
+    const bool has_to_grow = !node && role_ == Role::member && config_.spec.size > status.size;
+    if (!has_changed && !has_to_grow) return false;
+    const EnsembleConfig after = with_own_file(node);
+    return after.participants() >= std::min(status.size, 2U) && to_string(after) != node.data();
+}
+
+/// With the version of `node`.
+EnsembleConfig EnsembleKeeper::with_own_file(const Node& node) const {
+    EnsembleConfig file = servers_in(config_.serve.ensemble);
+    if (!node || !notes_) return file;
+    return with_changes_of_file(servers_in(node.data()), servers_in(notes_->own_file), file);
+}
+
+void EnsembleKeeper::tell_file(Registry& registry, const Node& node) {
+    EnsembleConfig after = with_own_file(node);
+    ++after.version;
+    Transaction change;
+    if (node) {
+        change.set(config_node, to_string(after), node.version());
+    } else {
+        if (!registry.find(config_folder)) change.create(config_folder);
+        change.create(config_node, to_string(after),
+                      {.access = {{.who = "world:anyone", .read = true}}});
+    }
+    registry.identify({"super:"});
+    is_busy_ = bool(registry.commit(std::move(change), when_done()));
+}
+
+ServerNotes EnsembleKeeper::notes_of(const Node& node) const {
+    return {role_, config_.serve.ensemble, std::string(node.data())};
+}
+
+void EnsembleKeeper::take_notes(const Node& node) {
+    const ServerNotes notes = notes_of(node);
+    const auto problem = write_notes(config_.member.data_dir, notes);
+    if (!problem) notes_ = notes;
+    if (problem && !std::exchange(has_warned_, true)) complain("serve", problem->message);
+}
+
+std::optional<Error> EnsembleKeeper::take_other_role() {
+    const auto set_aside = repair_data(config_.member.data_dir);
+    if (!set_aside) return set_aside.error();
+    notes_->role = role_ == Role::observer ? Role::member : Role::observer;
+    const std::string role = role_ == Role::observer ? "a participant" : "an observer";
+    complain("serve", "comes back as " + role +
+                          ", as /zookeeper/config says. Its former data is no longer needed, and "
+                          "you can delete it: " +
+                          *set_aside);
+    return write_notes(config_.member.data_dir, *notes_);
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,239 @@
+// quorate serve FILE: a server for ZooKeeper's clients, as a durable member of a group.
+#include <poll.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <iostream>
+
+#include "apps/common/allowed_descriptors.h"
+#include "apps/common/command_line.h"
+#include "apps/common/ending_signals.h"
+#include "apps/common/manual.h"
+#include "apps/common/option_words.h"
+#include "apps/common/subcommand.h"
+#include "apps/member/service_manager.h"
+#include "apps/serve/ensemble_keeper.h"
+#include "apps/serve/zoo_config.h"
+#include "quorate/log_to_stderr.h"
+#include "quorate/metrics_server.h"
+
+namespace quorate::apps {
+
+namespace po = boost::program_options;
+
+namespace {
+
+OptionGroups serve_options() {
+    OptionGroups all;
+    // clang-format off
+    all.add("Options").add_options()
+        ("help,h", "print this")
+        ("metrics", po::value<std::string>(), "HOST:PORT for Prometheus to ask at, /metrics; port 0 picks one; or off")
+        ("log", po::value<std::string>()->default_value("info"), "to standard error: off, error, warning, info, debug, trace, or MODULE=LEVEL,...");
+    // clang-format on
+    return all;
+}
+
+/// What the command line says.
+struct ServeWishes {
+    std::string file;
+    std::optional<std::string> metrics;  ///< HOST:PORT, or off
+    LogLevels log{};
+};
+
+/// Ten thousand clients, and what else it opens.
+constexpr unsigned long descriptors_for_clients = 65'536;
+
+/// Servers that have founded an ensemble by mistake give way within moments, unless it was used.
+constexpr std::chrono::seconds patience_after_split{10};
+
+/// A server from joining its group until it has left.
+class Serving {
+    using Clock = std::chrono::steady_clock;
+
+public:
+    /// `metrics_address`: HOST:PORT, or off.
+    Serving(const ZooConfig& config, std::string metrics_address, int signals)
+        : config_(config),
+          metrics_address_(std::move(metrics_address)),
+          signals_(signals),
+          keeper_(config),
+          coordinator_({.component = config.component}) {}
+
+    /// The exit status. Nothing: the server is to join again, in its other role.
+    std::optional<int> run() {
+        if (!manager_.problem().empty()) complain("serve", manager_.problem());
+        auto joined = coordinator_.join_group("zookeeper", "ensemble", config_.spec,
+                                              keeper_.member_options());
+        if (!joined) return fail(joined.error());
+        Group& group = *joined;
+        group.on_refused([this](const Refused& refused) { end(exit_refused, refused.reason); });
+        group.on_disk_changed([this](const DiskChanged& disk) {
+            if (disk.state == DiskState::failed) end(exit_data_dir, disk.sentence);
+            if (disk.state != DiskState::failed) complain("serve", disk.sentence);
+        });
+        group.on_left([this](const Left&) { has_left_ = true; });
+        group.on_split([this](const Split&) {
+            complain("serve", "warning: other servers of this file have an ensemble of their own");
+            split_ends_at_ = Clock::now() + patience_after_split;
+        });
+        if (const auto problem = listen(group)) return fail(*problem);
+        while (!has_left_) {
+            // Ready once it listens: the first server of three can't serve before the second is
+            // started, and whoever starts them may be waiting for the first.
+            manager_.tell_ready(status_, stops_);
+            wait(group);
+            coordinator_.dispatch();
+            if (Clock::now() >= look_at_) look_at_ensemble(group);
+        }
+        if (!changes_role_ || code_ != exit_ok) return code_;
+        if (const auto problem = keeper_.take_other_role()) return fail(*problem);
+        return stops_ ? std::optional(exit_ok) : std::nullopt;
+    }
+
+private:
+    /// For clients, and for whoever asks for metrics.
+    std::optional<Error> listen(Group& group) {
+        ServeOptions options = config_.serve;
+        options.on_status = [this](const ServeStatus& status) { status_ = status.sentence; };
+        if (metrics_address_ != "off") {
+            auto started = MetricsServer::start(metrics_address_, {&group});
+            if (!started) return Error{started.error().code, in_options(started.error().message)};
+            metrics_ = std::move(*started);
+            options.on_metrics = [this](std::vector<ServerMetric> all) {
+                metrics_->show(std::move(all));
+            };
+        }
+        const auto port = coordinator_.serve_registry(group, options);
+        if (!port) return Error{port.error().code, in_options(port.error().message)};
+        std::cout << "listens for clients on port " << *port << std::endl;
+        if (metrics_) std::cout << "has its metrics at " << metrics_->url() << std::endl;
+        return std::nullopt;
+    }
+    void look_at_ensemble(Group& group) {
+        look_at_ = Clock::now() + EnsembleKeeper::look_every;
+        if (stops_ || changes_role_ || has_left_) return;
+        if (keeper_.look(group)) changes_role_ = bool(coordinator_.leave_group(group));
+        if (Clock::now() < split_ends_at_) return;
+        split_ends_at_ = Clock::time_point::max();
+        if (group.status().members.size() > 1) return;
+        end(exit_refused,
+            "the other servers have founded an ensemble without this one, and have not given way. "
+            "To keep this server's data, and lose what clients wrote there: stop them, remove "
+            "`quorate` from their dataDir, and start this one first");
+        (void)coordinator_.stop_group(group);
+    }
+    void wait(Group& group) {
+        enum { from_group, from_signals, from_watchdog, to_manager };
+        pollfd ready[] = {{coordinator_.descriptor(), POLLIN, 0},
+                          {stops_ ? -1 : signals_, POLLIN, 0},
+                          {manager_.watchdog(), POLLIN, 0},
+                          {manager_.waits_for(), POLLOUT, 0}};
+        const bool is_alone = config_.ensemble.servers.empty();
+        poll(ready, std::size(ready), is_alone ? -1 : EnsembleKeeper::look_every.count());
+        if (ready[from_watchdog].revents != 0)
+            manager_.show_life(std::vector<const Group*>{&group});
+        if (ready[from_signals].revents != 0) {
+            stops_ = true;
+            manager_.tell_ready(status_, stops_);
+            (void)coordinator_.stop_group(group);
+        }
+    }
+    static int fail(const Error& error) {
+        complain("serve", error.message);
+        return exit_code_of(error);
+    }
+    void end(int code, const std::string& why) {
+        code_ = code;
+        complain("serve", why);
+    }
+
+    const ZooConfig& config_;
+    const std::string metrics_address_;
+    const int signals_;
+    ServiceManager manager_;
+    std::string status_;  ///< for the manager
+    EnsembleKeeper keeper_;
+    Clock::time_point look_at_;
+    Clock::time_point split_ends_at_ = Clock::time_point::max();
+    Coordinator coordinator_;
+    std::unique_ptr<MetricsServer> metrics_;  ///< ends before the group
+    int code_ = exit_ok;
+    bool stops_ = false;
+    bool changes_role_ = false;
+    bool has_left_ = false;
+};
+
+int serve(const ServeWishes& wishes) {
+    // A pipe may never have anything: signals end this process as they end any, until it is read.
+    auto config = read_zoo_config(wishes.file);
+    if (!config) {
+        complain("serve", config.error().message);
+        return exit_code_of(config.error());
+    }
+    const int signals = take_over_signals({SIGINT, SIGTERM, SIGHUP});
+    if (const auto problem = allow_descriptors(descriptors_for_clients)) {
+        complain("serve", *problem);
+        return exit_internal;
+    }
+    for (const std::string& name : config->unknown) {
+        complain("serve", "warning: " + name + " means nothing here, and is ignored");
+    }
+    for (const std::string& name : config->overridden) {
+        complain("serve", "warning: " + name + " is set more than once; the last value is used");
+    }
+    if (wishes.log != LogLevels{}) {
+        config->serve.log = config->member.log = {wishes.log, log_to_stderr()};
+    }
+    const std::string metrics_address = wishes.metrics.value_or(config->metrics);
+    std::optional<int> code;
+    while (!code) code = Serving(*config, metrics_address, signals).run();
+    close(signals);
+    return *code;
+}
+
+}  // namespace
+
+Manual serve_manual() {
+    return {.usage = {"serve FILE [OPTION...]"},
+            .about =
+                "Serves ZooKeeper's clients in place of a server whose configuration is FILE, a "
+                "zoo.cfg:\nalone, or with the other servers that it names. What clients write is "
+                "kept in dataDir.\nRuns until SIGTERM or SIGINT.\n",
+            .options = serve_options(),
+            .ends_with = {exit_ok, exit_usage, exit_cannot_bind, exit_internal, exit_data_dir,
+                          exit_output, exit_refused}};
+}
+
+int serve_command(const Arguments& arguments) {
+    po::options_description described = serve_options().together();
+    described.add_options()("file", po::value<std::string>());
+    po::positional_options_description positionals;
+    positionals.add("file", 1);
+    try {
+        const po::variables_map map = read_command_line(arguments, described, positionals);
+        if (map.count("help") > 0) {
+            std::cout << help_text(serve_manual());
+            return exit_ok;
+        }
+        const auto levels = parse_log_levels(map["log"].as<std::string>());
+        if (!levels) {
+            complain("serve", "--log is unusable: " + levels.error().message);
+            return exit_usage;
+        }
+        ServeWishes wishes;
+        wishes.log = *levels;
+        if (map.count("metrics") > 0) wishes.metrics = map["metrics"].as<std::string>();
+        if (map.count("file") > 0) wishes.file = map["file"].as<std::string>();
+        if (!wishes.file.empty()) return serve(wishes);
+        complain("serve", "the configuration file is missing: quorate serve FILE");
+    } catch (const po::too_many_positional_options_error&) {
+        complain("serve", "takes one file; see quorate serve --help");
+    } catch (const po::error& error) {
+        complain("serve", error.what());
+    }
+    return exit_usage;
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,64 @@
+#include "apps/serve/server_notes.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <sstream>
+
+#include "apps/serve/zoo_config.h"
+
+namespace quorate::apps {
+
+namespace {
+
+// Three parts, each of which ends with a form feed: the role, `own_file` and `agreed`.
+constexpr char part_end = '\f';
+
+std::string notes_in(const std::string& data_dir) {
+    return data_dir + "/servers";
+}
+
+/// Writes `text`, if there is any, and syncs. False: errno says why not.
+bool sync_path(const std::string& path, int flags, const std::string& text = {}) {
+    const int file = open(path.c_str(), flags | O_CLOEXEC, 0600);
+    if (file < 0) return false;
+    errno = ENOSPC;  // for a write that is cut short
+    const auto size = static_cast<ssize_t>(text.size());
+    const bool is_done =
+        (text.empty() || write(file, text.data(), text.size()) == size) && fsync(file) == 0;
+    close(file);
+    return is_done;
+}
+
+}  // namespace
+
+std::optional<ServerNotes> read_notes(const std::string& data_dir) {
+    const auto text = read_short_file(notes_in(data_dir));
+    if (!text) return std::nullopt;
+    std::istringstream parts(*text);
+    ServerNotes notes;
+    std::string role;
+    for (std::string* part : {&role, &notes.own_file, &notes.agreed}) {
+        if (!std::getline(parts, *part, part_end) || parts.eof()) return std::nullopt;
+    }
+    notes.role = role == "observer" ? Role::observer : Role::member;
+    return notes;
+}
+
+std::optional<Error> write_notes(const std::string& data_dir, const ServerNotes& notes) {
+    const std::string path = notes_in(data_dir);
+    const std::string draft = path + ".new";
+    const std::string role = notes.role == Role::observer ? "observer" : "participant";
+    const std::string text = role + part_end + notes.own_file + part_end + notes.agreed + part_end;
+    if (sync_path(draft, O_WRONLY | O_CREAT | O_TRUNC, text) &&
+        std::rename(draft.c_str(), path.c_str()) == 0 &&
+        sync_path(data_dir, O_RDONLY | O_DIRECTORY)) {
+        return std::nullopt;
+    }
+    return Error{ErrorCode::unusable_data, path + " can't be written: " + std::strerror(errno)};
+}
+
+}  // namespace quorate::apps

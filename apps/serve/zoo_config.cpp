@@ -1,0 +1,371 @@
+#include "apps/serve/zoo_config.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <system_error>
+
+#include "apps/common/encoding.h"
+#include "apps/serve/zoo_refusals.h"
+#include "apps/serve/zoo_settings.h"
+
+namespace quorate::apps {
+
+namespace {
+
+Error wrong(const std::string& sentence) {
+    return {ErrorCode::bad_argument, sentence};
+}
+
+/// Returns the text of `file` in UTF-8, with \n as its line end and without a byte-order mark.
+Result<std::string> read_text_file(const std::string& file) {
+    const auto bytes = read_short_file(file);
+    if (!bytes) return bytes.error();
+    std::istringstream input(*bytes);
+    TextLines lines(input, bytes->size());
+    std::string text;
+    for (std::string line; lines.next(line);) text += line + '\n';
+    if (text.find('\0') == std::string::npos) return text;
+    return wrong(file + " has NUL bytes, so it is not text in UTF-8 or UTF-16: save it as UTF-8");
+}
+
+/// Returns the first word of the file myid as a number. Other text is ignored, as Apache's server
+/// ignores later lines, but a second number makes the file ambiguous.
+Result<std::uint64_t> parse_my_id(const std::string& text) {
+    constexpr std::size_t max_shown = 40;
+    std::optional<std::uint64_t> id;
+    std::istringstream words(text);
+    for (std::string word; words >> word;) {
+        std::uint64_t number = 0;
+        const char* const last = word.data() + word.size();
+        const auto [end, error] = std::from_chars(word.data(), last, number);
+        if (error != std::errc() || end != last) {
+            if (id) break;
+            return wrong("myid must hold only the N of this server's server.N, not " +
+                         quoted(without_controls(word.substr(0, max_shown))));
+        }
+        if (id && *id != number) {
+            return wrong("myid holds both " + std::to_string(*id) + " and " + word + ": keep one");
+        }
+        id = number;
+    }
+    if (!id) return wrong("myid is empty: write the N of this server's server.N into it");
+    return *id;
+}
+
+/// Of the file itself, or of its dynamicConfigFile, where Apache's server moves them by itself.
+Result<EnsembleConfig> take_servers(ZooSettings& settings) {
+    const std::string own_lines = settings.take_lines("server.");
+    const bool names_file = settings.has("dynamicConfigFile");
+    const std::string file = settings.take("dynamicConfigFile");
+    if (names_file && file.empty() && own_lines.empty()) {
+        return wrong("dynamicConfigFile is empty: name the file, or remove the line to run alone");
+    }
+    if (file.empty()) return parse_ensemble(own_lines);
+    const std::string where = "dynamicConfigFile: ";
+    if (!own_lines.empty())
+        return wrong(where + "server.N lines stand beside it: keep one of both");
+    const auto text = read_text_file(file);
+    if (!text) return wrong(where + text.error().message);
+    ZooSettings dynamic(*text);
+    refuse_misspelled_settings(dynamic);
+    const auto ensemble = parse_ensemble(dynamic.take_lines("server."));
+    dynamic.take("version");
+    refuse_what_cannot_be_obeyed(dynamic, false);
+    if (!dynamic.rest().empty()) dynamic.refuse(dynamic.rest().begin()->first, "isn't server.N");
+    const std::optional<Error> problem = ensemble ? dynamic.problem() : ensemble.error();
+    if (problem) return wrong(where + file + ": " + problem->message);
+    if (ensemble->servers.empty()) return wrong(where + file + " names no server");
+    return ensemble;
+}
+
+/// Curator gives up its own addresses for those that it reads. So it is told none, unless every
+/// line has one that a client can connect to.
+std::string text_for_clients(EnsembleConfig ensemble) {
+    const bool all_tell = std::ranges::all_of(ensemble.servers, [](const auto& each) {
+        const EnsembleServer& server = each.second;
+        return server.client_port != 0 &&
+               !is_any_address(server.client_host.empty() ? server.host : server.client_host);
+    });
+    for (auto& [id, server] : ensemble.servers) {
+        if (!all_tell) server.client_port = 0;
+    }
+    return to_string(ensemble);
+}
+
+/// Among several: which one this is, and who the others are.
+std::optional<Error> take_place(const Result<std::string>& my_id, bool listens_anywhere,
+                                ZooConfig& config) {
+    const auto& servers = config.ensemble.servers;
+    if (!my_id) {
+        return wrong("myid in dataDir must hold the N of this server's server.N: " +
+                     my_id.error().message);
+    }
+    const auto own_id = parse_my_id(*my_id);
+    if (!own_id) return own_id.error();
+    config.id = *own_id;
+    if (!servers.contains(config.id)) {
+        const std::string number = std::to_string(config.id);
+        return wrong("myid says " + number + ", and there is no server." + number);
+    }
+    const EnsembleServer& own = servers.at(config.id);
+    config.component = "server-" + std::to_string(config.id);
+    config.spec.size = config.ensemble.participants();
+    if (config.spec.size == 0) return wrong("server.N: all are observers, and none can decide");
+    for (const auto& [id, each] : servers) {
+        if (id != config.id) config.member.seeds.push_back(endpoint_of(each));
+    }
+    config.member.listen = endpoint_of(own);
+    if (listens_anywhere || is_any_address(own.host)) {
+        config.member.listen = "tcp://*:" + std::to_string(own.port);
+        if (!is_any_address(own.host)) config.member.advertise = endpoint_of(own);
+    }
+    config.member.role = own.observes ? Role::observer : Role::member;
+    config.serve.ensemble = text_for_clients(config.ensemble);
+    return std::nullopt;
+}
+
+/// As ServeOptions has it.
+std::string host_for_clients(const std::string& host) {
+    if (is_any_address(host)) return {};
+    return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+}
+
+/// An empty value is refused: with the default, the server could open a plaintext port unasked.
+void take_port(ZooSettings& settings, const std::string& name, std::uint16_t& port) {
+    if (settings.has(name) && settings.rest().at(name).empty()) {
+        settings.refuse(name, "is empty: give it a port number, or remove the line");
+    }
+    settings.take(name, port);
+}
+
+/// It may stand in the server's own line as well.
+void take_client_port(ZooSettings& settings, ZooConfig& config) {
+    const auto found = config.ensemble.servers.find(config.id);
+    const EnsembleServer own =
+        found != config.ensemble.servers.end() ? found->second : EnsembleServer{};
+    ServeOptions& serve = config.serve;
+    serve.tls.alone = !settings.has("clientPort") && own.client_port == 0;
+    if (own.client_port != 0) serve.port = own.client_port;
+    take_port(settings, "clientPort", serve.port);
+    const std::string other =
+        "differs from server." + std::to_string(config.id) + ": keep one of both";
+    if (own.client_port != 0 && serve.port != own.client_port) settings.refuse("clientPort", other);
+    const std::string address = settings.take("clientPortAddress");
+    serve.host =
+        host_for_clients(is_any_address(address) || address.empty() ? own.client_host : address);
+}
+
+std::string take_password(ZooSettings& settings, const std::string& store) {
+    std::string password = settings.take(store + ".password");
+    const std::string file = settings.take(store + ".passwordPath");
+    if (file.empty()) return password;
+    const auto text = read_text_file(file);
+    if (!text) settings.refuse(store + ".passwordPath:", text.error().message);
+    return text ? text->substr(0, text->find_first_of("\r\n")) : password;
+}
+
+void take_tls(ZooSettings& settings, ServeTls& tls) {
+    using Certificates = ServeTls::Certificates;
+    take_port(settings, "secureClientPort", tls.port);
+    tls.host = host_for_clients(settings.take("secureClientPortAddress"));
+    if (tls.port == 0) return;
+    tls.key_file = settings.take("ssl.keyStore.location");
+    if (tls.key_file.empty()) settings.refuse("secureClientPort", "needs ssl.keyStore.location");
+    tls.key_password = take_password(settings, "ssl.keyStore");
+    tls.trust_file = settings.take("ssl.trustStore.location");
+    tls.trust_password = take_password(settings, "ssl.trustStore");
+    const std::string wanted = in_lower_case(settings.take("ssl.clientAuth"));
+    if (wanted == "want") tls.certificates = Certificates::asked;
+    if (wanted == "none") tls.certificates = Certificates::none;
+    if (tls.certificates == Certificates::needed && wanted != "need" && !wanted.empty()) {
+        settings.refuse("ssl.clientAuth", "is none of need, want and none: " + wanted);
+    }
+    // How a file is written shows in its name.
+    settings.take("ssl.keyStore.type");
+    settings.take("ssl.trustStore.type");
+}
+
+void take_logins(ZooSettings& settings, ServeOptions& serve) {
+    serve.super_digest = settings.take("DigestAuthenticationProvider.superDigest");
+    serve.skips_access_lists = settings.take_switch("skipACL");
+    serve.reconfigurable = settings.take_switch("reconfigEnabled");
+    std::vector<std::string> schemes = settings.take_list("enforce.auth.schemes");
+    if (!settings.take_switch("enforce.auth.enabled")) return;
+    if (schemes.empty()) settings.refuse("enforce.auth.enabled", "needs enforce.auth.schemes");
+    for (const std::string& scheme : schemes) {
+        if (scheme == "digest" || scheme == "x509" || scheme == "ip") continue;
+        settings.refuse("enforce.auth.schemes",
+                        "names " + scheme + ", and the schemes here are digest, ip and x509");
+    }
+    serve.needed_schemes = std::move(schemes);
+}
+
+void take_bounds(ZooSettings& settings, ZooConfig& config) {
+    ServeOptions& serve = config.serve;
+    settings.take_ms("tickTime", serve.tick);
+    if (serve.tick <= Duration::zero()) settings.refuse("tickTime", "must be greater than 0");
+    settings.take_ms("minSessionTimeout", serve.least_timeout);
+    settings.take_ms("maxSessionTimeout", serve.most_timeout);
+    settings.take("maxClientCnxns", serve.most_per_address);
+    constexpr std::size_t most_bytes = 16 << 20;
+    settings.take("jute.maxbuffer", serve.most_request_bytes);
+    if (serve.most_request_bytes < 64 || serve.most_request_bytes > most_bytes) {
+        settings.refuse("jute.maxbuffer", "must be 64 to " + std::to_string(most_bytes));
+    }
+    // Nobody has ordered messages told again: the log is for members that were away.
+    config.member.kept_bytes = 8 << 20;
+    // Clients make a container, and then a node in it: with the former gone meanwhile, some give
+    // up.
+    config.member.container_grace = std::chrono::minutes(1);
+    settings.take_ms("znode.container.checkIntervalMs", config.member.container_grace);
+}
+
+/// Where Apache's provider for Prometheus would listen.
+std::string take_metrics(ZooSettings& settings) {
+    const std::string provider = "metricsProvider.className";
+    if (!settings.has(provider) ||
+        !settings.rest().at(provider).ends_with(".PrometheusMetricsProvider")) {
+        return "off";
+    }
+    settings.take(provider);
+    std::uint16_t port = 7000;
+    settings.take("metricsProvider.httpPort", port);
+    const std::string host = settings.take("metricsProvider.httpHost");
+    return (host.empty() ? "0.0.0.0" : host) + ':' + std::to_string(port);
+}
+
+/// A server that came up empty beside them would look like one that has lost everything.
+std::optional<Error> find_apaches_data(const std::string& directory) {
+    const std::string folder = directory + "/version-2";
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end;
+         at.increment(error)) {
+        const std::string name = at->path().filename();
+        if (!name.starts_with("snapshot.") && !name.starts_with("log.")) continue;
+        return Error{
+            ErrorCode::unusable_data,
+            folder +
+                " holds the data of Apache's server, which isn't read here. Give "
+                "this server directories of its own, and bring the data over while Apache's "
+                "runs: quorate registry copy OLD_HOST:PORT NEW_HOST:PORT"};
+    }
+    if (!error || error == std::errc::no_such_file_or_directory) return std::nullopt;
+    return Error{ErrorCode::unusable_data, folder + " can't be read: " + error.message()};
+}
+
+/// Java has neither quotes nor comments after a value, so they become part of the path. A directory
+/// that exists under such a name is still used: it may hold data.
+std::optional<Error> find_stray_text_in(const std::string& data_dir) {
+    const bool is_suspect =
+        data_dir.starts_with('"') || data_dir.starts_with('\'') ||
+        std::ranges::any_of(std::array{" #", "\t#", " ;", "\t;"}, [&](const char* comment) {
+            return data_dir.find(comment) != std::string::npos;
+        });
+    std::error_code unknown;
+    if (!is_suspect || std::filesystem::exists(data_dir, unknown)) return std::nullopt;
+    return wrong("dataDir=" + data_dir +
+                 " has quotes or a comment, which would become part of the path: remove them");
+}
+
+/// `my_id` is needed only if the text names servers.
+Result<ZooConfig> parse_settings(const std::string& text, const Result<std::string>& my_id) {
+    ZooSettings settings(text);
+    refuse_misspelled_settings(settings);
+    if (settings.problem()) return *settings.problem();
+    ZooConfig config;
+    config.overridden.assign(settings.overridden().begin(), settings.overridden().end());
+    config.component = "server";
+    config.spec.durable = true;
+    config.spec.size = 1;
+    config.member.beacon = {};
+    config.member.waits_for_place = true;
+    const std::string data_dir = settings.take("dataDir");
+    if (data_dir.empty()) {
+        return wrong(std::string("dataDir is ") +
+                     (settings.find_in_file("dataDir") != nullptr ? "empty" : "missing") +
+                     ": set it to the directory in which the server keeps its data");
+    }
+    if (auto problem = find_stray_text_in(data_dir)) return *problem;
+    // Beside `myid`, and what another server may have left there.
+    config.member.data_dir = data_dir + "/quorate";
+    auto ensemble = take_servers(settings);
+    if (!ensemble) return ensemble.error();
+    config.ensemble = std::move(*ensemble);
+    const bool listens_anywhere = settings.take_switch("quorumListenOnAllIPs");
+    if (!config.ensemble.servers.empty()) {
+        if (auto problem = take_place(my_id, listens_anywhere, config)) return *problem;
+    }
+    take_client_port(settings, config);
+    take_tls(settings, config.serve.tls);
+    take_logins(settings, config.serve);
+    take_bounds(settings, config);
+    config.metrics = take_metrics(settings);
+    if (auto words = settings.take_list("4lw.commands.whitelist"); !words.empty()) {
+        config.serve.words = std::move(words);
+    }
+    // A group has times of its own, and may grow from one server. As at Apache's server, its own
+    // line says whether it observes. What carries connections in Java means nothing here.
+    for (const char* name :
+         {"initLimit", "syncLimit", "standaloneEnabled", "peerType", "serverCnxnFactory"}) {
+        settings.take(name);
+    }
+    refuse_what_cannot_be_obeyed(settings, config.serve.tls.port != 0);
+    if (settings.problem()) return *settings.problem();
+    const auto shown_id = my_id ? parse_my_id(*my_id) : Result<std::uint64_t>(my_id.error());
+    config.serve.shown = {{"clientPort", std::to_string(config.serve.port)},
+                          {"dataDir", data_dir},
+                          {"maxClientCnxns", std::to_string(config.serve.most_per_address)},
+                          {"serverId", std::to_string(shown_id ? *shown_id : 0)}};
+    for (const auto& [name, value] : settings.rest()) config.unknown.push_back(name);
+    return config;
+}
+
+}  // namespace
+
+bool is_any_address(const std::string& host) {
+    return host == "0.0.0.0" || host == "[::]" || host == "::" || host == "*";
+}
+
+std::string endpoint_of(const EnsembleServer& server) {
+    return "tcp://" + server.host + ':' + std::to_string(server.port);
+}
+
+Result<std::string> read_short_file(const std::string& file) {
+    constexpr std::size_t most_bytes = std::size_t{1} << 20;  // /dev/zero is a file too
+    std::string text(most_bytes + 1, '\0');
+    std::ifstream in(file);
+    in.read(text.data(), static_cast<std::streamsize>(text.size()));
+    text.resize(static_cast<std::size_t>(in.gcount()));
+    if (!in.is_open() || in.bad()) {
+        return wrong(file + " can't be read: " + std::generic_category().message(errno));
+    }
+    if (text.empty()) return wrong(file + " is empty");
+    if (text.size() > most_bytes) return wrong(file + " is longer than 1 MiB");
+    return text;
+}
+
+Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id) {
+    return parse_settings(text, my_id);
+}
+
+Result<ZooConfig> read_zoo_config(const std::string& file) {
+    const auto text = read_text_file(file);
+    if (!text) return text.error();
+    ZooSettings settings(*text);
+    const std::string data_dir = settings.take("dataDir");
+    Result<ZooConfig> config = parse_settings(*text, read_text_file(data_dir + "/myid"));
+    if (!config) return wrong(file + ": " + config.error().message);
+    std::error_code unknown;
+    if (std::filesystem::exists(config->member.data_dir, unknown)) return config;
+    for (const std::string& directory : {data_dir, settings.take("dataLogDir")}) {
+        if (directory.empty()) continue;
+        if (auto problem = find_apaches_data(directory)) return *problem;
+    }
+    return config;
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,218 @@
+#include "apps/serve/zoo_refusals.h"
+
+#include <algorithm>
+#include <array>
+
+#include "apps/common/encoding.h"
+#include "apps/common/nearest.h"
+#include "quorate/zookeeper_servers.h"
+
+namespace quorate::apps {
+
+namespace {
+
+/// Whether a setting's value asks for nothing but what is done here anyway.
+using IsHarmless = bool (*)(std::string_view value);
+
+bool never_harmless(std::string_view) {
+    return false;
+}
+bool if_off(std::string_view value) {
+    return value.empty() || switch_in(value) == false;
+}
+bool if_on(std::string_view value) {
+    return switch_in(value) == true;
+}
+bool if_provider_is_here(std::string_view value) {
+    return value.ends_with(".X509AuthenticationProvider") ||
+           value.ends_with(".DigestAuthenticationProvider") ||
+           value.ends_with(".IPAuthenticationProvider");
+}
+bool if_sha1(std::string_view value) {
+    return in_lower_case(value) == "sha1";
+}
+bool if_x509(std::string_view value) {
+    return value == "x509";
+}
+bool if_tls_1_2_is_allowed(std::string_view value) {
+    return value == "TLS" || value.find("TLSv1.2") != value.npos;
+}
+
+struct Unobeyed {
+    std::string_view name;  ///< with a point at its end: all names that begin so
+    IsHarmless is_harmless;
+    std::string_view why;
+
+    bool names(std::string_view setting) const {
+        return name.ends_with('.') ? setting.starts_with(name) : setting == name;
+    }
+};
+
+constexpr std::string_view no_sasl =
+    "there is no SASL here. enforce.auth.schemes can demand a login by digest or x509";
+constexpr std::string_view no_peer_logins =
+    "servers neither encrypt nor authenticate what they say to each other. Keep their ports on a "
+    "network that you trust";
+constexpr std::string_view plain_majority = "a majority of the participants decides here";
+constexpr std::string_view only_digest_is_super =
+    "only DigestAuthenticationProvider.superDigest names a super user here";
+constexpr std::string_view no_revocation = "revoked certificates are not looked up here";
+constexpr std::string_view two_tls_versions = "TLS 1.2 and 1.3 are both accepted here";
+
+constexpr std::array unobeyed_settings = std::to_array<Unobeyed>({
+    {"sessionRequireClientSASLAuth", if_off, no_sasl},
+    {"requireClientAuthScheme", never_harmless, no_sasl},
+    {"authProvider.", if_provider_is_here, "the schemes here are digest, ip and x509"},
+    {"enforce.auth.enabled", if_off, "write it and its schemes without `zookeeper.` before them"},
+    {"superUser", never_harmless, only_digest_is_super},
+    {"X509AuthenticationProvider.superUser", never_harmless, only_digest_is_super},
+    {"DigestAuthenticationProvider.enabled", if_on, "the scheme digest is always there"},
+    {"DigestAuthenticationProvider.digestAlg", if_sha1, "digests are made by SHA1 here"},
+    {"sslQuorum", if_off, no_peer_logins},
+    {"quorum.auth.enableSasl", if_off, no_peer_logins},
+    {"quorum.auth.learnerRequireSasl", if_off, no_peer_logins},
+    {"quorum.auth.serverRequireSasl", if_off, no_peer_logins},
+    {"group.", never_harmless, plain_majority},
+    {"weight.", never_harmless, plain_majority},
+    {"oraclePath", never_harmless, plain_majority},
+    {"client.portUnification", if_off, "TLS has a port of its own here: secureClientPort"},
+    {"ssl.crl", if_off, no_revocation},
+    {"ssl.ocsp", if_off, no_revocation},
+    {"ssl.clientHostnameVerification", if_off, "a certificate isn't compared with its host here"},
+    {"ssl.authProvider", if_x509, "certificates are judged by the trust store alone here"},
+    {"ssl.context.supplier.class", never_harmless, "no class of Java's can be loaded here"},
+    {"ssl.protocol", if_tls_1_2_is_allowed, two_tls_versions},
+    {"ssl.enabledProtocols", if_tls_1_2_is_allowed, two_tls_versions},
+    {"ssl.ciphersuites", never_harmless, "OpenSSL's own configuration chooses the ciphers here"},
+});
+
+/// The obeyed settings that define the ensemble, its data or its addresses, or that restrict
+/// access. A name that ends with a dot is a prefix. Settings that only grant access, such as
+/// skipACL, are not listed: ignoring a near miss of one is safe.
+constexpr std::array critical_settings = std::to_array<std::string_view>({
+    "server.",
+    "dynamicConfigFile",
+    "dataDir",
+    "quorumListenOnAllIPs",
+    "reconfigEnabled",
+    "clientPort",
+    "clientPortAddress",
+    "secureClientPort",
+    "secureClientPortAddress",
+    "ssl.keyStore.location",
+    "ssl.keyStore.password",
+    "ssl.keyStore.passwordPath",
+    "ssl.trustStore.location",
+    "ssl.trustStore.password",
+    "ssl.trustStore.passwordPath",
+    "ssl.clientAuth",
+    "enforce.auth.enabled",
+    "enforce.auth.schemes",
+});
+
+/// Returns the ASCII letters of `name` in lower case, without a leading "zookeeper" or
+/// "Dzookeeper".
+std::string letters_of_setting(std::string_view name) {
+    std::string letters = in_lower_case(name);
+    std::erase_if(letters, [](char each) { return each < 'a' || each > 'z'; });
+    for (const std::string_view prefix : {"zookeeper", "dzookeeper"}) {
+        if (letters.starts_with(prefix)) letters.erase(0, prefix.size());
+    }
+    return letters;
+}
+
+/// Returns the setting that `name` is probably meant to be, or an empty view. The tolerance is
+/// small, because Apache's server has many similar settings that are only ignored here.
+std::string_view find_intended_setting(const std::string& name) {
+    constexpr std::size_t max_letters = 64;
+    const std::string typed = letters_of_setting(name);
+    if (typed.size() > max_letters) return {};
+    std::string_view nearest;
+    std::size_t least = max_letters;
+    const auto consider = [&](std::string_view setting) {
+        const std::string letters = letters_of_setting(setting);
+        const std::size_t tolerance = letters.size() >= 10 ? 2 : 1;
+        const std::size_t distance = edit_distance(typed, letters);
+        if (distance > tolerance || distance >= least) return;
+        least = distance;
+        nearest = setting;
+    };
+    for (const std::string_view setting : critical_settings) consider(setting);
+    for (const Unobeyed& setting : unobeyed_settings) consider(setting.name);
+    return nearest;
+}
+
+/// Returns whether the server behaves the same with and without `setting`=`value`.
+bool is_without_effect(const ZooSettings& settings, std::string_view setting,
+                       const std::string& value) {
+    const std::string* const present = settings.find_in_file(setting);
+    if (present != nullptr && *present == value) return true;
+    if (setting.starts_with("ssl.") && settings.find_in_file("secureClientPort") == nullptr) {
+        return true;
+    }
+    const auto* unobeyed = std::ranges::find(unobeyed_settings, setting, &Unobeyed::name);
+    if (unobeyed != unobeyed_settings.end()) return unobeyed->is_harmless(value);
+    return present == nullptr && switch_in(value) == false;
+}
+
+/// Returns the entry of `unobeyed_settings` for `name`, or null.
+const Unobeyed* find_unobeyed(std::string_view name) {
+    // So it is called as a property of the JVM, and so people write it into the file, too.
+    constexpr std::string_view of_the_jvm = "zookeeper.";
+    if (name.starts_with(of_the_jvm)) name.remove_prefix(of_the_jvm.size());
+    const auto* found = std::ranges::find_if(
+        unobeyed_settings, [&](const Unobeyed& each) { return each.names(name); });
+    return found == unobeyed_settings.end() ? nullptr : found;
+}
+
+bool is_exact_setting(const std::string& name) {
+    return name.starts_with("server.") || find_unobeyed(name) != nullptr ||
+           std::ranges::find(critical_settings, name) != critical_settings.end();
+}
+
+/// Returns why `name` is not recognized as the setting `intended`.
+std::string explain_near_miss(const std::string& name, std::string_view intended) {
+    if (std::ranges::any_of(name, [](unsigned char c) { return c >= 0x80; })) {
+        return " (it has a non-ASCII character, which may be invisible)";
+    }
+    if (name.starts_with("zookeeper.")) return " (omit the prefix \"zookeeper.\" in this file)";
+    const bool differs_in_case =
+        in_lower_case(name).starts_with(in_lower_case(intended)) && !name.starts_with(intended);
+    return differs_in_case ? " (names are case-sensitive)" : "";
+}
+
+}  // namespace
+
+void refuse_misspelled_settings(ZooSettings& settings) {
+    for (const auto& [name, value] : settings.rest()) {
+        // Java knows neither as a comment, but the author meant one.
+        if (name.starts_with(';') || name.starts_with("//") || is_exact_setting(name)) continue;
+        std::string_view intended = find_intended_setting(name);
+        // The second form is a server's line behind another word, such as "export" or "-".
+        if (intended.empty() && (parse_ensemble("server.1=" + value) ||
+                                 (value.starts_with("server.") && parse_ensemble(value)))) {
+            intended = "server.";
+        }
+        if (intended.empty() || is_without_effect(settings, intended, value)) continue;
+        settings.refuse(quoted(without_controls(name)),
+                        "is not a setting" + explain_near_miss(name, intended) + "; did you mean " +
+                            std::string(intended) + (intended.ends_with('.') ? "N?" : "?"));
+    }
+    for (const std::string& name : settings.overridden()) {
+        if (!name.starts_with("server.")) continue;
+        settings.refuse(name, "is defined twice: remove or renumber one");
+    }
+}
+
+void refuse_what_cannot_be_obeyed(ZooSettings& settings, bool serves_tls) {
+    const ZooSettings::Values rest = settings.rest();
+    for (const auto& [name, value] : rest) {
+        const Unobeyed* found = find_unobeyed(name);
+        if (found == nullptr || (found->name.starts_with("ssl.") && !serves_tls)) continue;
+        settings.take(name);
+        if (found->is_harmless(value)) continue;
+        settings.refuse(name + '=' + value, "can't be obeyed: " + std::string(found->why));
+    }
+}
+
+}  // namespace quorate::apps
