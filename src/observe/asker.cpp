@@ -7,8 +7,8 @@
 
 #include "base/text.h"
 #include "io/monotonic_clock.h"
-#include "net/interfaces.h"
-#include "net/resolver.h"
+#include "net/addresses/interfaces.h"
+#include "net/addresses/resolver.h"
 #include "wire/codec.h"
 
 namespace quorate::observe {

@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "net/tcp_transport.h"
+#include "net/transport/tcp_transport.h"
 #include "quorate/inspector.h"
 #include "wire/frame.h"
 

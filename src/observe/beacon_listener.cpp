@@ -2,8 +2,8 @@
 
 #include <set>
 
-#include "net/interfaces.h"
-#include "net/tcp_trials.h"
+#include "net/addresses/interfaces.h"
+#include "net/diagnostics/tcp_trials.h"
 
 namespace quorate::observe {
 

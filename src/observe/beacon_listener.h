@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "net/beacon.h"
+#include "net/beacon/beacon.h"
 #include "wire/bundle.h"
 
 namespace quorate::observe {

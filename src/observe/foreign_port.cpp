@@ -13,7 +13,7 @@
 #include <cstring>
 #include <mutex>
 
-#include "net/interfaces.h"
+#include "net/addresses/interfaces.h"
 
 namespace quorate::observe {
 

@@ -3,7 +3,7 @@
 // address.
 #pragma once
 
-#include "net/address.h"
+#include "net/addresses/address.h"
 
 namespace quorate::observe {
 

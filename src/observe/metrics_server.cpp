@@ -21,9 +21,9 @@
 #include "io/mutex.h"
 #include "io/spare.h"
 #include "io/standard_descriptors.h"
-#include "net/address.h"
-#include "net/listening.h"
-#include "net/resolver.h"
+#include "net/addresses/address.h"
+#include "net/addresses/listening.h"
+#include "net/addresses/resolver.h"
 #include "observe/foreign_port.h"
 #include "observe/metrics_text.h"
 

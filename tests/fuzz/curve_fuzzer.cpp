@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "net/curve_mechanism.h"
+#include "net/security/curve_mechanism.h"
 #include "quorate/security.h"
 #include "tests/fuzz/curve_words.h"
 #include "tests/fuzz/heard_stream.h"

@@ -1,14 +1,14 @@
 // What somebody says by CURVE (https://rfc.zeromq.org/spec/26/) who holds keys and lies: commands
 // that are sealed as they should be, around any text. They are put together apart from
-// src/net/curve_mechanism.cpp, so that each shows what the other has misread; sealing is the same.
-// One side of one connection.
+// src/net/security/curve_mechanism.cpp, so that each shows what the other has misread; sealing is
+// the same. One side of one connection.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "net/curve_mechanism.h"
+#include "net/security/curve_mechanism.h"
 
 namespace quorate::fuzz {
 

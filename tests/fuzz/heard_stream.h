@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "net/incoming_stream.h"
+#include "net/transport/incoming_stream.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace quorate::fuzz {

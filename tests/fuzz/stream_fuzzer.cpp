@@ -1,7 +1,7 @@
 // What strangers write to a member's port in clear: ZeroMQ's protocol, or anything.
 #include <algorithm>
 
-#include "net/null_mechanism.h"
+#include "net/security/null_mechanism.h"
 #include "tests/fuzz/heard_stream.h"
 
 namespace quorate::fuzz {

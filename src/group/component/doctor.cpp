@@ -9,7 +9,7 @@
 #include "group/thread/inproc_socket.h"
 #include "group/thread/scheduling.h"
 #include "group/thread/system_clock.h"
-#include "net/examination.h"
+#include "net/diagnostics/examination.h"
 
 namespace quorate::group {
 

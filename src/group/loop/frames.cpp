@@ -8,7 +8,7 @@ namespace quorate::group {
 
 namespace {
 
-/// Before it, a connection that was cut is not given up (net/cut.h).
+/// Before it, a connection that was cut is not given up (net/transport/cut.h).
 constexpr Nanos silence_of_a_cut = std::chrono::milliseconds(1500);
 
 /// Returns true for an acknowledgement, and for the Append that ends a batch at `last_index`. The

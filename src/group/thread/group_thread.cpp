@@ -18,7 +18,7 @@
 #include "group/thread/write_delay.h"
 #include "io/blocked_signals.h"
 #include "io/machine_refusals.h"
-#include "net/tcp_transport.h"
+#include "net/transport/tcp_transport.h"
 #include "storage/open_directory.h"
 
 namespace quorate::group {

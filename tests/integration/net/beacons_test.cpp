@@ -6,7 +6,7 @@
 
 #include <cstring>
 
-#include "net/beacon_station.h"
+#include "net/beacon/beacon_station.h"
 #include "tests/integration/net/node.h"
 #include "tests/integration/net/plain_tcp.h"
 #include "wire/bundle.h"

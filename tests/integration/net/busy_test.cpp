@@ -5,8 +5,8 @@
 #include <thread>
 
 #include "io/monotonic_clock.h"
-#include "net/delayed_acks.h"
-#include "net/poller.h"
+#include "net/transport/delayed_acks.h"
+#include "net/transport/poller.h"
 #include "tests/integration/net/node.h"
 #include "tests/integration/net/plain_tcp.h"
 

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "io/monotonic_clock.h"
-#include "net/null_mechanism.h"
-#include "net/stream_inbox.h"
+#include "net/security/null_mechanism.h"
+#include "net/transport/stream_inbox.h"
 #include "tests/integration/net/foreign_socket.h"
 #include "tests/integration/net/key_box.h"
 #include "tests/integration/net/node.h"

@@ -9,8 +9,8 @@
 #include <fstream>
 #include <string>
 
-#include "net/key_ring.h"
-#include "net/tcp_transport.h"
+#include "net/security/key_ring.h"
+#include "net/transport/tcp_transport.h"
 
 namespace quorate::net::test {
 

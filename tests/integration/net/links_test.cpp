@@ -1,8 +1,8 @@
 // Frames on links: order, waiting for who isn't up yet, bounds, and links that a stranger broke.
 #include <algorithm>
 
-#include "net/resolver.h"
-#include "net/stream_links.h"
+#include "net/addresses/resolver.h"
+#include "net/transport/stream_links.h"
 #include "tests/integration/net/node.h"
 #include "tests/integration/net/plain_tcp.h"
 

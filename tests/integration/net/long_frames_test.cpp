@@ -1,7 +1,7 @@
 // Long frames cost each turn a bounded number of bytes, and heartbeats overtake them.
 #include <gtest/gtest.h>
 
-#include "net/curve.h"
+#include "net/security/curve.h"
 #include "tests/integration/net/foreign_socket.h"
 #include "tests/integration/net/key_box.h"
 #include "tests/integration/net/node.h"

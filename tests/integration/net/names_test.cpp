@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <set>
 
-#include "net/advertised.h"
-#include "net/interfaces.h"
-#include "net/resolver.h"
+#include "net/addresses/advertised.h"
+#include "net/addresses/interfaces.h"
+#include "net/addresses/resolver.h"
 #include "tests/integration/net/key_box.h"
 #include "tests/integration/net/named_hosts.h"
 #include "tests/integration/net/node.h"

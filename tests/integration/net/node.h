@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "net/tcp_transport.h"
+#include "net/transport/tcp_transport.h"
 
 namespace quorate::net::test {
 

@@ -1,5 +1,5 @@
 // One outgoing connection, over a socket of the loopback interface.
-#include "net/outgoing_stream.h"
+#include "net/transport/outgoing_stream.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>
@@ -7,8 +7,8 @@
 #include <map>
 
 #include "io/monotonic_clock.h"
-#include "net/curve_mechanism.h"
-#include "net/null_mechanism.h"
+#include "net/security/curve_mechanism.h"
+#include "net/security/null_mechanism.h"
 #include "tests/integration/net/key_box.h"
 #include "tests/integration/net/node.h"
 #include "tests/integration/net/plain_tcp.h"

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "../../unused_port.h"
-#include "net/address.h"
+#include "net/addresses/address.h"
 
 namespace quorate::net::test {
 

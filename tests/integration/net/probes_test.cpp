@@ -10,7 +10,7 @@
 #include <fstream>
 #include <map>
 
-#include "net/prober.h"
+#include "net/transport/prober.h"
 #include "tests/integration/net/node.h"
 #include "tests/integration/net/plain_tcp.h"
 

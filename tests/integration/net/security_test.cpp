@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "net/curve.h"
+#include "net/security/curve.h"
 #include "tests/integration/net/foreign_socket.h"
 #include "tests/integration/net/key_box.h"
 #include "tests/integration/net/node.h"

@@ -1,5 +1,5 @@
 // Who can't be dialled is answered over a connection that it offers.
-#include "net/shared_port.h"
+#include "net/transport/shared_port.h"
 #include "tests/integration/net/key_box.h"
 #include "tests/integration/net/node.h"
 #include "tests/unused_port.h"

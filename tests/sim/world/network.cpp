@@ -66,7 +66,8 @@ void Network::move(Life life, std::string endpoint, bool refused) {
         if (connection.from != life && connection.to != life) continue;
         connection.broken = true;
         connection.held.clear();
-        // A sender finds out by a reset, or when nothing has answered for 2 s (net/cut.h).
+        // A sender finds out by a reset, or when nothing has answered for 2 s
+        // (net/transport/cut.h).
         const Nanos found_out = connection.from == life ? Nanos(0) : refused ? delay() : Nanos(2s);
         if (!connection.open) continue;
         scheduler_.after(found_out, [this, id] { connections_[id].open = false; });

@@ -1,5 +1,5 @@
 // Both sides of a connection with keys, and whoever is between them.
-#include "net/curve_mechanism.h"
+#include "net/security/curve_mechanism.h"
 
 #include <gtest/gtest.h>
 

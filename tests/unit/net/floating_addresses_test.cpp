@@ -1,4 +1,4 @@
-#include "net/floating_addresses.h"
+#include "net/addresses/floating_addresses.h"
 
 #include <gtest/gtest.h>
 

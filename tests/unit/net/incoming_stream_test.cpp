@@ -1,12 +1,12 @@
 // One incoming connection: frames come out whole, however the bytes came, and nothing that is too
 // long or none.
-#include "net/incoming_stream.h"
+#include "net/transport/incoming_stream.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 
 #include "base/random.h"
-#include "net/null_mechanism.h"
+#include "net/security/null_mechanism.h"
 
 namespace quorate::net {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <sodium.h>
 
-#include "net/curve_mechanism.h"
+#include "net/security/curve_mechanism.h"
 
 namespace quorate::net {
 namespace {

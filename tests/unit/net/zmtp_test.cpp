@@ -1,7 +1,7 @@
 // ZeroMQ's protocol as members use it: greetings, commands and headers.
 #include <gtest/gtest.h>
 
-#include "net/null_mechanism.h"
+#include "net/security/null_mechanism.h"
 
 namespace quorate::net::zmtp {
 namespace {

@@ -1,0 +1,92 @@
+#include "net/addresses/address_watch.h"
+
+#include <poll.h>
+#include <pthread.h>
+#include <sys/eventfd.h>
+
+#include <array>
+#include <system_error>
+
+#include "io/blocked_signals.h"
+#include "io/machine_refusals.h"
+
+namespace quorate::net {
+
+namespace {
+/// An address and its routes come one after the other, and a router's routes change all the time.
+constexpr int changes_settle_ms = 20;
+/// Where the kernel tells of no changes, or could not be asked.
+constexpr int look_anyway_after_ms = 1000;
+}  // namespace
+
+AddressWatch::AddressWatch(Fd bell) : bell_(std::move(bell)) {
+    const io::BlockedSignals while_starting;
+    thread_ = std::thread([this] { run(); });
+}
+
+AddressWatch::~AddressWatch() {
+    ends_ = true;
+    ring();
+    thread_.join();
+}
+
+void AddressWatch::add(const std::shared_ptr<OwnEndpoint>& endpoint) {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(all_, [](const auto& each) { return each.expired(); });
+    all_.push_back(endpoint);
+    ring();  // something may have changed since it was chosen
+}
+
+void AddressWatch::ring() {
+    eventfd_write(bell_.get(), 1);
+}
+
+void AddressWatch::run() {
+    pthread_setname_np(pthread_self(), "q:addresses");
+    std::array<pollfd, 2> fds{{{bell_.get(), POLLIN, 0}, {changes_.fd(), POLLIN, 0}}};
+    bool knows = true;
+    while (!ends_) {
+        poll(fds.data(), fds.size(), knows && changes_.fd() >= 0 ? -1 : look_anyway_after_ms);
+        poll(fds.data(), 1, changes_settle_ms);
+        eventfd_t rung = 0;
+        eventfd_read(bell_.get(), &rung);
+        changes_.take();
+        if (!ends_) knows = look();
+    }
+}
+
+/// Returns false if it must be repeated soon: the kernel could not be queried, or a delay is
+/// running.
+bool AddressWatch::look() {
+    const std::vector<Interface> present = interfaces();
+    if (present.empty()) return false;
+    std::vector<std::weak_ptr<OwnEndpoint>> all;
+    {
+        const std::lock_guard lock(mutex_);
+        all = all_;
+    }
+    bool settled = true;
+    for (const auto& each : all) {
+        if (const auto endpoint = each.lock()) settled &= endpoint->look(present);
+    }
+    return settled;
+}
+
+Result<std::shared_ptr<AddressWatch>> SharedAddressWatch::watch(
+    const std::shared_ptr<OwnEndpoint>& endpoint) {
+    const std::string user = "looking at this host's addresses";
+    std::shared_ptr<AddressWatch> watch = watch_.lock();
+    if (!watch) {
+        Fd bell([] { return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); });
+        if (!bell) return io::no_descriptors(user);
+        try {
+            watch_ = watch = std::make_shared<AddressWatch>(std::move(bell));
+        } catch (const std::system_error& error) {
+            return io::no_threads(user, error.code().message());
+        }
+    }
+    watch->add(endpoint);
+    return watch;
+}
+
+}  // namespace quorate::net

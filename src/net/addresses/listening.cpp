@@ -1,0 +1,83 @@
+#include "net/addresses/listening.h"
+
+#include <net/if.h>
+
+#include <cerrno>
+#include <cstring>
+
+#include "io/machine_refusals.h"
+#include "net/addresses/interfaces.h"
+#include "net/addresses/resolver.h"
+
+namespace quorate::net {
+
+namespace {
+
+constexpr int waiting_connections = 1024;
+
+/// Of an interface, its IPv4 address.
+std::optional<SocketAddress> address_of_interface(const HostPort& where) {
+    for (const Interface& each : interfaces()) {
+        if (each.name != where.host) continue;
+        auto address = numeric_address({each.address, where.port});
+        if (address && address->family() == AF_INET) return address;
+    }
+    return std::nullopt;
+}
+
+std::optional<SocketAddress> address_of_host(const HostPort& where) {
+    if (where.host == "*") return numeric_address({"0.0.0.0", where.port});
+    if (auto digits = numeric_address(where)) return digits;
+    if (if_nametoindex(where.host.c_str()) != 0) return address_of_interface(where);
+    const auto found = resolve_blocking(where.host);
+    return found ? numeric_address({found->host(), where.port}) : std::nullopt;
+}
+
+}  // namespace
+
+Error cannot_bind(const Given& given, const char* why) {
+    return {ErrorCode::cannot_bind, "can't listen on " + given.address + ": " + why +
+                                        "; choose another address or port with " + given.option};
+}
+
+Error cannot_bind(const Given& given, int error) {
+    if (error == EMFILE || error == ENFILE) {
+        return io::no_descriptors("listening on " + given.address);
+    }
+    return cannot_bind(given, std::strerror(error));
+}
+
+Result<SocketAddress> find_own_address(const HostPort& where, const Given& given) {
+    if (auto address = address_of_host(where)) return *address;
+    return cannot_bind(given, "there is no such host or interface");
+}
+
+Result<Fd> listen_on(const std::string& listen) {
+    const auto where = base::parse_endpoint(listen);
+    if (!where) {
+        return Error{ErrorCode::bad_argument, "listen must be tcp://HOST:PORT, not " + listen};
+    }
+    return listen_on(*where, {listen});
+}
+
+Result<Fd> listen_on(const HostPort& where, const Given& given) {
+    const auto address = find_own_address(where, given);
+    if (!address) return address.error();
+    Fd socket(
+        [&] { return ::socket(address->family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    if (!socket) return cannot_bind(given, errno);
+    const int on = 1;
+    const int off = 0;
+    setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    // Whoever listens on all of IPv6 hears IPv4 too.
+    if (address->family() == AF_INET6) {
+        setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
+    }
+    if (bind(socket.get(), address->get(), address->length) != 0 ||
+        ::listen(socket.get(), waiting_connections) != 0) {
+        return cannot_bind(given, errno);
+    }
+    return socket;
+}
+
+}  // namespace quorate::net

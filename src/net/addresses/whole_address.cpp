@@ -1,0 +1,67 @@
+#include <fnmatch.h>
+
+#include "net/addresses/advertised.h"
+#include "net/addresses/interfaces.h"
+#include "net/addresses/listening.h"
+#include "quorate/address.h"
+
+namespace quorate {
+
+namespace {
+
+/// HOST:PORT, with * and 0 for what is missing.
+std::string filled_up(const std::string& part) {
+    const bool is_port = part.find_first_not_of("0123456789") == part.npos;
+    if (part.empty()) return "*:0";
+    if (is_port) return "*:" + part;
+    if (part.starts_with(':') && !part.starts_with("::")) return "*" + part;
+    if (base::parse_host_port(part)) return part;
+    const bool lacks_brackets = part.find(':') != part.npos && part.front() != '[';
+    return (lacks_brackets ? "[" + part + "]" : part) + ":0";
+}
+
+/// As members are told of one that listens on all addresses.
+std::string usual_own_host() {
+    for (const char* all : {"tcp://0.0.0.0:1", "tcp://[::]:1"}) {
+        const auto chosen = net::choose_advertised(all, "", {});
+        const auto where = chosen ? base::parse_endpoint(*chosen) : std::nullopt;
+        if (where && !net::is_loopback(where->host)) return where->host;
+    }
+    return "127.0.0.1";  // without a network, others on this machine find it
+}
+
+Result<std::string> find_host(const std::string& given) {
+    if (given == "*" || net::is_wildcard(given)) return usual_own_host();
+    if (given.find('*') == given.npos) return given;
+    for (const net::Interface& each : net::interfaces()) {
+        if (each.up && fnmatch(given.c_str(), each.address.c_str(), 0) == 0) return each.address;
+    }
+    return Error{ErrorCode::bad_argument, "this machine has no address like " + given};
+}
+
+Result<std::uint16_t> find_free_port() {
+    const auto listener = net::listen_on("tcp://*:0");
+    if (!listener) return listener.error();
+    return net::local_address(listener->get())->port();
+}
+
+}  // namespace
+
+Result<std::string> address(const std::string& part) {
+    auto where = base::parse_host_port(filled_up(part));
+    if (!where || (where->ipv6() && !net::numeric_address(*where))) {
+        return Error{ErrorCode::bad_argument,
+                     "an address is made of a host, a port, or HOST:PORT, not of " + part};
+    }
+    auto host = find_host(where->host);
+    if (!host) return host.error();
+    where->host = std::move(*host);
+    if (where->port == 0) {
+        const auto port = find_free_port();
+        if (!port) return port.error();
+        where->port = *port;
+    }
+    return where->text();
+}
+
+}  // namespace quorate

@@ -1,0 +1,247 @@
+// The course of an examination, and what it says of keys and of listening.
+#include "net/diagnostics/examination.h"
+
+#include <sys/random.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <functional>
+
+#include "io/monotonic_clock.h"
+#include "net/addresses/interfaces.h"
+#include "net/diagnostics/hearing.h"
+#include "net/diagnostics/tcp_trials.h"
+#include "net/security/curve.h"
+#include "net/transport/tcp_transport.h"
+
+namespace quorate::net {
+
+bool is_of_this_host(const std::string& host) {
+    const auto all = interfaces();
+    return is_loopback(host) || std::any_of(all.begin(), all.end(),
+                                            [&](const Interface& each) { return each.is(host); });
+}
+
+namespace {
+
+/// A member in a group that has settled announces itself once a second, in a large one every three.
+constexpr base::Nanos listen_for = std::chrono::milliseconds(1500);
+constexpr base::Nanos listen_for_expected = std::chrono::seconds(5);
+/// For an examination elsewhere that began later, and has to hear this one.
+constexpr base::Nanos go_on_for = std::chrono::milliseconds(500);
+/// Whoever is heard last has time for each step of its trial.
+constexpr base::Nanos longest_examination = std::chrono::seconds(11);
+
+MemberId draw_id() {
+    MemberId id;
+    if (getrandom(&id, sizeof id, 0) != sizeof id) id = {1, static_cast<std::uint64_t>(getpid())};
+    return id;
+}
+
+/// A seed on another host; empty: none is, as far as digits tell.
+std::string find_seed_elsewhere(const MemberOptions& member) {
+    for (const std::string& seed : member.seeds) {
+        const auto where = base::parse_endpoint(seed);
+        if (where && numeric_address(*where) && !is_of_this_host(where->host)) return seed;
+    }
+    return "";
+}
+
+/// The others can't connect to what they will be told.
+Finding judge_loopback(const MemberOptions& member, const std::string& endpoint) {
+    const auto listen = base::parse_endpoint(member.listen);
+    const std::string name = listen ? listen->host : "";
+    const bool by_name = member.advertise.empty() && name != "localhost" && !is_wildcard(name) &&
+                         !numeric_address({name, 0}) && !is_of_this_host(name);
+    const std::string elsewhere = find_seed_elsewhere(member);
+    Finding finding{
+        "advertise", Verdict::warning,
+        "the others will be told to connect to " + endpoint + ", which is this host alone",
+        "Members of other hosts can't take part.",
+        "If there are any, listen on an address of the network that they are on."};
+    if (by_name) {
+        finding.what += ": that is what " + name + " stands for here";
+        finding.advice =
+            "If there are any, listen on an address or an interface (tcp://eth0:5600), or "
+            "correct /etc/hosts, where some systems give the host's own name 127.0.1.1.";
+    }
+    if (!elsewhere.empty()) {
+        finding.verdict = Verdict::failed;
+        finding.why = "The member at " + elsewhere + " is on another host, and can't answer.";
+    }
+    return finding;
+}
+
+/// A wildcard stands for all addresses of this host, and the others are told one of them.
+Finding judge_choice(const std::string& endpoint, const std::string& chosen) {
+    std::string more;
+    for (const Interface& each : interfaces()) {
+        const bool other = each.up && !each.loopback && !each.is(chosen) && !each.address.empty() &&
+                           HostPort{each.address, 0}.ipv6() == HostPort{chosen, 0}.ipv6();
+        const auto address = numeric_address({each.address, 0});
+        if (!other || !address || is_link_local(*address)) continue;
+        more += (more.empty() ? "" : ", ") + each.address + " on " + each.name;
+    }
+    const std::string what = "the others will be told to connect to " + endpoint;
+    if (more.empty()) return {"advertise", Verdict::ok, what, "", ""};
+    return {"advertise", Verdict::warning, what + "; this host has " + more + " too",
+            "Who is on another network may not get there.",
+            "If that is the wrong one, name another by MemberOptions::advertise, or listen on one "
+            "address."};
+}
+
+Finding judge_advertised(const MemberOptions& member, const std::string& endpoint) {
+    const auto where = base::parse_endpoint(endpoint);
+    const std::string host = where ? where->host : "";
+    if (is_loopback(host)) return judge_loopback(member, endpoint);
+    const auto asked =
+        base::parse_endpoint(member.advertise.empty() ? member.listen : member.advertise);
+    if (asked && is_wildcard(asked->host)) return judge_choice(endpoint, host);
+    const bool digits = numeric_address({host, 0}).has_value();
+    if (!member.advertise.empty() && digits && !is_of_this_host(host)) {
+        return {"advertise", Verdict::warning,
+                "the others will be told to connect to " + endpoint +
+                    ", which no interface of this host has",
+                "That works only where somebody translates the address.",
+                "If nobody does, leave MemberOptions::advertise out, or correct it."};
+    }
+    return {"advertise", Verdict::ok, "the others will be told to connect to " + endpoint, "", ""};
+}
+
+Finding judge_refusal(const Error& error) {
+    if (error.code == ErrorCode::not_permitted) {
+        return {"listen", Verdict::failed, error.message,
+                "A member with these options is not started.",
+                "Raise that limit. A member needs 64 file descriptors, and two more for each of "
+                "the others: `ulimit -n 1024` in the shell that starts it, or "
+                "LimitNOFILE=1024 in its systemd unit, is enough for a hundred others."};
+    }
+    return {"listen", Verdict::failed, error.message,
+            "A member with these options ends with exit code 69.",
+            "Choose another address or port, or end who has it (a member that runs already?); `ss "
+            "-ltnp` shows who that is."};
+}
+
+/// Null: the address can't be bound.
+std::unique_ptr<TcpTransport> examine_listening(const MemberOptions& member,
+                                                std::vector<Finding>& findings) {
+    TcpOptions options;
+    options.listen = member.listen;
+    options.advertise = member.advertise;
+    options.surroundings = surroundings_of(member);
+    options.security = member.security;
+    auto opened = TcpTransport::open(options);
+    if (!opened) {
+        findings.push_back(judge_refusal(opened.error()));
+        return nullptr;
+    }
+    findings.push_back({"listen", Verdict::ok, "can listen on " + member.listen, "", ""});
+    return std::move(*opened);
+}
+
+/// Whose keys are let in. False: they can't be read, so no member could listen.
+bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings) {
+    const Security& security = member.security;
+    if (!security.enabled()) {
+        findings.push_back(
+            {"keys", Verdict::ok, "no key is given: everything is in clear", "", ""});
+        return true;
+    }
+    const auto opened = Curve::open(security);
+    if (!opened) {
+        findings.push_back({"keys", Verdict::failed, opened.error().message,
+                            "A member with these options ends with exit code 64.",
+                            "Correct Security::secret_key or Security::authorized_keys; `quorate "
+                            "keygen` makes keys."});
+        return false;
+    }
+    const Curve& curve = **opened;
+    for (std::string& problem : curve.ring().refresh()) {
+        findings.push_back({"keys", Verdict::warning, std::move(problem),
+                            "Such a file lets nobody in.",
+                            "Copy the public key (FILE.pub of `quorate keygen`) there anew."});
+    }
+    const auto others = *curve.ring().keys();
+    const std::size_t count = others.size() - others.count(curve.public_key());
+    const std::string own = to_text(curve.public_key());
+    if (count == 0) {
+        findings.push_back({"keys", Verdict::warning,
+                            "no key but this member's own is in " + security.authorized_keys,
+                            "This member talks to nobody.",
+                            "Copy the others' public keys there; members need not be restarted."});
+        return true;
+    }
+    findings.push_back({"keys", Verdict::ok,
+                        "this member is " + own + ", and lets " + std::to_string(count) +
+                            (count == 1 ? " other key in" : " other keys in"),
+                        "", ""});
+    return true;
+}
+
+/// Whether a member would tell its address on the network where it hears others (own_endpoint.h).
+bool goes_by_hearing(const MemberOptions& member, const Hearing& hearing) {
+    const auto told =
+        base::parse_endpoint(member.advertise.empty() ? member.listen : member.advertise);
+    return hearing.spans_networks() && member.seeds.empty() && told && is_wildcard(told->host);
+}
+
+/// Has both tell the member's endpoint, and says whether others can make use of it.
+Finding tell_endpoint(const MemberOptions& member, const TcpTransport& transport, Hearing& hearing,
+                      TcpTrials& trials) {
+    std::string endpoint = transport.endpoint();
+    const bool heard = goes_by_hearing(member, hearing) && !hearing.heard_at().empty();
+    if (heard)
+        endpoint = HostPort{hearing.heard_at(), base::parse_endpoint(endpoint)->port}.endpoint();
+    trials.tell(endpoint);
+    if (heard || !goes_by_hearing(member, hearing)) hearing.tell(endpoint, transport.key());
+    if (!heard) return judge_advertised(member, endpoint);
+    return {"advertise", Verdict::ok,
+            "the others will be told to connect to " + endpoint + ", where they are heard", "", ""};
+}
+
+/// `found_network`: called once, if the beacon spans networks and another host is heard on one.
+void meet_others(const ExaminationOptions& options, Hearing& hearing, TcpTrials& trials,
+                 const std::function<void()>& found_network) {
+    const std::size_t expected = options.expect_others;
+    const bool beacon = !options.member.beacon.empty();
+    const base::Nanos start = io::read_monotonic();
+    for (const std::string& seed : options.member.seeds) trials.add_seed(seed, start);
+    base::Nanos hear_until = start;
+    if (beacon ? hearing.problem().empty() : expected > 0) {
+        hear_until += expected > 0 ? listen_for_expected : listen_for;
+    }
+    for (base::Nanos now = start; now < start + longest_examination; now = io::read_monotonic()) {
+        const bool hears = now < hear_until;
+        const bool knew_network = !hearing.heard_at().empty();
+        // Another examination counts on this one, however late it comes.
+        for (const Heard& who : hearing.go_on(now)) trials.hear(who, hears || who.examination, now);
+        if (!knew_network && !hearing.heard_at().empty()) found_network();
+        if (!hears && trials.are_over(now)) return;
+        trials.go_on(hears && expected > 0);
+        const bool enough = beacon ? hearing.heard_itself() && hearing.count() >= expected
+                                   : trials.met() >= expected;
+        if (expected > 0 && enough) hear_until = std::min(hear_until, now + go_on_for);
+    }
+}
+
+}  // namespace
+
+std::vector<Finding> examine_network(const ExaminationOptions& options) {
+    const MemberOptions& member = options.member;
+    std::vector<Finding> findings;
+    std::unique_ptr<TcpTransport> transport;
+    if (examine_keys(member, findings)) transport = examine_listening(member, findings);
+    const MemberId id = draw_id();
+    Hearing hearing(beacon_place(member), id);
+    TcpTrials trials(transport.get(), id);
+    if (transport) findings.push_back(tell_endpoint(member, *transport, hearing, trials));
+    meet_others(options, hearing, trials, [&] {
+        if (transport) findings.back() = tell_endpoint(member, *transport, hearing, trials);
+    });
+    if (transport) transport->close_all(std::chrono::milliseconds(0));
+    judge_beacon(hearing, options, findings);
+    judge_trials(trials, options, findings);
+    return findings;
+}
+
+}  // namespace quorate::net

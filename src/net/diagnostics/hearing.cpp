@@ -1,0 +1,67 @@
+#include "net/diagnostics/hearing.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <climits>
+
+#include "wire/codec.h"
+
+namespace quorate::net {
+
+namespace {
+
+constexpr base::Nanos say_every = std::chrono::milliseconds(100);
+constexpr std::size_t heard_at_once = 256;
+/// What an examination tells that doesn't listen: a frame needs an endpoint.
+constexpr const char* no_endpoint = "tcp://127.0.0.1:1";
+
+std::string host_name() {
+    std::array<char, HOST_NAME_MAX + 1> host{};
+    if (gethostname(host.data(), host.size() - 1) != 0 || host[0] == '\0') return "a host";
+    return host.data();
+}
+
+}  // namespace
+
+Hearing::Hearing(const BeaconPlace& place, MemberId id) : mouth_(place), ear_(place), id_(id) {
+    tell(no_endpoint, {});
+}
+
+void Hearing::tell(const std::string& endpoint, const base::PublicKey& key) {
+    wire::Frame frame;
+    frame.header.group = doctors_group;
+    frame.header.sender = id_;
+    frame.body = wire::Beacon{{host_name(), endpoint, Role::observer}, {}, key};
+    frame_ = wire::encode(frame).str();
+}
+
+std::vector<Heard> Hearing::go_on(base::Nanos now) {
+    if (now >= say_at_) {
+        mouth_.announce(frame_);
+        say_at_ = now + say_every;
+    }
+    std::vector<Heard> heard;
+    for (const auto& [datagram, heard_at] : ear_.receive(heard_at_once)) {
+        if (heard_at_.empty()) heard_at_ = heard_at;
+        for (const auto& each : wire::announcements_in(datagram.view())) take(each, heard);
+    }
+    return heard;
+}
+
+void Hearing::take(const wire::Announcement& other, std::vector<Heard>& heard) {
+    if (other.id == id_) {
+        heard_itself_ = true;
+        return;
+    }
+    const wire::Introduction& self = other.said.self;
+    const bool doctor = other.group == doctors_group;
+    const std::string name =
+        doctor ? "another examination on " + self.name : self.name + " of " + other.group;
+    others_.insert(other.id);
+    names_.insert(name);
+    if (self.endpoint != no_endpoint)
+        heard.push_back({name, self.endpoint, other.said.key, doctor});
+}
+
+}  // namespace quorate::net

@@ -1,0 +1,124 @@
+#include "net/diagnostics/trial_call.h"
+
+#include <linux/sockios.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/ioctl.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+namespace quorate::net {
+
+namespace {
+
+/// Of ZMTP's greeting: 0xff, eight bytes, 0x7f; then the version in two bytes, and the mechanism.
+constexpr std::size_t signature_bytes = 10;
+constexpr std::size_t named_mechanism_at = 12;
+/// Longer than any datagram of the beacon; and than a jumbo frame, where the loopback takes more.
+constexpr int shortest_long_packet = 1401;
+constexpr int longest_long_packet = 16'000;
+
+}  // namespace
+
+TrialCall::TrialCall(const std::vector<SocketAddress>& addresses, base::Nanos now)
+    : due_(now + patience) {
+    for (const SocketAddress& address : addresses) {
+        Fd dial([&] {
+            return ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        });
+        if (dial &&
+            (connect(dial.get(), address.get(), address.length) == 0 || errno == EINPROGRESS)) {
+            dials_.push_back(std::move(dial));
+        } else if (error_ != ECONNREFUSED) {
+            error_ = errno;
+        }
+    }
+}
+
+void TrialCall::go_on(base::Nanos now) {
+    if (answer_ == Answer::none_yet && !socket_) await_connection(now);
+    if (answer_ == Answer::none_yet && socket_) await_greeting(now);
+    if (packet_ == Passage::under_way) await_acknowledgement(now);
+    if (is_over()) socket_ = Fd();
+}
+
+void TrialCall::await_connection(base::Nanos now) {
+    std::vector<Fd> under_way;
+    for (Fd& dial : dials_) {
+        pollfd polled{dial.get(), POLLOUT, 0};
+        if (poll(&polled, 1, 0) != 1) {
+            under_way.push_back(std::move(dial));
+            continue;
+        }
+        int error = 0;
+        socklen_t size = sizeof error;
+        getsockopt(dial.get(), SOL_SOCKET, SO_ERROR, &error, &size);
+        // Where nobody listens, TCP may connect to itself.
+        if (error == 0 && local_address(dial.get()) != remote_address(dial.get())) {
+            socket_ = std::move(dial);
+        } else if (error_ != ECONNREFUSED) {
+            error_ = error == 0 ? ECONNREFUSED : error;
+        }
+    }
+    dials_ = std::move(under_way);
+    if (socket_) {
+        due_ = now + patience;
+    } else if (dials_.empty()) {
+        answer_ = error_ == ECONNREFUSED ? Answer::refused : Answer::unreachable;
+    } else if (now >= due_) {
+        answer_ = Answer::silence;
+    } else {
+        return;
+    }
+    dials_.clear();
+}
+
+void TrialCall::await_greeting(base::Nanos now) {
+    std::array<char, 64> bytes{};
+    const ssize_t got = recv(socket_.get(), bytes.data(), bytes.size(), 0);
+    if (got > 0) greeting_.append(bytes.data(), static_cast<std::size_t>(got));
+    if (greeting_.size() >= signature_bytes) {
+        const bool zmtp = greeting_.front() == '\xff' && greeting_[signature_bytes - 1] == '\x7f';
+        answer_ = zmtp ? Answer::greeted : Answer::no_greeting;
+        if (zmtp) send_long_packet(now);
+    } else if (got == 0 || (got < 0 && errno != EAGAIN) || now >= due_) {
+        answer_ = Answer::no_greeting;
+    }
+}
+
+std::optional<bool> TrialCall::has_keys() const {
+    if (greeting_.size() <= named_mechanism_at) return std::nullopt;
+    return greeting_[named_mechanism_at] == 'C';
+}
+
+void TrialCall::send_long_packet(base::Nanos now) {
+    int segment = 0;
+    socklen_t size = sizeof segment;
+    getsockopt(socket_.get(), IPPROTO_TCP, TCP_MAXSEG, &segment, &size);
+    sent_ = std::clamp(segment, shortest_long_packet, longest_long_packet);
+    using namespace std::string_literals;
+    std::string packet = "\xff\0\0\0\0\0\0\0\1\x7f\3\0DOCTOR"s;
+    packet.resize(static_cast<std::size_t>(sent_), '\0');
+    if (send(socket_.get(), packet.data(), packet.size(), MSG_NOSIGNAL) != sent_) return;
+    packet_ = Passage::under_way;
+    due_ = now + patience;
+}
+
+/// TCP acknowledges in order: any byte that has left the queue shows that the first segment came.
+/// Where a router says that it is too long, the kernel sends it again in parts, as for a member.
+void TrialCall::await_acknowledgement(base::Nanos now) {
+    int unacknowledged = sent_;
+    ioctl(socket_.get(), SIOCOUTQ, &unacknowledged);
+    pollfd reset{socket_.get(), 0, 0};
+    if (unacknowledged < sent_) {
+        packet_ = Passage::arrived;
+    } else if (poll(&reset, 1, 0) == 1) {
+        packet_ = Passage::untried;
+    } else if (now >= due_) {
+        packet_ = Passage::lost;
+    }
+}
+
+}  // namespace quorate::net

@@ -1,0 +1,204 @@
+#include "net/security/frame_cipher.h"
+
+#if QUORATE_HAS_OPENSSL
+#include <openssl/crypto.h>
+#include <openssl/evp.h>
+#endif
+#include <sodium.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/check.h"
+#include "net/transport/zmtp.h"
+
+namespace quorate::net {
+
+namespace {
+
+/// Whether it is a whole word of `words`.
+bool is_among(std::string_view words, std::string_view name) {
+    while (!words.empty()) {
+        const std::string_view word = words.substr(0, words.find(' '));
+        if (word == name) return true;
+        words.remove_prefix(std::min(words.size(), word.size() + 1));
+    }
+    return false;
+}
+
+}  // namespace
+
+std::string_view FrameCipher::choose(std::string_view theirs, Names ours) {
+    const auto found =
+        std::ranges::find_if(ours, [&](std::string_view each) { return is_among(theirs, each); });
+    return found == ours.end() ? std::string_view() : *found;
+}
+
+std::unique_ptr<FrameCipher> FrameCipher::to_seal(std::string_view name,
+                                                  const SecretKey& connection_key) {
+    return make(name, connection_key, true);
+}
+
+std::unique_ptr<FrameCipher> FrameCipher::to_open(std::string_view name,
+                                                  const SecretKey& connection_key) {
+    return make(name, connection_key, false);
+}
+
+#if QUORATE_HAS_OPENSSL
+
+namespace {
+
+constexpr std::size_t tag_bytes = 16;
+
+unsigned char* octets(char* text) {
+    return reinterpret_cast<unsigned char*>(text);
+}
+
+constexpr std::string_view aes = "AES-256-GCM";
+constexpr std::string_view chacha = "ChaCha20-Poly1305";
+
+struct Cipher {
+    std::string_view name;
+    const EVP_CIPHER* found;  ///< null: the system's OpenSSL doesn't allow it
+};
+/// Looked up once, and never given back: a component may exit while its groups go on, and their
+/// threads connect to others while OpenSSL is being cleaned up.
+const std::array<Cipher, 2>& ciphers() {
+    static const std::array<Cipher, 2> all = [] {
+        OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+        const auto find = [](std::string_view name) {
+            return Cipher{name, EVP_CIPHER_fetch(nullptr, name.data(), nullptr)};
+        };
+        return std::array{find(aes), find(chacha)};
+    }();
+    return all;
+}
+
+}  // namespace
+
+FrameCipher::Names FrameCipher::names() {
+    // Without a destructor, for the same reason.
+    struct Fast {
+        std::array<std::string_view, 2> names;
+        std::size_t count = 0;
+    };
+    static const Fast fast = [] {
+        Fast found;
+        for (const Cipher& each : ciphers()) {
+            const bool is_slow = each.name == aes && crypto_aead_aes256gcm_is_available() == 0;
+            if (each.found != nullptr && !is_slow) found.names[found.count++] = each.name;
+        }
+        return found;
+    }();
+    return Names(fast.names).first(fast.count);
+}
+
+std::unique_ptr<FrameCipher> FrameCipher::make(std::string_view name,
+                                               const SecretKey& connection_key, bool seals) {
+    const auto cipher = std::ranges::find(ciphers(), name, &Cipher::name);
+    if (cipher == ciphers().end() || cipher->found == nullptr) return nullptr;
+    // For this cipher and this direction alone: places are counted from one in each.
+    const std::string use = "quorate: frames of the side that dialled, " + std::string(name);
+    SecretKey key;
+    crypto_generichash(key.bytes.data(), key.bytes.size(),
+                       reinterpret_cast<const unsigned char*>(use.data()), use.size(),
+                       connection_key.bytes.data(), connection_key.bytes.size());
+    Context context(EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free);
+    if (!context || EVP_CipherInit_ex(context.get(), cipher->found, nullptr, key.bytes.data(),
+                                      nullptr, seals ? 1 : 0) != 1) {
+        return nullptr;
+    }
+    return std::unique_ptr<FrameCipher>(new FrameCipher(std::move(context)));
+}
+
+/// With the frame's place as what OpenSSL calls its IV: no two have the same one.
+bool FrameCipher::begin_next() {
+    std::array<unsigned char, 12> nonce{};
+    std::uint64_t place = count_ + 1;
+    for (std::size_t i = nonce.size(); place > 0; place >>= 8) {
+        nonce[--i] = static_cast<unsigned char>(place);
+    }
+    return EVP_CipherInit_ex(context_.get(), nullptr, nullptr, nullptr, nonce.data(), -1) == 1;
+}
+
+/// Encrypts or decrypts `buffer` in place, from done_ to its end.
+void FrameCipher::process(std::span<char> buffer) {
+    unsigned char* const text = octets(buffer.data()) + done_;
+    const auto bytes = static_cast<int>(buffer.size() - done_);
+    int written = 0;
+    failed_ = failed_ || EVP_CipherUpdate(context_.get(), text, &written, text, bytes) != 1;
+    done_ = buffer.size();
+}
+
+void FrameCipher::seal_frame(std::string_view frame, std::string_view proof, std::string& into) {
+    begin_seal(frame.size() + proof.size(), into);
+    into += frame;
+    into += proof;
+    end_seal(into);
+}
+
+void FrameCipher::begin_seal(std::size_t text_bytes, std::string& into) {
+    char header[zmtp::longest_header];
+    into.append(header, zmtp::write_header(header, tag_bytes + text_bytes));
+    tag_at_ = into.size();
+    into.append(tag_bytes, '\0');
+    done_ = into.size();
+    failed_ = !begin_next();
+}
+
+void FrameCipher::seal_appended(std::string& into) {
+    process(into);
+}
+
+void FrameCipher::end_seal(std::string& into) {
+    process(into);
+    unsigned char* const bytes = octets(into.data());
+    int written = 0;
+    const bool sealed =
+        !failed_ && EVP_EncryptFinal_ex(context_.get(), bytes + into.size(), &written) == 1 &&
+        EVP_CIPHER_CTX_ctrl(context_.get(), EVP_CTRL_AEAD_GET_TAG, tag_bytes, bytes + tag_at_) == 1;
+    QUORATE_CHECK(sealed, "nothing may leave that is not sealed");
+    ++count_;
+}
+
+void FrameCipher::unseal_arrived(std::span<char> arrived) {
+    if (arrived.size() < tag_bytes) return;
+    if (done_ == 0) {
+        done_ = tag_bytes;
+        failed_ = !begin_next() || EVP_CIPHER_CTX_ctrl(context_.get(), EVP_CTRL_AEAD_SET_TAG,
+                                                       tag_bytes, arrived.data()) != 1;
+    }
+    process(arrived);
+}
+
+std::optional<std::span<char>> FrameCipher::unseal_frame(std::span<char> sealed) {
+    if (sealed.size() < tag_bytes) return std::nullopt;
+    unseal_arrived(sealed);
+    done_ = 0;
+    int written = 0;
+    unsigned char* const end = octets(sealed.data()) + sealed.size();
+    if (failed_ || EVP_DecryptFinal_ex(context_.get(), end, &written) != 1) return std::nullopt;
+    ++count_;
+    return sealed.subspan(tag_bytes);
+}
+
+#else
+
+FrameCipher::Names FrameCipher::names() {
+    return {};
+}
+std::unique_ptr<FrameCipher> FrameCipher::make(std::string_view, const SecretKey&, bool) {
+    return nullptr;
+}
+void FrameCipher::seal_frame(std::string_view, std::string_view, std::string&) {}
+void FrameCipher::begin_seal(std::size_t, std::string&) {}
+void FrameCipher::seal_appended(std::string&) {}
+void FrameCipher::end_seal(std::string&) {}
+void FrameCipher::unseal_arrived(std::span<char>) {}
+std::optional<std::span<char>> FrameCipher::unseal_frame(std::span<char>) {
+    return std::nullopt;
+}
+
+#endif
+
+}  // namespace quorate::net

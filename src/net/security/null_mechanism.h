@@ -1,0 +1,26 @@
+// In clear: each side says at once that it is ready.
+#pragma once
+
+#include "net/transport/zmtp.h"
+
+namespace quorate::net {
+
+class NullMechanism final : public zmtp::Mechanism {
+public:
+    explicit NullMechanism(bool dials) : dials_(dials) {}
+
+    std::string_view name() const override { return "NULL"; }
+    std::string begin() override { return std::string(ready) + zmtp::properties_of(dials_); }
+    Step take(std::string_view command, std::string& /*answer*/) override {
+        if (command.starts_with("\5ERROR")) return Step::refused;
+        if (!command.starts_with(ready)) return Step::incomplete;  // it may say more before
+        command.remove_prefix(ready.size());
+        return zmtp::are_properties_of(command, !dials_) ? Step::whole : Step::broken;
+    }
+
+private:
+    static constexpr std::string_view ready = "\5READY";
+    const bool dials_;
+};
+
+}  // namespace quorate::net

@@ -1,0 +1,45 @@
+#include "net/transport/cut.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+
+namespace quorate::net {
+
+namespace {
+
+/// Tried for so long in vain, a connection is cut.
+constexpr unsigned tried_for_ms = 2000;
+/// An answer takes so long at most, or two round trips.
+constexpr unsigned answer_ms = 200;
+constexpr unsigned unanswered_probes = 3;
+
+}  // namespace
+
+bool is_cut(int socket) {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return false;
+    if (info.tcpi_state != TCP_ESTABLISHED) return false;
+    // A reader that is stopped has closed its window; its kernel answers each question whether it
+    // is open again.
+    if (info.tcpi_probes >= unanswered_probes) return true;
+    if (info.tcpi_unacked == 0 || info.tcpi_retransmits == 0) return false;
+    const bool answered = info.tcpi_last_ack_recv <= info.tcpi_last_data_sent;
+    const unsigned answer_takes = std::max(answer_ms, 2 * info.tcpi_rtt / 1000);
+    // The pause has doubled with each try, so all of them together took as long as the next one
+    // will, less the first.
+    const unsigned pause = info.tcpi_rto / 1000;
+    const unsigned tried_for = pause - (pause >> info.tcpi_backoff) + info.tcpi_last_data_sent;
+    return !answered && info.tcpi_last_data_sent >= answer_takes && tried_for >= tried_for_ms;
+}
+
+void break_off(int socket) {
+    const linger nothing{.l_onoff = 1, .l_linger = 0};
+    setsockopt(socket, SOL_SOCKET, SO_LINGER, &nothing, sizeof nothing);
+    shutdown(socket, SHUT_RDWR);
+}
+
+}  // namespace quorate::net

@@ -1,0 +1,183 @@
+#include "net/transport/incoming_stream.h"
+
+#include <sys/ioctl.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include "base/recycling.h"
+
+namespace quorate::net {
+
+namespace {
+
+/// So many times what has come of a frame there is room for.
+constexpr std::size_t growth = 4;
+/// A longer frame is decrypted as it arrives, and ends the reading for its turn.
+constexpr std::size_t longest_short_frame = 256 * 1024;
+/// Where memory is short, a frame has to come faster.
+constexpr std::size_t least_a_second = 16 * 1024;
+constexpr int most_silent_seconds = 30;
+
+/// A new connection has room for it.
+void say(const Fd& socket, const std::string& words) {
+    if (!words.empty()) {
+        (void)::send(socket.get(), words.data(), words.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+    }
+}
+
+}  // namespace
+
+IncomingStream::IncomingStream(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism,
+                               io::ConnectionId id, base::Nanos now, bool way_back)
+    : socket_(std::move(socket)),
+      id_(id),
+      since_(now),
+      opening_(std::move(mechanism), zmtp::Opening::Part::listens),
+      greeted_(!way_back) {
+    if (greeted_) say(socket_, opening_.first_words());
+}
+
+/// False: it came to nothing.
+bool IncomingStream::open(std::string_view& bytes) {
+    std::string answer = std::exchange(greeted_, true) ? std::string() : opening_.first_words();
+    state_ = opening_.take(bytes, answer);
+    say(socket_, answer);
+    return state_ == zmtp::Opening::State::incomplete || opened();
+}
+
+bool IncomingStream::read(std::span<char> scratch, Allowance& allowance,
+                          std::vector<io::TransportEvent>& out) {
+    if (has_more()) {
+        const std::string rest = std::exchange(rest_, {});
+        if (!take(rest, allowance, out)) return false;
+    }
+    while (!allowance.used_up() && !has_more()) {
+        // What is long is read to where it belongs.
+        const bool straight = in_frame_ && frame_.room - frame_.filled >= scratch.size() / 2;
+        char* const into = straight ? frame_.bytes.get() + frame_.filled : scratch.data();
+        const std::size_t room = straight ? std::min(frame_.room - frame_.filled,
+                                                     std::max(allowance.bytes, scratch.size()))
+                                          : scratch.size();
+        const ssize_t got = recv(socket_.get(), into, room, MSG_DONTWAIT);
+        if (got == 0) return false;
+        if (got < 0 && errno == EINTR) continue;
+        if (got < 0) return errno == EAGAIN || errno == EWOULDBLOCK;
+        acks_.note_read(socket_.get());
+        const auto bytes = static_cast<std::size_t>(got);
+        allowance.bytes -= std::min(allowance.bytes, bytes);
+        if (straight) {
+            frame_.filled += bytes;
+            if (frame_.missing() == 0 && !end_frame(allowance, out)) return false;
+        } else if (!take({into, bytes}, allowance, out)) {
+            return false;
+        }
+        if (frame_.size > longest_short_frame) {
+            opening_.mechanism().unseal_arrived({frame_.bytes.get(), frame_.filled});
+        }
+        if (bytes < room) return true;  // that was all
+    }
+    return true;
+}
+
+bool IncomingStream::take(std::string_view bytes, Allowance& allowance,
+                          std::vector<io::TransportEvent>& out) {
+    while (!bytes.empty()) {
+        if (!opened()) {
+            if (!open(bytes)) return false;
+            continue;
+        }
+        if (!in_frame_) {
+            if (allowance.frames == 0) {
+                rest_ = bytes;
+                return true;
+            }
+            if (!begin_frame(bytes, allowance)) return false;
+        }
+        if (!in_frame_) continue;
+        const std::size_t part = std::min(frame_.missing(), bytes.size());
+        frame_.make_room(part);
+        if (part > 0) std::memcpy(frame_.bytes.get() + frame_.filled, bytes.data(), part);
+        frame_.filled += part;
+        bytes.remove_prefix(part);
+        if (frame_.missing() == 0 && !end_frame(allowance, out)) return false;
+    }
+    return true;
+}
+
+/// A length alone may be forged, and takes none.
+void IncomingStream::Frame::make_room(std::size_t coming) {
+    if (filled + coming <= room) return;
+    room = std::min(size, growth * (filled + coming));
+    // So that the last step copies no more than a quarter of the frame.
+    if (room < size) room = std::min(room, size / growth);
+    const auto former = std::exchange(
+        bytes, std::allocate_shared_for_overwrite<char[]>(base::RecyclingAllocator<char>{}, room));
+    if (filled > 0) std::memcpy(bytes.get(), former.get(), filled);
+}
+
+std::size_t IncomingStream::held() const {
+    return frame_.room == 0 ? 0 : base::block_length(frame_.room);
+}
+
+bool IncomingStream::keeps_up() {
+    if (!in_frame_) return true;
+    const auto before = std::exchange(frame_.filled_before, frame_.filled);
+    if (!before) return true;
+    // What this side has not read yet is not the other one's fault.
+    int unread = 0;
+    if (ioctl(socket_.get(), FIONREAD, &unread) != 0) unread = 0;
+    const std::size_t came = frame_.filled - *before + static_cast<std::size_t>(unread);
+    frame_.lags = came < least_a_second;
+    // However slow a link is: whoever is cut off sends the frame again from its start.
+    frame_.silent_seconds = came == 0 ? frame_.silent_seconds + 1 : 0;
+    return frame_.silent_seconds < most_silent_seconds;
+}
+
+/// False: it is too long. The header may not be whole yet.
+bool IncomingStream::begin_frame(std::string_view& bytes, const Allowance& allowance) {
+    auto header = header_.empty() ? zmtp::read_header(bytes) : std::nullopt;
+    if (header) {
+        bytes.remove_prefix(header->length);
+    } else {
+        while (!header && !bytes.empty()) {
+            header_ += bytes.front();
+            bytes.remove_prefix(1);
+            header = zmtp::read_header(header_);
+        }
+        if (!header) return true;
+        header_.clear();
+    }
+    if (header->size > allowance.frame_bytes) return false;
+    frame_ = {};
+    frame_.size = header->size;
+    frame_.more = header->more;
+    frame_.command = header->command;
+    in_frame_ = true;
+    return true;
+}
+
+bool IncomingStream::end_frame(Allowance& allowance, std::vector<io::TransportEvent>& out) {
+    in_frame_ = false;
+    --allowance.frames;
+    Frame frame = std::exchange(frame_, {});
+    // Handling it may take a copy of it, so no second long frame is completed in this turn.
+    if (frame.size > longest_short_frame) allowance.bytes = 0;
+    // Sealed, such a thing stands inside.
+    if (opening_.mechanism().seals() && (frame.command || frame.more)) return false;
+    if (frame.command) return true;
+    if (frame.more || inside_parts_) {
+        if (!frame.more) ++allowance.dropped.several_parts;
+        inside_parts_ = frame.more;
+        return true;
+    }
+    const auto bytes = opening_.mechanism().unseal({frame.bytes.get(), frame.size});
+    if (!bytes) return false;
+    const std::string_view view(bytes->data(), bytes->size());
+    out.push_back(io::FrameArrived{Payload(view, std::move(frame.bytes)), id_});
+    return true;
+}
+
+}  // namespace quorate::net

@@ -1,0 +1,282 @@
+#include "net/transport/outgoing_stream.h"
+
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/uio.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <limits>
+
+#include "base/buffer.h"
+#include "io/monotonic_clock.h"
+
+namespace quorate::net {
+
+namespace {
+
+constexpr base::Nanos open_within = std::chrono::seconds(5);
+constexpr int most_unsent = 128 * 1024;
+constexpr std::size_t frames_at_once = 128;
+constexpr std::size_t sealed_at_once = 64 * 1024;
+/// Each link keeps that: enough for short frames that are sealed together, as a string grows.
+constexpr std::size_t most_kept = 2 * sealed_at_once + 16 * 1024;
+constexpr std::size_t longest_sealed_whole = 256 * 1024;
+/// More than a mechanism adds to a frame: header, tag and proof.
+constexpr std::size_t sealing_overhead = 256;
+
+std::size_t length_of(const io::OutgoingFrame& frame) {
+    std::array<char, zmtp::longest_header> header;
+    return zmtp::write_header(header.data(), frame.size()) + frame.size();
+}
+
+}  // namespace
+
+bool OutgoingStream::dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism,
+                          base::Nanos now, base::Nanos patience,
+                          const std::optional<AssignedAddress>& source) {
+    hang_up();
+    Fd socket([&] { return ::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    if (!socket) return false;
+    if (source) bind_source(socket.get(), *source, to);
+    take_over(std::move(socket), std::move(mechanism), now, patience);
+    // Whatever comes of it, poll() tells.
+    (void)connect(socket_.get(), to.get(), to.length);
+    return true;
+}
+
+void OutgoingStream::take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism,
+                               base::Nanos now, base::Nanos patience) {
+    hang_up();
+    socket_ = std::move(socket);
+    const int on = 1;
+    setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    // What the system holds back counts as sent here, and would keep signs of life waiting.
+    setsockopt(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &most_unsent, sizeof most_unsent);
+    opening_.emplace(std::move(mechanism), zmtp::Opening::Part::dials);
+    state_ = State::dialling;
+    due_ = now + patience;
+}
+
+Fd OutgoingStream::release_socket() {
+    Fd socket = std::move(socket_);
+    hang_up();
+    return socket;
+}
+
+/// A frame that was begun goes once more over the next connection, as a whole.
+void OutgoingStream::hang_up() {
+    socket_ = Fd();
+    state_ = State::resting;
+    due_ = base::never;
+    written_ = 0;
+    paused_ = backlogged_ = false;
+    sealed_of_long_ = 0;
+    opening_.reset();
+    base::empty_buffer(sealed_, 0);
+    ends_.clear();
+}
+
+short OutgoingStream::events() const {
+    if (state_ == State::dialling) return POLLOUT;
+    return static_cast<short>(paused_ ? POLLIN | POLLOUT : POLLIN);
+}
+
+OutgoingStream::News OutgoingStream::give_up(News news) {
+    hang_up();
+    return news;
+}
+
+OutgoingStream::News OutgoingStream::go_on(short revents, base::Nanos now) {
+    if (state_ == State::resting) return News::none;
+    if (state_ == State::dialling && revents != 0) return connected(now);
+    if (now >= due_) return give_up(News::unanswered);
+    if (revents == 0) return News::none;
+    if (state_ == State::opening) return read_opening();
+    if ((revents & ~POLLOUT) != 0) {
+        // A member says nothing here: it has gone, or somebody else's program keeps in touch.
+        std::array<char, 256> said;
+        const ssize_t got = recv(socket_.get(), said.data(), said.size(), MSG_DONTWAIT);
+        const bool alive = got > 0 || (got < 0 && (errno == EAGAIN || errno == EINTR));
+        if (!alive) return give_up(News::lost);
+    }
+    if ((revents & POLLOUT) != 0) paused_ = false;
+    return News::none;
+}
+
+OutgoingStream::News OutgoingStream::connected(base::Nanos now) {
+    int error = 0;
+    socklen_t size = sizeof error;
+    getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
+    if (error != 0) return give_up(News::unanswered);
+    // Where no way leads there, nothing else says so; where nobody listens, TCP may connect to
+    // itself.
+    const auto other = remote_address(socket_.get());
+    if (!other || other == local_address(socket_.get())) return give_up(News::unanswered);
+    say(opening_->first_words());
+    state_ = State::opening;
+    due_ = now + open_within;
+    return News::none;
+}
+
+/// A new connection has room for it.
+void OutgoingStream::say(std::string_view words) const {
+    if (!words.empty()) {
+        (void)::send(socket_.get(), words.data(), words.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+    }
+}
+
+OutgoingStream::News OutgoingStream::read_opening() {
+    std::array<char, 512> bytes;
+    const ssize_t got = recv(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return News::none;
+    if (got <= 0) return give_up(News::hung_up);
+    std::string_view heard(bytes.data(), static_cast<std::size_t>(got));
+    std::string answer;
+    const zmtp::Opening::State state = opening_->take(heard, answer);
+    say(answer);
+    switch (state) {
+        case zmtp::Opening::State::incomplete:
+            return News::none;
+        case zmtp::Opening::State::other_mechanism:
+            return give_up(News::other_mechanism);
+        case zmtp::Opening::State::refused:
+            return give_up(News::refused);
+        case zmtp::Opening::State::broken:
+            return give_up(News::hung_up);
+        case zmtp::Opening::State::whole:
+            break;
+    }
+    state_ = State::open;
+    due_ = base::never;
+    return News::open;
+}
+
+void OutgoingStream::write(std::size_t most) {
+    if (state_ != State::open) return;
+    opening_->mechanism().seals() ? write_sealed(most) : write_plain(most);
+    backlogged_ = paused_;
+}
+
+void OutgoingStream::write_last_words(std::size_t most) {
+    const int unbounded = std::numeric_limits<int>::max();
+    setsockopt(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unbounded, sizeof unbounded);
+    paused_ = false;
+    write(most);
+}
+
+void OutgoingStream::pop() {
+    waiting_bytes_ -= waiting_.front().size();
+    waiting_.pop_front();
+}
+
+/// Of a connection that is gone, poll() tells.
+void OutgoingStream::take_note(ssize_t sent, std::size_t of, std::size_t& most) {
+    if (sent < 0 && errno == EINTR) return;
+    const auto written = static_cast<std::size_t>(std::max<ssize_t>(sent, 0));
+    most -= written;
+    paused_ = written < of || most == 0;
+    written_ += written;
+}
+
+/// Whoever reads the last frame hangs up, and so says that it has.
+void OutgoingStream::end() {
+    shutdown(socket_.get(), SHUT_WR);
+    state_ = State::ending;
+    due_ = io::read_monotonic() + open_within;
+}
+
+void OutgoingStream::seal_short_frames() {
+    for (const io::OutgoingFrame& frame : waiting_) {
+        if (sealed_.size() >= sealed_at_once || frame.size() > longest_sealed_whole) return;
+        opening_->mechanism().seal(frame.whole().view(), sealed_);
+        ends_.push_back(sealed_.size());
+    }
+}
+
+/// Encrypts up to `most` more bytes of the first frame, and returns whether that completed it. None
+/// of it can be sent earlier, because the authentication tag precedes the ciphertext.
+bool OutgoingStream::seal_long_frame(std::size_t most) {
+    const io::OutgoingFrame& frame = waiting_.front();
+    zmtp::Mechanism& mechanism = opening_->mechanism();
+    if (sealed_.empty()) {
+        sealed_.reserve(frame.size() + sealing_overhead);
+        mechanism.begin_seal(frame.size(), sealed_);
+    }
+    std::size_t skipped = sealed_of_long_;
+    for (const std::string_view part : frame.parts()) {
+        const std::size_t done = std::min(skipped, part.size());
+        const std::string_view piece = part.substr(done, most);
+        sealed_ += piece;
+        skipped -= done;
+        most -= piece.size();
+        sealed_of_long_ += piece.size();
+    }
+    if (sealed_of_long_ < frame.size()) {
+        mechanism.seal_appended(sealed_);
+        return false;
+    }
+    mechanism.end_seal(sealed_);
+    ends_.push_back(sealed_.size());
+    sealed_of_long_ = 0;
+    return true;
+}
+
+void OutgoingStream::write_sealed(std::size_t most) {
+    while (!paused_ && !waiting_.empty()) {
+        if (ends_.empty()) {
+            if (opening_->mechanism().is_worn_out()) return end();
+            written_ = 0;
+            if (waiting_.front().size() <= longest_sealed_whole) {
+                seal_short_frames();
+            } else if (!seal_long_frame(most)) {
+                paused_ = true;
+                return;
+            }
+        }
+        const std::size_t part = std::min(sealed_.size() - written_, most);
+        take_note(
+            ::send(socket_.get(), sealed_.data() + written_, part, MSG_NOSIGNAL | MSG_DONTWAIT),
+            part, most);
+        while (!ends_.empty() && written_ >= ends_.front()) {
+            ends_.pop_front();
+            pop();
+        }
+        if (ends_.empty()) base::empty_buffer(sealed_, most_kept);
+    }
+}
+
+void OutgoingStream::write_plain(std::size_t most) {
+    while (!paused_ && !waiting_.empty()) {
+        std::array<std::array<char, zmtp::longest_header>, frames_at_once> headers;
+        std::array<iovec, 4 * frames_at_once> parts;
+        std::size_t count = 0;
+        std::size_t total = 0;
+        std::size_t skipped = written_;
+        const auto add = [&](const char* bytes, std::size_t size) {
+            const std::size_t gone = std::min(skipped, size);
+            skipped -= gone;
+            const std::size_t part = std::min(size - gone, most - total);
+            if (part == 0) return;
+            // It is only read.
+            parts[count++] = {const_cast<char*>(bytes + gone), part};
+            total += part;
+        };
+        for (std::size_t i = 0; i < std::min(waiting_.size(), frames_at_once); ++i) {
+            const io::OutgoingFrame& frame = waiting_[i];
+            add(headers[i].data(), zmtp::write_header(headers[i].data(), frame.size()));
+            for (const std::string_view part : frame.parts()) add(part.data(), part.size());
+        }
+        msghdr message{};
+        message.msg_iov = parts.data();
+        message.msg_iovlen = count;
+        take_note(sendmsg(socket_.get(), &message, MSG_NOSIGNAL | MSG_DONTWAIT), total, most);
+        while (!waiting_.empty() && written_ >= length_of(waiting_.front())) {
+            written_ -= length_of(waiting_.front());
+            pop();
+        }
+    }
+}
+
+}  // namespace quorate::net

@@ -1,0 +1,131 @@
+#include "net/transport/prober.h"
+
+#include <algorithm>
+#include <cerrno>
+
+namespace quorate::net {
+
+namespace {
+
+using Answer = io::ProbeAnswered::Answer;
+
+/// This host has no way there at all: who listens there was never reached from here.
+bool leads_nowhere(int error) {
+    return error == ENETUNREACH || error == EAFNOSUPPORT || error == EADDRNOTAVAIL;
+}
+
+/// On loopback TCP may pick the very port that it dials, and then connects to itself: nobody
+/// listens.
+bool connected_to_itself(int fd) {
+    const auto local = local_address(fd);
+    return local && local == remote_address(fd);
+}
+
+}  // namespace
+
+void Prober::probe(const std::string& endpoint, base::Nanos now) {
+    const auto where = base::parse_endpoint(endpoint);
+    if (!where || where->port == 0 || probes_.size() >= max_probes) {
+        answered_.push_back({endpoint, Answer::unknown});
+        return;
+    }
+    Probe probe;
+    probe.endpoint = endpoint;
+    probe.where = *where;
+    probe.deadline = now + patience;
+    dial(probe);
+    if (probe.answer) {  // at once, as refusals on the own host are
+        answered_.push_back({endpoint, *probe.answer});
+        return;
+    }
+    probes_.push_back(std::move(probe));
+}
+
+void Prober::dial(Probe& probe) {
+    const auto addresses = resolver_.look_up(probe.where);
+    for (const SocketAddress& address : addresses) dial(probe, address);
+    if (!addresses.empty()) conclude(probe);
+}
+
+void Prober::dial(Probe& probe, const SocketAddress& address) {
+    Fd tried(
+        [&] { return ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    const bool done = tried && connect(tried.get(), address.get(), address.length) == 0;
+    if (!done && tried && (errno == EINPROGRESS || errno == EINTR)) {
+        probe.dials.push_back(std::move(tried));
+    } else {
+        take(probe, done ? 0 : errno, tried.get());
+    }
+}
+
+/// One address has answered.
+void Prober::take(Probe& probe, int error, int socket) {
+    if (error == 0 && !connected_to_itself(socket)) {
+        probe.answer = Answer::connected;
+    } else if (error == 0 || error == ECONNREFUSED) {
+        probe.refused = true;
+    } else if (!leads_nowhere(error)) {
+        probe.doubtful = true;
+    }
+}
+
+void Prober::conclude(Probe& probe) {
+    if (probe.answer || !probe.dials.empty()) return;
+    probe.answer = probe.refused && !probe.doubtful ? Answer::refused : Answer::unknown;
+}
+
+void Prober::add_to(std::vector<pollfd>& fds) const {
+    for (const Probe& probe : probes_) {
+        for (const Fd& dial : probe.dials) fds.push_back({dial.get(), POLLOUT, 0});
+    }
+}
+
+base::Nanos Prober::next_deadline() const {
+    if (!answered_.empty()) return base::long_ago;
+    base::Nanos next = base::never;
+    for (const Probe& probe : probes_) next = std::min(next, probe.deadline);
+    return next;
+}
+
+void Prober::advance(Probe& probe, const pollfd* polled) {
+    std::vector<Fd> under_way;
+    for (Fd& dial : probe.dials) {
+        if ((polled++)->revents == 0) {
+            under_way.push_back(std::move(dial));
+            continue;
+        }
+        int error = 0;
+        socklen_t size = sizeof error;
+        if (getsockopt(dial.get(), SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
+        take(probe, error, dial.get());
+    }
+    probe.dials = std::move(under_way);
+    conclude(probe);
+}
+
+void Prober::collect(base::Nanos now, std::vector<io::TransportEvent>& out) {
+    std::vector<pollfd> fds;
+    add_to(fds);
+    if (!fds.empty() && ::poll(fds.data(), fds.size(), 0) < 0) {
+        for (pollfd& fd : fds) fd.revents = 0;
+    }
+    const pollfd* polled = fds.data();
+    for (Probe& probe : probes_) {
+        const std::size_t count = probe.dials.size();
+        if (count > 0) {
+            advance(probe, polled);
+        } else {
+            dial(probe);
+        }
+        polled += count;
+    }
+    std::erase_if(probes_, [&](const Probe& probe) {
+        if (!probe.answer && now < probe.deadline) return false;
+        answered_.push_back({probe.endpoint, probe.answer.value_or(Answer::unknown)});
+        return true;
+    });
+    for (io::ProbeAnswered& answered : answered_) out.push_back(std::move(answered));
+    answered_.clear();
+}
+
+}  // namespace quorate::net

@@ -1,0 +1,142 @@
+#include "net/transport/shared_port.h"
+
+#include <sys/eventfd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <mutex>
+
+#include "io/mutex.h"
+#include "net/addresses/listening.h"
+
+namespace quorate::net {
+
+namespace {
+
+/// A worker takes what was passed to it in its next turn, but one that reads its disk has had no
+/// turn yet. No more than this waits for it, and one connection.
+constexpr std::size_t most_passed_bytes = 64 << 20;
+/// What a connection counts as at least: so no more of them wait than at a listening socket.
+constexpr std::size_t least_passed_bytes = most_passed_bytes / 1024;
+
+std::size_t weight_of(const PassedConnection& connection) {
+    std::size_t bytes = least_passed_bytes + connection.stream.held();
+    for (const Payload& frame : connection.frames) bytes += frame.size();
+    return bytes;
+}
+
+}  // namespace
+
+/// Invariant, under the lock: the listener is open while a group is present, and only then.
+class SharedPort {
+public:
+    /// Stays when its group leaves: one that is joined again is the first again, if it was.
+    struct Place {
+        std::string group;
+        int bell = -1;  ///< -1: the group isn't present
+        std::vector<PassedConnection> passed = {};
+        std::size_t passed_bytes = 0;
+    };
+
+    /// With an empty name, the first group's. Null: that group isn't present.
+    Place* find(const std::string& group) {
+        const auto found = std::find_if(places.begin(), places.end(), [&](const Place& each) {
+            return group.empty() || each.group == group;
+        });
+        return found == places.end() || found->bell < 0 ? nullptr : &*found;
+    }
+    /// Null: no group is present.
+    const Place* any() const {
+        const auto found = std::find_if(places.begin(), places.end(),
+                                        [](const Place& each) { return each.bell >= 0; });
+        return found == places.end() ? nullptr : &*found;
+    }
+
+    void enter(const std::string& group, int bell) {
+        const auto former = std::find_if(places.begin(), places.end(),
+                                         [&](const Place& each) { return each.group == group; });
+        (former == places.end() ? places.emplace_back(Place{group}) : *former).bell = bell;
+    }
+
+    io::Mutex mutex;
+    Fd listener;
+    Security security;  ///< of the groups that are present, but for the token
+    std::vector<Place> places;
+};
+
+PortShare::PortShare(std::shared_ptr<SharedPort> port, std::string group, Fd bell)
+    : port_(std::move(port)), group_(std::move(group)), bell_(std::move(bell)) {}
+
+PortShare::~PortShare() {
+    const std::lock_guard lock(port_->mutex);
+    *port_->find(group_) = {group_};
+    if (port_->any() != nullptr) return;
+    port_->listener = {};
+    port_->places.clear();
+}
+
+// Without the lock: it doesn't change while there is a share.
+int PortShare::listener() const {
+    return port_->listener.get();
+}
+
+PortShare::Whose PortShare::whose(const std::string& named) const {
+    if (named == group_) return Whose::own;
+    const std::lock_guard lock(port_->mutex);
+    const SharedPort::Place* place = port_->find(named);
+    // No other group answers in the first one's place: it would take a change that isn't for it.
+    if (place == nullptr) return named.empty() ? Whose::other : Whose::nobodys;
+    return place->group == group_ ? Whose::own : Whose::other;
+}
+
+void PortShare::pass_on(const std::string& named, PassedConnection connection) {
+    const std::lock_guard lock(port_->mutex);
+    SharedPort::Place* place = port_->find(named);
+    if (place == nullptr || place->passed_bytes >= most_passed_bytes) return;
+    place->passed_bytes += weight_of(connection);
+    place->passed.push_back(std::move(connection));
+    eventfd_write(place->bell, 1);
+}
+
+std::vector<PassedConnection> PortShare::take_passed() {
+    const std::lock_guard lock(port_->mutex);
+    eventfd_t rung = 0;
+    eventfd_read(bell_.get(), &rung);
+    SharedPort::Place& place = *port_->find(group_);
+    place.passed_bytes = 0;
+    return std::exchange(place.passed, {});
+}
+
+Result<std::unique_ptr<PortShare>> SharedPorts::share(const std::string& listen,
+                                                      const std::string& group,
+                                                      const Security& security) {
+    const auto given = base::parse_endpoint(listen);
+    if (!given || given->port == 0) return std::unique_ptr<PortShare>();
+    const auto address = find_own_address(*given, {listen});
+    if (!address) return address.error();
+    const HostPort where{address->host(), address->port()};
+    Fd bell([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); });
+    if (!bell) return cannot_bind({listen}, errno);
+
+    std::shared_ptr<SharedPort>& port = ports_[where.endpoint()];
+    if (!port) port = std::make_shared<SharedPort>();
+    const std::lock_guard lock(port->mutex);
+    if (!port->listener) {
+        auto listener = listen_on(where, {listen});
+        if (!listener) return listener.error();
+        port->listener = std::move(*listener);
+        port->security = security;
+    }
+    // Both sides prove their keys before a frame says which group is meant.
+    if (security.secret_key != port->security.secret_key ||
+        (security.enabled() && security.authorized_keys != port->security.authorized_keys)) {
+        const std::string why = port->any()->group +
+                                " listens there with other keys, and the groups of one port need "
+                                "the same Security::secret_key and Security::authorized_keys";
+        return cannot_bind({listen}, why.c_str());
+    }
+    port->enter(group, bell.get());
+    return std::make_unique<PortShare>(port, group, std::move(bell));
+}
+
+}  // namespace quorate::net

@@ -1,0 +1,401 @@
+#include "net/transport/stream_links.h"
+
+#include <algorithm>
+
+#include "io/monotonic_clock.h"
+#include "net/transport/cut.h"
+
+namespace quorate::net {
+
+namespace {
+
+/// How long what was said last may still be on its way.
+constexpr base::Nanos closes_within = std::chrono::seconds(1);
+/// An offer of a way back takes several round trips, on any network.
+constexpr base::Nanos offered_within = std::chrono::seconds(2);
+/// How long a dial on a network for real-time control may take.
+constexpr base::Nanos somebody_within = std::chrono::milliseconds(100);
+/// How often the resolver is asked whether a name has moved.
+constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
+/// Soon at first, for members that start together; calm towards those that stay away.
+constexpr base::Nanos first_pause = std::chrono::milliseconds(10);
+constexpr base::Nanos longest_pause = std::chrono::milliseconds(250);
+constexpr std::size_t rounds_a_long_dial = 64;
+/// Coming to terms with keys takes a tenth of a millisecond or more, and timers have to be looked
+/// at.
+constexpr std::size_t openings_at_once = 8;
+/// Shared by all connections: the system takes a millisecond or two for that.
+constexpr std::size_t written_at_once = 1024 * 1024;
+constexpr std::size_t least_share = 64 * 1024;
+/// What is behind no more than that hardly waits.
+constexpr std::size_t short_wait_bytes = 64 * 1024;
+/// Of a name that a datagram brought, and that may stand for anybody's.
+constexpr std::ptrdiff_t addresses_a_knock = 4;
+constexpr base::Nanos between_cut_checks = std::chrono::milliseconds(500);
+
+/// The pause to make now; the next one is longer.
+base::Nanos lengthen(base::Nanos& pause) {
+    return std::exchange(pause, std::min(2 * pause, longest_pause));
+}
+
+}  // namespace
+
+StreamLinks::StreamLinks(const LinkLimits& limits, Resolver& resolver, const Curve* curve)
+    : limits_(limits), resolver_(resolver), curve_(curve) {
+    if (curve_ == nullptr) return;
+    generation_ = curve_->ring().generation();
+    keys_ = curve_->ring().keys();
+}
+
+bool StreamLinks::send(const std::string& endpoint, io::OutgoingFrame frame) {
+    if (frame.size() > limits_.frame_bytes) return false;
+    const auto found = links_.find(endpoint);
+    Link* link =
+        found != links_.end() ? &found->second : find_or_open(endpoint, io::read_monotonic());
+    return link != nullptr && push(*link, std::move(frame));
+}
+
+bool StreamLinks::push(Link& link, io::OutgoingFrame frame) const {
+    const std::size_t waiting = link.stream.waiting();
+    const bool full = waiting >= limits_.link_messages ||
+                      link.stream.waiting_bytes() + frame.size() > limits_.link_bytes;
+    if (full && waiting > 0) return false;
+    link.stream.push(std::move(frame));
+    return true;
+}
+
+bool StreamLinks::is_held_up(const std::string& endpoint) const {
+    const auto found = links_.find(endpoint);
+    if (found == links_.end() || !found->second.stream.is_open()) return false;
+    const OutgoingStream& stream = found->second.stream;
+    // A link that has kept up so far is held up only by more than its next write may take.
+    return stream.waiting_bytes() > (stream.is_backlogged() ? short_wait_bytes : share_of_each());
+}
+
+bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
+    if (!is_held_up(endpoint) && send(endpoint, frame)) return true;
+    const auto found = links_.find(endpoint);
+    if (found == links_.end() || !found->second.stream.is_open()) return false;
+    Link& link = found->second;
+    if (!link.ahead) link.ahead = std::make_unique<Link>(beside(link));
+    // Whatever comes of the second connection, the frame comes late at least.
+    const bool comes_late = !link.ahead->stream.is_open() && push(link, frame);
+    return push(*link.ahead, std::move(frame)) || comes_late;
+}
+
+void StreamLinks::flush() {
+    for (auto& [endpoint, link] : links_) {
+        const std::size_t bytes = link.stream.waiting_bytes();
+        if (bytes > 0 && bytes <= short_wait_bytes) link.stream.write(share_of_each());
+    }
+}
+
+/// A second one to whom an open link leads.
+StreamLinks::Link StreamLinks::beside(const Link& link) {
+    Link second;
+    second.endpoint = link.endpoint;
+    second.where = link.where;
+    second.addresses = {link.addresses[link.at]};
+    second.search = link.search;
+    second.opened = io::read_monotonic();
+    return second;
+}
+
+void StreamLinks::offer_way_back(const std::string& endpoint, Payload offer) {
+    const auto found = links_.find(endpoint);
+    if (found == links_.end() || !found->second.stream.is_open()) return;
+    Link& once = closing_.emplace_back(beside(found->second));
+    once.offers = true;
+    once.give_up_at = once.opened + offered_within;
+    once.stream.push(std::move(offer));
+}
+
+void StreamLinks::take_way_back(WayBack offered) {
+    const auto found = links_.find(offered.endpoint);
+    const auto from = remote_address(offered.socket.get());
+    if (found == links_.end() || !from) return;
+    Link& link = found->second;
+    const auto is_from = [&](const SocketAddress& address) { return same_host(*from, address); };
+    if (link.stream.is_connected() || link.stream.waiting() == 0 ||
+        std::none_of(link.addresses.begin(), link.addresses.end(), is_from)) {
+        return;
+    }
+    link.dialled_at = io::read_monotonic();
+    link.search = {};
+    link.search.hint(offered.key);
+    if (auto mechanism = make_mechanism(link, link.dialled_at)) {
+        link.stream.take_over(std::move(offered.socket), std::move(mechanism), link.dialled_at);
+    }
+}
+
+StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::Nanos now) {
+    const auto where = base::parse_endpoint(endpoint);
+    if (!where || where->port == 0 || links_.size() >= limits_.links) return nullptr;
+    Link link;
+    link.endpoint = endpoint;
+    link.where = *where;
+    link.opened = now;
+    if (const auto digits = fixed_address(*where)) {
+        link.addresses = {*digits};
+    } else {
+        link.by_name = true;
+    }
+    const auto told = told_keys_.find(endpoint);
+    if (told != told_keys_.end()) link.search.hint(told->second);
+    return &links_.emplace(endpoint, std::move(link)).first->second;
+}
+
+/// Opens the link once its name is resolved, and anew when the name has moved to other addresses.
+void StreamLinks::follow_name(Link& link, base::Nanos now, bool news) {
+    link.follow_name_at = now + follow_again_after;
+    std::vector<SocketAddress> addresses = resolver_.look_up(link.where);
+    if (addresses.empty()) return;
+    for (SocketAddress& address : addresses) address = with_port(address, link.where.port);
+    if (addresses.size() > 1 && (news || addresses != link.addresses)) {
+        io::SeveralAddresses several{link.endpoint, {}};
+        for (const SocketAddress& address : addresses) {
+            several.each.push_back(HostPort{address.host(), link.where.port}.endpoint());
+        }
+        news_.emplace_back(std::move(several));
+    }
+    if (addresses == link.addresses) return;
+    const auto present = link.addresses.empty() ? addresses.end()
+                                                : std::find(addresses.begin(), addresses.end(),
+                                                            link.addresses[link.at]);
+    const bool known = present != addresses.end();
+    link.at = known ? static_cast<std::size_t>(present - addresses.begin()) : 0;
+    link.addresses = std::move(addresses);
+    if (known) return;
+    link.search.start_again();
+    link.stream.hang_up();
+    link.ahead.reset();
+    link.dial_at = now;
+}
+
+void StreamLinks::names_resolved() {
+    const base::Nanos now = io::read_monotonic();
+    for (auto& [endpoint, link] : links_) {
+        if (link.by_name) follow_name(link, now, true);
+    }
+}
+
+/// TCP itself tries again after a second. Short dials find a known host sooner when its link is
+/// back. A long one now and then finds it, should that link have become slower.
+base::Nanos StreamLinks::patience_for(const Link& link) const {
+    const auto known = opened_in_.find(link.endpoint);
+    const bool is_long = known == opened_in_.end() || (link.rounds + 1) % rounds_a_long_dial == 0;
+    if (is_long) return OutgoingStream::longest_dial;
+    return std::clamp(known->second, limits_.redial_after, OutgoingStream::longest_dial);
+}
+
+void StreamLinks::dial(Link& link, base::Nanos now) {
+    auto mechanism = make_mechanism(link, now);
+    if (mechanism == nullptr) return;  // there is no key to try now
+    link.dialled_at = now;
+    if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now, patience_for(link),
+                          source_)) {
+        link.dial_at = now + longest_pause;
+    }
+}
+
+void StreamLinks::take(Link& link, OutgoingStream::News news, base::Nanos now) {
+    using News = OutgoingStream::News;
+    // Who is dialled next may be somebody else.
+    if (news != News::none && news != News::open) link.ahead.reset();
+    switch (news) {
+        case News::none:
+            return;
+        case News::open:
+            link.heard = true;
+            link.tried = link.rounds = 0;
+            link.open_since = now;
+            if (opened_in_.size() >= limits_.links) opened_in_.clear();
+            opened_in_[link.endpoint] = now - link.dialled_at;
+            link.search.fits();
+            link.stream.write(share_of_each());
+            return;
+        case News::lost: {
+            // Who was there may only have started anew. But one that hangs up again and again is
+            // not dialled without a pause.
+            const bool lasted = link.open_since + longest_pause <= now;
+            if (lasted) link.pause = first_pause;
+            link.dial_at = lasted ? now : now + lengthen(link.pause);
+            return;
+        }
+        case News::hung_up:
+            if (curve_ == nullptr || link.only_key) return try_next_address(link, now);
+            link.dial_at = now;  // with the next key
+            return;
+        case News::unanswered:
+            link.search.start_again();
+            return try_next_address(link, now);
+        case News::refused:
+            return take_refusal(link, now);
+        case News::other_mechanism:
+            return take_other_mechanism(link, now);
+    }
+}
+
+void StreamLinks::try_next_address(Link& link, base::Nanos now) {
+    link.at = (link.at + 1) % link.addresses.size();
+    link.dial_at = now;
+    if (++link.tried < link.addresses.size()) return;
+    link.tried = 0;
+    ++link.rounds;
+    // Waiting for a silent host was pause enough.
+    if (now < link.dialled_at + limits_.redial_after) link.dial_at += lengthen(link.pause);
+    if (link.give_up_at != base::never) link.give_up_at = now;  // nobody hears its last words
+}
+
+/// Of what is written between two looks at the timers.
+std::size_t StreamLinks::share_of_each() const {
+    const std::size_t links = links_.size() + closing_.size();
+    return std::max(written_at_once / std::max<std::size_t>(links, 1), least_share);
+}
+
+void StreamLinks::let_go(Link&& link, base::Nanos until, base::Nanos now) {
+    if (link.ahead) let_go(std::move(*std::exchange(link.ahead, nullptr)), until, now);
+    link.stream.write_last_words(share_of_each());
+    link.give_up_at = until;
+    const bool nobody = !link.heard && link.opened + somebody_within <= now;
+    const bool over = link.stream.waiting() == 0 || link.addresses.empty() || nobody;
+    if (!over) closing_.push_back(std::move(link));
+}
+
+void StreamLinks::close(const std::string& endpoint) {
+    auto link = links_.extract(endpoint);
+    if (link.empty()) return;
+    const base::Nanos now = io::read_monotonic();
+    let_go(std::move(link.mapped()), now + closes_within, now);
+}
+
+void StreamLinks::close_others(const std::function<bool(const std::string&)>& keeps) {
+    const base::Nanos now = io::read_monotonic();
+    for (auto at = links_.begin(); at != links_.end();) {
+        if (keeps(at->first)) {
+            ++at;
+        } else {
+            let_go(std::move(at->second), now + closes_within, now);
+            at = links_.erase(at);
+        }
+    }
+}
+
+void StreamLinks::close_all(std::chrono::milliseconds linger) {
+    base::Nanos now = io::read_monotonic();
+    const base::Nanos end = now + linger;
+    for (auto& [endpoint, link] : links_) let_go(std::move(link), end, now);
+    links_.clear();
+    for (Link& link : closing_) link.give_up_at = std::min(link.give_up_at, end);
+    std::vector<pollfd> fds;
+    while (true) {
+        fds.clear();
+        add_to(fds, now);
+        if (closing_.empty()) return;
+        const auto pause =
+            std::chrono::ceil<std::chrono::milliseconds>(std::min(deadline_, end) - now);
+        poll(fds.data(), fds.size(), static_cast<int>(std::max<std::int64_t>(pause.count(), 0)));
+        now = io::read_monotonic();
+        go_on(fds, now);
+    }
+}
+
+bool StreamLinks::knock(const std::string& endpoint, const PublicKey& key, const Payload& frame) {
+    const base::Nanos now = io::read_monotonic();
+    if (knocks_since_ + std::chrono::seconds(1) <= now) {
+        knocks_since_ = now;
+        knocks_ = 0;
+    }
+    const auto where = base::parse_endpoint(endpoint);
+    if (!where || where->port == 0 || knocks_ >= knocks_a_second || !lets_in(key)) return false;
+    const auto addresses = resolver_.look_up(*where);
+    if (addresses.empty()) ++knocks_;  // a name that is being looked up for the next knock
+    bool sent = false;
+    for (const SocketAddress& address : addresses) {
+        if (knocks_ >= knocks_a_second || (&address - addresses.data()) >= addresses_a_knock) break;
+        ++knocks_;
+        Link once;
+        once.endpoint = endpoint;
+        once.where = *where;
+        once.addresses = {with_port(address, where->port)};
+        once.only_key = key;
+        once.opened = now;
+        once.give_up_at = now + closes_within;
+        once.stream.push(frame);
+        closing_.push_back(std::move(once));
+        sent = true;
+    }
+    return sent;
+}
+
+void StreamLinks::prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now) {
+    if (link.by_name && now >= link.follow_name_at) follow_name(link, now, false);
+    OutgoingStream& stream = link.stream;
+    stream.write(share_of_each());
+    if (stream.rests() && stream.waiting() > 0 && !link.addresses.empty()) {
+        if (now >= link.dial_at) dial(link, now);
+        if (stream.rests()) deadline_ = std::min(deadline_, link.dial_at);
+    }
+    deadline_ = std::min({deadline_, stream.due(), link.give_up_at});
+    link.place = fds.size();
+    if (!stream.rests()) fds.push_back({stream.socket(), stream.events(), 0});
+}
+
+void StreamLinks::add_to(std::vector<pollfd>& fds, base::Nanos now) {
+    // Who is closed is gone with its last word.
+    for (Link& link : closing_) {
+        link.stream.write(share_of_each());
+        if (link.offers && link.stream.waiting() == 0)
+            offered_.push_back(link.stream.release_socket());
+    }
+    std::erase_if(closing_, [now](const Link& link) {
+        return link.stream.waiting() == 0 || now >= link.give_up_at;
+    });
+    if (now >= look_for_cut_at_) break_off_the_cut(now);
+    if (curve_ != nullptr) hang_up_on_the_removed(now);
+    deadline_ = base::never;
+    for_each([&](Link& link) { prepare(link, fds, now); });
+}
+
+std::size_t StreamLinks::go_on(std::span<const pollfd> polled, base::Nanos now) {
+    std::size_t ready = 0;
+    std::size_t openings = 0;
+    for_each([&](Link& link) {
+        if (link.stream.rests()) return;
+        const short revents = link.place < polled.size() ? polled[link.place].revents : 0;
+        ready += revents != 0 ? 1 : 0;
+        const bool opens = revents != 0 && !link.stream.is_open();
+        if (opens && ++openings > openings_at_once) return;  // poll() tells of it once more
+        take(link, link.stream.go_on(revents, now), now);
+    });
+    return ready;
+}
+
+void StreamLinks::dial_anew(Link& link, base::Nanos now) {
+    break_off(link.stream.socket());
+    link.stream.hang_up();
+    link.dial_at = now;
+}
+
+void StreamLinks::break_off_those_from(const SocketAddress& former, base::Nanos now) {
+    for_each([&](Link& link) {
+        const auto from = link.stream.rests() ? std::nullopt : local_address(link.stream.socket());
+        if (!from || !same_host(*from, former)) return;
+        link.search.start_again();  // the key that was being tried may be the one
+        dial_anew(link, now);
+    });
+}
+
+void StreamLinks::break_off_the_cut(base::Nanos now) {
+    look_for_cut_at_ = now + between_cut_checks;
+    for_each([now](Link& link) {
+        if (link.stream.is_open() && is_cut(link.stream.socket())) dial_anew(link, now);
+    });
+}
+
+void StreamLinks::tell(std::vector<io::TransportEvent>& out) {
+    for (io::TransportEvent& event : news_) out.push_back(std::move(event));
+    news_.clear();
+}
+
+}  // namespace quorate::net

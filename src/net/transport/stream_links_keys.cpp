@@ -1,0 +1,76 @@
+// Which key a link is dialled with, and what becomes of those that don't fit.
+#include "net/security/curve_mechanism.h"
+#include "net/security/null_mechanism.h"
+#include "net/transport/stream_links.h"
+
+namespace quorate::net {
+
+void StreamLinks::learn_key(const std::string& endpoint, const PublicKey& key) {
+    if (curve_ == nullptr || !key) return;
+    if (told_keys_.size() >= limits_.links) told_keys_.clear();  // only hints
+    told_keys_[endpoint] = key;
+    const auto found = links_.find(endpoint);
+    if (found != links_.end()) found->second.search.hint(key);
+}
+
+bool StreamLinks::no_key_fits(const std::string& endpoint) const {
+    const auto found = links_.find(endpoint);
+    return found != links_.end() && found->second.search.none_fits();
+}
+
+/// Null: there is no key to try now, and the link's dial_at says when.
+std::unique_ptr<zmtp::Mechanism> StreamLinks::make_mechanism(Link& link, base::Nanos now) {
+    if (curve_ == nullptr) return std::make_unique<NullMechanism>(true);
+    const auto key = link.only_key ? link.only_key : link.search.next(*keys_, now);
+    if (key) return std::make_unique<CurveDialler>(*curve_, *key);
+    link.at = (link.at + 1) % link.addresses.size();  // who is here has none that is let in
+    link.dial_at = link.search.waits_until();
+    return nullptr;
+}
+
+void StreamLinks::hang_up_on_the_removed(base::Nanos now) {
+    const std::uint64_t generation = curve_->ring().generation();
+    if (generation == generation_) return;
+    generation_ = generation;
+    keys_ = curve_->ring().keys();
+    for_each([&](Link& link) {
+        const auto& key = link.only_key ? link.only_key : link.search.trying();
+        if (link.stream.rests() || (key && keys_->contains(*key))) return;
+        link.stream.hang_up();
+        link.dial_at = now;
+        if (link.only_key) link.give_up_at = now;
+    });
+}
+
+/// Who was only heard on the beacon may belong to others who share the network: its refusal is
+/// told, and counts for nothing else.
+void StreamLinks::take_refusal(Link& link, base::Nanos now) {
+    if (curve_ == nullptr) return try_next_address(link, now);
+    std::string why = "the member at " + link.endpoint + " does not let this one in: its key " +
+                      to_text(curve_->public_key()) + " is not among the authorized keys there";
+    if (link.only_key) {
+        news_.emplace_back(io::SecurityNotice{std::move(why)});
+    } else {
+        news_.emplace_back(io::RefusedByPeer{link.endpoint, std::move(why)});
+    }
+    link.search.refused(now);
+    try_next_address(link, now);
+    link.dial_at = link.search.waits_until();
+}
+
+void StreamLinks::take_other_mechanism(Link& link, base::Nanos now) {
+    const bool keys = curve_ != nullptr;
+    news_.emplace_back(io::SecurityNotice{
+        keys ? "the process at " + link.endpoint +
+                   " speaks in clear: start it with Security::secret_key too, or this one without"
+             : "the member at " + link.endpoint +
+                   " refuses connections in clear: start this one with Security::secret_key too, "
+                   "or that one without"});
+    try_next_address(link, now);
+    if (!keys) return;
+    link.search.start_again();  // who is at the next one may have any key
+    link.search.wait(now);
+    link.dial_at = link.search.waits_until();
+}
+
+}  // namespace quorate::net

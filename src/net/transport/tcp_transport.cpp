@@ -1,0 +1,275 @@
+#include "net/transport/tcp_transport.h"
+
+#include <poll.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "io/monotonic_clock.h"
+#include "io/spare.h"
+#include "net/addresses/address_watch.h"
+#include "net/addresses/resolver.h"
+#include "net/security/curve.h"
+#include "net/transport/poller.h"
+#include "net/transport/prober.h"
+#include "net/transport/stream_inbox.h"
+#include "net/transport/stream_links.h"
+#include "net/transport/way_back.h"
+
+namespace quorate::net {
+
+namespace {
+
+constexpr std::size_t max_datagrams_per_turn = 64;
+/// What a transport opens at once, and its first links and connections. Without any to spare it
+/// would be a member in name alone.
+constexpr std::size_t first_descriptors = 32;
+
+/// Returns nullopt unless `endpoint` has, in digits, an address of this host other than the
+/// loopback.
+std::optional<AssignedAddress> find_assigned(const std::string& endpoint) {
+    const auto where = base::parse_endpoint(endpoint);
+    const auto address = where ? numeric_address(*where) : std::nullopt;
+    if (!address || is_loopback(where->host)) return std::nullopt;
+    const FloatingAddresses present = present_floating_addresses();
+    const AssignedAddress* const found = present.assigned(*address);
+    return found == nullptr ? std::nullopt : std::optional(*found);
+}
+
+}  // namespace
+
+class TcpTransport::Impl {
+public:
+    Impl(const TcpOptions& options, std::unique_ptr<Curve> curve, BeaconLine beacon)
+        : curve_(std::move(curve)),
+          prober_(resolver_),
+          links_({.link_messages = options.link_messages,
+                  .link_bytes = options.link_bytes,
+                  .frame_bytes = options.frame_bytes,
+                  .redial_after = options.redial_after},
+                 resolver_, curve_.get()),
+          beacon_(std::move(beacon)) {}
+
+    bool wait(base::Nanos timeout, std::span<const int> others);
+    void collect(std::vector<io::TransportEvent>& out, std::size_t max_frames);
+
+    const std::unique_ptr<Curve> curve_;  ///< null: everything in clear
+    std::shared_ptr<KeyWatch> key_watch_;
+    std::shared_ptr<WatchedKeys> watched_keys_;  ///< null likewise
+    Resolver resolver_;
+    Prober prober_;
+    StreamLinks links_;
+    StreamInbox inbox_;
+    BeaconLine beacon_;
+    std::string advertised_;
+    std::shared_ptr<OwnEndpoint> own_;  ///< null: advertised_ stays as it is
+    std::shared_ptr<AddressWatch> address_watch_;
+    Poller poller_;
+
+private:
+    /// Places in fds_; behind them come the sockets of others, then probes, links and what comes
+    /// in.
+    enum Place : std::size_t { names, datagrams, first_other };
+    void gather(std::span<const int> others, base::Nanos now);
+    void follow_address();
+    bool found(Place place) const { return place < fds_.size() && fds_[place].revents != 0; }
+
+    std::vector<pollfd> fds_;
+    io::ConnectionId newest_polled_ = 0;
+};
+
+void TcpTransport::Impl::gather(std::span<const int> others, base::Nanos now) {
+    fds_.clear();
+    fds_.push_back({resolver_.wake_fd(), POLLIN, 0});
+    fds_.push_back({beacon_.fd(), POLLIN, 0});
+    for (const int other : others) fds_.push_back({other, POLLIN, 0});
+    prober_.add_to(fds_);
+    links_.add_to(fds_, now);
+    for (Fd& socket : links_.take_offered()) inbox_.listen_to(std::move(socket), now);
+    inbox_.add_to(fds_, now);
+    // A new incoming connection may have the number of a closed one. Links and probes begin with
+    // POLLOUT, and the other descriptors last as long as the transport.
+    if (std::exchange(newest_polled_, inbox_.newest()) != inbox_.newest()) poller_.reset();
+}
+
+bool TcpTransport::Impl::wait(base::Nanos timeout, std::span<const int> others) {
+    base::Nanos now = io::read_monotonic();
+    const base::Nanos end = timeout >= base::never - now ? base::never : now + timeout;
+    while (true) {
+        gather(others, now);
+        const bool at_once = links_.has_news() || inbox_.has_more();
+        const base::Nanos wake = std::min({end, prober_.next_deadline(), links_.next_deadline()});
+        const std::size_t ready = poller_.wait(fds_, at_once ? base::Nanos(0) : wake - now);
+        now = io::read_monotonic();
+        const std::size_t done = links_.go_on(fds_, now);
+        if (ready > done || at_once || links_.has_news() || now >= prober_.next_deadline())
+            return true;
+        if (now >= end) return false;
+    }
+}
+
+void TcpTransport::Impl::follow_address() {
+    const base::Nanos now = io::read_monotonic();
+    own_->hear_at(beacon_.heard_at());
+    const auto change =
+        own_->follow(now, [this](const SocketAddress& at) { return inbox_.is_reached_at(at); });
+    if (!change) return;
+    advertised_ = own_->get();
+    links_.dial_from(change->source);
+    for (const SocketAddress& each : change->abandoned) links_.break_off_those_from(each, now);
+}
+
+void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
+    if (own_) follow_address();
+    if (found(names) && resolver_.collect()) links_.names_resolved();
+    if (prober_.next_deadline() != base::never) prober_.collect(io::read_monotonic(), out);
+    if (found(datagrams)) beacon_.collect(max_datagrams_per_turn, out);
+    links_.tell(out);
+    inbox_.collect(fds_, max_frames, out);
+    for (WayBack& offered : inbox_.take_offers()) links_.take_way_back(std::move(offered));
+    if (watched_keys_) {
+        for (std::string& problem : watched_keys_->take_problems()) {
+            out.push_back(io::SecurityNotice{std::move(problem)});
+        }
+    }
+    fds_.clear();
+}
+
+Result<std::unique_ptr<TcpTransport>> TcpTransport::open(const TcpOptions& options,
+                                                         BeaconLine beacon,
+                                                         std::shared_ptr<KeyWatch> key_watch) {
+    const std::string user = "listening on " + options.listen;
+    if (auto left = io::try_descriptors(first_descriptors, user); !left) return left.error();
+    std::unique_ptr<Curve> curve;
+    if (options.security.enabled()) {
+        auto opened = Curve::open(options.security);
+        if (!opened) return opened.error();
+        curve = std::move(*opened);
+    }
+    if (curve && !key_watch) {
+        auto watch = KeyWatch::open();
+        if (!watch) return watch.error();
+        key_watch = std::move(*watch);
+    }
+    auto impl = std::make_unique<Impl>(options, std::move(curve), std::move(beacon));
+    const Curve* keys = impl->curve_.get();
+    auto share = options.ports == nullptr
+                     ? std::unique_ptr<PortShare>()
+                     : options.ports->share(options.listen, options.group, options.security);
+    if (!share) return share.error();
+    auto bound = impl->inbox_.open(options.listen, options.frame_bytes, keys, std::move(*share));
+    if (!bound) return bound.error();
+    if (keys != nullptr) {
+        impl->key_watch_ = std::move(key_watch);
+        impl->watched_keys_ = impl->key_watch_->add(keys->shared_ring());
+    }
+    auto advertised =
+        choose_advertised(impl->inbox_.bound_endpoint(), options.advertise, options.surroundings);
+    if (!advertised) return advertised.error();
+    impl->advertised_ = std::move(*advertised);
+    impl->links_.dial_from(find_assigned(impl->advertised_));
+    const std::string& told =
+        options.advertise.empty() ? impl->inbox_.bound_endpoint() : options.advertise;
+    const auto where = base::parse_endpoint(told);
+    if (options.addresses != nullptr && where && is_wildcard(where->host)) {
+        impl->own_ = std::make_shared<OwnEndpoint>(told, options.surroundings, impl->advertised_);
+        auto watch = options.addresses->watch(impl->own_);
+        if (!watch) return watch.error();
+        impl->address_watch_ = std::move(*watch);
+    }
+    return std::unique_ptr<TcpTransport>(new TcpTransport(std::move(impl)));
+}
+
+TcpTransport::TcpTransport(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+TcpTransport::~TcpTransport() = default;
+
+bool TcpTransport::send(const std::string& endpoint, io::OutgoingFrame frame) {
+    return impl_->links_.send(endpoint, std::move(frame));
+}
+
+bool TcpTransport::send_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
+    return impl_->links_.send_ahead(endpoint, std::move(frame));
+}
+
+bool TcpTransport::is_held_up(const std::string& endpoint) const {
+    return impl_->links_.is_held_up(endpoint);
+}
+
+void TcpTransport::flush() {
+    impl_->links_.flush();
+}
+
+void TcpTransport::close(const std::string& endpoint) {
+    impl_->links_.close(endpoint);
+}
+
+void TcpTransport::close_others(const std::function<bool(const std::string&)>& keeps) {
+    impl_->links_.close_others(keeps);
+}
+
+void TcpTransport::probe(const std::string& endpoint) {
+    impl_->prober_.probe(endpoint, io::read_monotonic());
+}
+
+void TcpTransport::announce(Payload datagram) {
+    impl_->beacon_.announce(datagram.view());
+}
+
+const std::string& TcpTransport::endpoint() const {
+    return impl_->advertised_;
+}
+
+base::PublicKey TcpTransport::key() const {
+    return impl_->curve_ ? impl_->curve_->public_key() : base::PublicKey();
+}
+
+bool TcpTransport::lets_in(const base::PublicKey& key) const {
+    return impl_->links_.lets_in(key);
+}
+
+void TcpTransport::learn_key(const std::string& endpoint, const base::PublicKey& key) {
+    impl_->links_.learn_key(endpoint, key);
+}
+
+bool TcpTransport::no_key_fits(const std::string& endpoint) const {
+    return impl_->links_.no_key_fits(endpoint);
+}
+
+bool TcpTransport::knock(const std::string& endpoint, const base::PublicKey& key, Payload frame) {
+    return impl_->links_.knock(endpoint, key, frame);
+}
+
+void TcpTransport::offer_way_back(const std::string& endpoint, const std::string& group) {
+    impl_->links_.offer_way_back(endpoint,
+                                 Payload(WayBackOffer{group, impl_->advertised_}.frame()));
+}
+
+bool TcpTransport::wait(base::Nanos timeout, std::span<const int> others) {
+    return impl_->wait(timeout, others);
+}
+
+base::Nanos TcpTransport::slept() const {
+    return impl_->poller_.slept();
+}
+
+void TcpTransport::set_redial_after(base::Nanos time) {
+    impl_->links_.set_redial_after(time);
+}
+
+void TcpTransport::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
+    impl_->collect(out, max_frames);
+}
+
+void TcpTransport::close_all(std::chrono::milliseconds linger) {
+    impl_->links_.close_all(linger);
+}
+
+std::string TcpTransport::beacon_problem() const {
+    return impl_->beacon_.problem();
+}
+
+io::UnseenDrops TcpTransport::dropped() const {
+    return impl_->inbox_.dropped();
+}
+
+}  // namespace quorate::net

@@ -1,0 +1,114 @@
+// The Transport by ZeroMQ's protocol: one port for what comes in, a connection to each peer, plain
+// TCP for probes, a line to the beacon.
+//
+// One thread, the GroupThread: all calls come from it, and it moves the bytes itself, when it waits
+// and collects. No call blocks, but open() (it may resolve the name to bind), wait() and
+// close_all(). Nothing throws or aborts: what the network or the system refuses is a value, or is
+// tried again.
+//
+//   auto opened = net::TcpTransport::open({.listen = "tcp://127.0.0.1:0"});
+//   if (!opened) return opened.error();                  // cannot_bind, bad_argument
+//   net::TcpTransport& transport = **opened;
+//   std::vector<io::TransportEvent> arrived;
+//   const int mailbox[] = {mailbox_descriptor};
+//   while (!loop.finished()) {
+//       transport.wait(loop.next_deadline() - now(), mailbox);
+//       transport.collect(inputs.arrived);
+//       loop.turn(inputs);
+//   }
+//   transport.close_all(std::chrono::milliseconds(500));
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "io/transport.h"
+#include "net/addresses/advertised.h"
+#include "net/beacon/beacon_station.h"
+#include "net/security/key_watch.h"
+#include "quorate/result.h"
+#include "quorate/security.h"
+
+namespace quorate::net {
+
+class SharedAddressWatch;
+class SharedPorts;
+
+struct TcpOptions {
+    std::string listen = "tcp://127.0.0.1:0";  ///< port 0 picks one
+    std::string advertise = {};                ///< empty: what was bound, see advertised.h
+    Surroundings surroundings = {};            ///< tell which address is bound by a wildcard
+    std::size_t link_messages = 16384;         ///< frames waiting for one peer's link
+    std::size_t link_bytes = 256 << 20;        ///< their bytes; one frame may always wait
+    base::Nanos redial_after = std::chrono::seconds(1);  ///< as in LinkLimits
+    std::size_t frame_bytes = 64 << 20;  ///< longer frames are neither sent nor taken
+    Security security = {};              ///< CURVE on every connection; see docs/security.md
+    SharedPorts* ports = nullptr;  ///< where `group` may share its port with others; null: nowhere
+    std::string group = {};
+    /// By which endpoint() follows what a wildcard stands for (own_endpoint.h); null: it stays.
+    SharedAddressWatch* addresses = nullptr;
+};
+
+class TcpTransport final : public io::Transport {
+public:
+    /// `key_watch`: others may use it too; null: one of its own, if it has keys. Errors:
+    /// cannot_bind; bad_argument for addresses that are none, and keys that can't be read;
+    /// not_permitted: no descriptors are left.
+    static Result<std::unique_ptr<TcpTransport>> open(const TcpOptions& options,
+                                                      BeaconLine beacon = {},
+                                                      std::shared_ptr<KeyWatch> key_watch = {});
+    ~TcpTransport() override;
+
+    bool send(const std::string& endpoint, io::OutgoingFrame frame) override;
+    bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame) override;
+    bool is_held_up(const std::string& endpoint) const override;
+    void flush() override;
+    void close(const std::string& endpoint) override;
+    void close_others(const std::function<bool(const std::string&)>& keeps) override;
+    void probe(const std::string& endpoint) override;
+    void announce(Payload datagram) override;
+    const std::string& endpoint() const override;
+    base::PublicKey key() const override;
+    bool lets_in(const base::PublicKey& key) const override;
+    void learn_key(const std::string& endpoint, const base::PublicKey& key) override;
+    bool knock(const std::string& endpoint, const base::PublicKey& key, Payload frame) override;
+
+    /// Somebody listens at `endpoint`, to which something was sent, and has none of the keys that
+    /// are let in here.
+    bool no_key_fits(const std::string& endpoint) const;
+
+    /// For who waits for a frame of `group` at `endpoint`, to which something was sent: lets it
+    /// come though this side can't be dialled (way_back.h).
+    void offer_way_back(const std::string& endpoint, const std::string& group);
+
+    /// Sleeps until there is something to collect, one of `others` (descriptors) may be read, or
+    /// `timeout` has passed (nanosecond precision, as far as the kernel has it; zero or less: only
+    /// looks; base::never: no deadline). False: the timeout passed. May return true with nothing to
+    /// read. A number that stays in `others` must not be closed and reused between two calls.
+    bool wait(base::Nanos timeout, std::span<const int> others = {});
+    /// In all wait()s so far. The rest of their time went into what was sent.
+    base::Nanos slept() const;
+    /// Replaces TcpOptions::redial_after, for the dials from now on.
+    void set_redial_after(base::Nanos time);
+    /// Appends what the last wait() found, at most `max_frames` frames (what remains makes the next
+    /// wait() return at once, so a flood doesn't keep the caller from its timers). Never blocks.
+    void collect(std::vector<io::TransportEvent>& out, std::size_t max_frames = 1024);
+
+    /// Leaving: closes all links. Blocks until what waits on them is sent, for up to `linger`.
+    void close_all(std::chrono::milliseconds linger);
+
+    /// Why the beacon doesn't work, as a sentence; empty while it does, or is off.
+    std::string beacon_problem() const override;
+    io::UnseenDrops dropped() const override;
+
+private:
+    class Impl;
+    explicit TcpTransport(std::unique_ptr<Impl> impl);
+    std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace quorate::net
