@@ -64,11 +64,15 @@ function(quorate_public_headers target scope)
   target_compile_features(${target} ${scope} cxx_std_20)
 endfunction()
 
-# quorate_module(NAME DEPENDS…): the library of src/NAME, all its *.cpp, those of its rooms too.
+# quorate_module(NAME [FOLDER PATH] DEPENDS…): the library quorate_NAME, built from all *.cpp below src/NAME or src/PATH.
 function(quorate_module name)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*.cpp)
+  cmake_parse_arguments(arg "" "FOLDER" "" ${ARGN})
+  if(NOT arg_FOLDER)
+    set(arg_FOLDER ${name})
+  endif()
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${arg_FOLDER}/*.cpp)
   add_library(quorate_${name} STATIC ${sources})
   target_include_directories(quorate_${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
                                                     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/src>)
-  target_link_libraries(quorate_${name} PUBLIC ${ARGN} PRIVATE $<BUILD_INTERFACE:quorate_flags>)
+  target_link_libraries(quorate_${name} PUBLIC ${arg_UNPARSED_ARGUMENTS} PRIVATE $<BUILD_INTERFACE:quorate_flags>)
 endfunction()

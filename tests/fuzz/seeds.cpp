@@ -10,7 +10,7 @@
 #include "consensus/commands.h"
 #include "quorate/typed.h"
 #include "tests/unit/wire/samples.h"
-#include "zookeeper/records.h"
+#include "zookeeper/server/records.h"
 
 namespace {
 

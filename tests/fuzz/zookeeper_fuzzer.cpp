@@ -4,7 +4,7 @@
 
 #include "tests/fuzz/fuzz.h"
 #include "tests/unit/zookeeper/memory_store.h"
-#include "zookeeper/server.h"
+#include "zookeeper/server/server.h"
 
 namespace quorate::fuzz {
 namespace {

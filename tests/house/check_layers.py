@@ -21,22 +21,22 @@ ALLOWED = {
     "storage": {"base", "io", "raft", "consensus", "codec"},
     "group": {"base", "raft", "registry", "consensus", "codec", "io", "wire", "net", "storage"},
     # ZooKeeper's protocol, on a seam of its own; and its clients, served by a member.
-    "zookeeper": {"base", "registry", "io"},
-    "serving": {"base", "registry", "consensus", "io", "zookeeper", "group"},
+    "zookeeper/server": {"base", "registry", "io"},
+    "zookeeper/serving": {"base", "registry", "consensus", "io", "zookeeper/server", "group"},
     # The registry's API on a client of ZooKeeper's servers, in place of a group's worker.
-    "ensemble": {"base", "registry", "io", "zookeeper", "group"},
+    "zookeeper/ensemble": {"base", "registry", "io", "zookeeper/server", "group"},
     # Stand on the public headers alone, as what users write does.
     "recipes": set(),
     # Stands beside a group: asks members over the network, and shows what Group's own queries tell.
     "observe": {"base", "registry", "io", "wire", "net"},
     # A client of two ensembles, which copies a tree from one to the other.
-    "copying": {"base", "registry", "io", "zookeeper"},
+    "zookeeper/copying": {"base", "registry", "io", "zookeeper/server"},
 }
 # The rooms of src/group: each may include those that stand before it, but not its neighbours.
 ROOMS = [{"core"}, {"membership", "voting", "messages", "sessions"}, {"log"}, {"status"}, {"loop"}, {"thread"},
          {"component"}]
 FLOOR = {room: floor for floor, rooms in enumerate(ROOMS) for room in rooms}
-PURE = {"base", "raft", "registry", "consensus", "zookeeper"}
+PURE = {"base", "raft", "registry", "consensus", "zookeeper/server"}
 # Threads, clocks, sockets, files, logs and ambient randomness: handed in, or not there.
 IMPURE = re.compile(
     r"#include\s*<(thread|mutex|atomic|condition_variable|future|fstream|iostream|filesystem|"
@@ -47,12 +47,18 @@ EXCUSED = {("base/check.cpp", "atomic"): "the host's handler may be set from any
            ("base/block_owner.cpp", "atomic"): "any thread returns a block to its owner",
            ("base/large_blocks.cpp", "atomic"): "all threads of the process share its blocks",
            ("base/large_blocks.cpp", "sys/mman.h"): "the longest ones are on large pages",
-           **{("zookeeper/sockets.cpp", header): "where its clients connect"
+           **{("zookeeper/server/sockets.cpp", header): "where its clients connect"
               for header in ("sys/epoll.h", "sys/socket.h", "sys/timerfd.h", "unistd.h")}}
 # In group, only what runs on threads names ZeroMQ, or the transport on it.
 SOCKETS = re.compile(r"zmq|\"net/")
 MAY_NAME_SOCKETS = {"thread", "component"}
 INCLUDE = re.compile(r'^\s*#include\s*"([^"]+)"')
+
+
+def module_of(path: str) -> str:
+    """Returns the module of a path relative to src. Each folder of zookeeper is a module of its own."""
+    parts = path.split("/")
+    return "/".join(parts[:2]) if parts[0] == "zookeeper" else parts[0]
 
 
 def main(root: pathlib.Path) -> int:
@@ -62,8 +68,8 @@ def main(root: pathlib.Path) -> int:
         if path.suffix not in {".h", ".cpp"}:
             continue
         seen += 1
-        module = path.relative_to(root / "src").parts[0]
         name = path.relative_to(root / "src").as_posix()
+        module = module_of(name)
         if module not in ALLOWED or (module == "group" and path.parent.name not in FLOOR):
             problems.append(f"src/{name}: ALLOWED has no such module, or ROOMS no such room")
             continue
@@ -72,7 +78,7 @@ def main(root: pathlib.Path) -> int:
             where = f"src/{name}:{number}"
             include = INCLUDE.match(line)
             if include:
-                target = include.group(1).split("/")[0]
+                target = module_of(include.group(1))
                 if target in ALLOWED and target != module and target not in ALLOWED[module]:
                     problems.append(f"{where}: {module} may not include {include.group(1)}")
                 if module == target == "group":
@@ -93,7 +99,7 @@ def main(root: pathlib.Path) -> int:
             seen += 1
             for number, line in enumerate(path.read_text().splitlines(), 1):
                 include = INCLUDE.match(line)
-                if include and include.group(1).split("/")[0] in ALLOWED:
+                if include and module_of(include.group(1)) in ALLOWED:
                     problems.append(f"{path.relative_to(root)}:{number}: {folder} include only "
                                     f"include/quorate, not {include.group(1)}")
     if seen < 20:

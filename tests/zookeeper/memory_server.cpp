@@ -9,7 +9,7 @@
 #include <cstdlib>
 
 #include "tests/unit/zookeeper/memory_store.h"
-#include "zookeeper/sockets.h"
+#include "zookeeper/server/sockets.h"
 
 int main(int count, char** arguments) {
     using namespace quorate;

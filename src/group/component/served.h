@@ -1,5 +1,5 @@
 // What a component serves to others while it dispatches, as its Coordinator sees it, and what that
-// has of its group. Who serves stands in src/serving: so only a program that serves is linked with
+// has of its group. Who serves stands in src/zookeeper/serving: so only a program that serves is linked with
 // it.
 #pragma once
 

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "serving/client_store.h"
 #include "tests/sim/world/world.h"
+#include "zookeeper/serving/client_store.h"
 
 namespace quorate::sim {
 

@@ -1,5 +1,5 @@
 // Changes with the parents that they need, on an ensemble where others are at work.
-#include "ensemble/change.h"
+#include "zookeeper/ensemble/change.h"
 
 #include <gtest/gtest.h>
 

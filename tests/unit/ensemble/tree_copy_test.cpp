@@ -1,5 +1,5 @@
 // The copy of an ensemble's tree, beside an ensemble that is a registry in memory.
-#include "ensemble/tree_copy.h"
+#include "zookeeper/ensemble/tree_copy.h"
 
 #include <gtest/gtest.h>
 

@@ -5,8 +5,8 @@
 #include "group/log/appender.h"
 #include "group/sessions/client_desk.h"
 #include "group/sessions/client_keeper.h"
-#include "serving/client_store.h"
 #include "tests/unit/group/among_others.h"
+#include "zookeeper/serving/client_store.h"
 
 namespace quorate::serving {
 namespace {

@@ -1,5 +1,5 @@
 // What a server's metrics make of those of its group.
-#include "serving/member_metrics.h"
+#include "zookeeper/serving/member_metrics.h"
 
 #include <gtest/gtest.h>
 

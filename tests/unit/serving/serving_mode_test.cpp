@@ -1,5 +1,5 @@
 // When a member serves ZooKeeper's clients.
-#include "serving/serving_mode.h"
+#include "zookeeper/serving/serving_mode.h"
 
 #include <gtest/gtest.h>
 

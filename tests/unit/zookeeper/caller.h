@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "tests/unit/zookeeper/memory_store.h"
-#include "zookeeper/server.h"
+#include "zookeeper/server/server.h"
 
 namespace quorate::zookeeper {
 

@@ -1,4 +1,4 @@
-#include "zookeeper/digest.h"
+#include "zookeeper/server/digest.h"
 
 #include <gtest/gtest.h>
 

@@ -10,7 +10,7 @@
 
 #include "base/random.h"
 #include "registry/registry.h"
-#include "zookeeper/store.h"
+#include "zookeeper/server/store.h"
 
 namespace quorate::zookeeper {
 

@@ -1,6 +1,6 @@
 // Nodes, changes that are done together, and who may do what, as a client meets them.
 #include "tests/unit/zookeeper/caller.h"
-#include "zookeeper/digest.h"
+#include "zookeeper/server/digest.h"
 
 namespace quorate::zookeeper {
 namespace {

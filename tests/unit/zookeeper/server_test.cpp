@@ -1,5 +1,5 @@
 // Sessions, order and what holds answers back, as a client meets them.
-#include "zookeeper/server.h"
+#include "zookeeper/server/server.h"
 
 #include <malloc.h>
 

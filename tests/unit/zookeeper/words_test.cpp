@@ -1,6 +1,6 @@
 // What probes and collectors are told.
 #include "tests/unit/zookeeper/caller.h"
-#include "zookeeper/metric_table.h"
+#include "zookeeper/server/metric_table.h"
 
 namespace quorate::zookeeper {
 namespace {

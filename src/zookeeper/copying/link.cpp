@@ -1,0 +1,280 @@
+#include "zookeeper/copying/link.h"
+
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <system_error>
+#include <utility>
+
+namespace quorate::copying {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::int32_t wished_timeout_ms = 30'000;
+constexpr std::size_t most_under_way = 1000;
+/// A longer request is sent alone, so that a server that hangs up is known to mean this one.
+constexpr std::size_t longest_among_others = 256 << 10;
+constexpr int most_breaks = 3;
+/// No tree has so long an answer: whoever says so speaks another protocol.
+constexpr std::int32_t longest_answer = 1 << 30;
+constexpr std::int32_t first_sync_xid = 1;
+
+std::int32_t xid_of(std::size_t request) {
+    return first_sync_xid + 1 + static_cast<std::int32_t>(request % (1U << 30));
+}
+
+std::string request_of(Operation operation, std::string_view body = {}) {
+    std::string request;
+    RecordWriter(request).number(static_cast<std::int32_t>(operation));
+    return request += body;
+}
+
+std::string last_error() {
+    return std::generic_category().message(errno);
+}
+
+}  // namespace
+
+Link::Link(std::string name, std::vector<base::HostPort> servers, std::vector<std::string> logins)
+    : name_(std::move(name)), servers_(std::move(servers)), logins_(std::move(logins)) {}
+
+/// Nothing waits for the answer: a session that isn't closed ends by its timeout.
+Link::~Link() {
+    if (state_ != State::is_open || is_busy() || !out_.empty()) return;
+    put(xid_of(answers_), request_of(Operation::close_session));
+    (void)::send(socket_.get(), out_.data(), out_.size(), MSG_NOSIGNAL);
+}
+
+void Link::ask(Operation operation, std::string_view body, Told told, Repeat repeat) {
+    asked_.push_back({request_of(operation, body), std::move(told), repeat});
+    bytes_asked_ += asked_.back().request.size();
+}
+
+pollfd Link::prepare() {
+    if (state_ == State::rests && !refusal_ && Clock::now() >= due_) dial();
+    if (state_ == State::is_open) {
+        put_requests();
+        if (out_.empty() && Clock::now() - sent_at_ > timeout_ / 5) {
+            put(zookeeper::ping_xid, request_of(Operation::ping));
+        }
+    }
+    send();
+    const bool writes = state_ == State::dials || !out_.empty();
+    return {socket_.get(), static_cast<short>(writes ? POLLIN | POLLOUT : POLLIN), 0};
+}
+
+void Link::go_on(short happened) {
+    if (state_ == State::dials && happened != 0) return greet();
+    if ((happened & ~POLLOUT) != 0) receive();
+    if (state_ != State::rests && Clock::now() > due_) break_off("it doesn't answer");
+}
+
+std::optional<Error> Link::find_failure(Clock::duration patience) const {
+    if (refusal_) return refusal_;
+    if (state_ == State::is_open || !is_busy() || Clock::now() - broken_at_ < patience) return {};
+    return Error{ErrorCode::no_answer, name_ + " is out of reach: " + trouble_};
+}
+
+/// Each server in turn, and each of a name's addresses in turn.
+void Link::dial() {
+    const base::HostPort& server = servers_[dialled_ % servers_.size()];
+    const std::size_t round = dialled_++ / servers_.size();
+    server_ = server.text();
+    addrinfo wanted{};
+    wanted.ai_socktype = SOCK_STREAM;
+    addrinfo* found = nullptr;
+    const int unknown =
+        getaddrinfo(server.host.c_str(), std::to_string(server.port).c_str(), &wanted, &found);
+    if (unknown != 0) return break_off(gai_strerror(unknown));
+    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, freeaddrinfo);
+    std::vector<const addrinfo*> all;
+    for (const addrinfo* each = found; each != nullptr; each = each->ai_next) all.push_back(each);
+    const addrinfo& address = *all[round % all.size()];
+    socket_ = io::Descriptor(
+        [&] { return ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
+    if (!socket_ || (connect(socket_.get(), address.ai_addr, address.ai_addrlen) != 0 &&
+                     errno != EINPROGRESS)) {
+        return break_off(last_error());
+    }
+    const int on = 1;
+    setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    state_ = State::dials;
+    due_ = Clock::now() + 4s;
+}
+
+/// If the connection wasn't made, sending says why.
+void Link::greet() {
+    RecordWriter writer(out_);
+    const std::size_t frame = writer.begin_frame();
+    writer.number(0);  // the protocol's version
+    writer.long_number(newest_change_);
+    writer.number(wished_timeout_ms);
+    writer.long_number(session_);
+    writer.bytes(session_ != 0 ? password_ : std::string(zookeeper::password_bytes, '\0'));
+    writer.flag(false);  // no server that only reads
+    writer.end_frame(frame);
+    state_ = State::greets;
+    timeout_ = 10s;
+    due_ = Clock::now() + timeout_;
+    send();
+}
+
+/// The sync lets this server show all that was done through the former one.
+void Link::log_in(RecordReader& greeting) {
+    greeting.number();
+    const std::int32_t timeout_ms = greeting.number();
+    session_ = timeout_ms > 0 ? greeting.long_number() : 0;
+    password_ = greeting.buffer();
+    if (session_ == 0) return break_off("the session has expired");
+    timeout_ = std::chrono::milliseconds(timeout_ms);
+    for (const std::string& login : logins_) {
+        std::string request = request_of(Operation::authenticate);
+        RecordWriter writer(request);
+        writer.number(0);
+        writer.bytes("digest");
+        writer.bytes(login);
+        put(zookeeper::authentication_xid, request);
+    }
+    std::string sync = request_of(Operation::sync);
+    RecordWriter(sync).bytes("/");
+    put(first_sync_xid, sync);
+    state_ = State::logs_in;
+}
+
+void Link::put(std::int32_t xid, std::string_view request) {
+    RecordWriter writer(out_);
+    const std::size_t frame = writer.begin_frame();
+    writer.number(xid);
+    writer.append(request);
+    writer.end_frame(frame);
+    sent_at_ = Clock::now();
+}
+
+void Link::put_requests() {
+    const auto is_long = [](const Asked& one) { return one.request.size() > longest_among_others; };
+    for (; sent_ < std::min(asked_.size(), window_); ++sent_) {
+        if (sent_ > 0 && (is_long(asked_.front()) || is_long(asked_[sent_]))) return;
+        put(xid_of(answers_ + sent_), asked_[sent_].request);
+    }
+}
+
+void Link::send() {
+    while (written_ < out_.size()) {
+        const ssize_t sent =
+            ::send(socket_.get(), out_.data() + written_, out_.size() - written_, MSG_NOSIGNAL);
+        if (sent < 0 && (errno == EAGAIN || errno == EINTR)) return;
+        if (sent < 0) return break_off(last_error());
+        written_ += static_cast<std::size_t>(sent);
+    }
+    out_.clear();
+    written_ = 0;
+}
+
+void Link::receive() {
+    std::array<char, 64 << 10> piece;
+    const ssize_t got = recv(socket_.get(), piece.data(), piece.size(), 0);
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
+    if (got <= 0) return break_off(got < 0 ? last_error() : "it has closed the connection");
+    // Apart from `in_`, which a break empties.
+    std::string bytes = std::move(in_.append(piece.data(), static_cast<std::size_t>(got)));
+    in_.clear();
+    std::string_view rest = bytes;
+    while (rest.size() >= 4) {
+        const std::int32_t length = RecordReader(rest).number();
+        if (length < 0 || length > longest_answer) return break_off("it speaks another protocol");
+        const auto size = static_cast<std::size_t>(length);
+        if (rest.size() - 4 < size) break;
+        take(RecordReader(rest.substr(4, size)));
+        if (state_ == State::rests) return;
+        rest.remove_prefix(4 + size);
+    }
+    bytes.erase(0, bytes.size() - rest.size());
+    in_ = std::move(bytes);
+    if (state_ != State::greets) due_ = Clock::now() + timeout_;
+}
+
+void Link::take(RecordReader frame) {
+    if (state_ == State::greets) return log_in(frame);
+    const std::int32_t xid = frame.number();
+    const std::int64_t change = frame.long_number();
+    const auto code = static_cast<Code>(frame.number());
+    if (frame.broken()) return break_off("it speaks another protocol");
+    if (code == Code::not_authenticated || code == Code::login_needed) {
+        const char* why = code == Code::login_needed
+                              ? " serves only clients that log in, in a way that "
+                                "this one has not"
+                              : " refuses the login";
+        refusal_ = Error{ErrorCode::no_access, name_ + why};
+        return disconnect();
+    }
+    if (xid == zookeeper::event_xid) {
+        frame.long_number();  // what has happened, and the session's state
+        return on_event(frame.buffer());
+    }
+    if (xid < 0) return;
+    if (code == Code::session_over || code == Code::session_moved || code == Code::throttled ||
+        code == unanswered) {
+        return break_off("it has ended the session");
+    }
+    newest_change_ = std::max(newest_change_, change);
+    if (state_ == State::logs_in && xid == first_sync_xid) {
+        state_ = State::is_open;
+        failures_ = 0;
+        if (!std::exchange(is_broken_by_probe_, false)) ++connections_;
+        return;
+    }
+    if (sent_ == 0 || xid != xid_of(answers_)) return break_off("it answers out of turn");
+    answer_first(code, frame);
+    // The server is about to do the same.
+    if (code == Code::unknown_operation) disconnect();
+}
+
+void Link::answer_first(Code code, RecordReader& body) {
+    const Asked first = std::move(asked_.front());
+    asked_.pop_front();
+    bytes_asked_ -= first.request.size();
+    --sent_;
+    answers_ = (answers_ + 1) % (1U << 30);
+    window_ = std::min(window_ + 1, most_under_way);
+    first.told(code, body);
+}
+
+void Link::break_off(const std::string& why) {
+    trouble_ = server_ + ": " + why;
+    is_broken_by_probe_ = sent_ == 1 && asked_.front().repeat == Repeat::as_probe;
+    if (!is_broken_by_probe_ && failures_++ == 0) {
+        on_notice(name_ + ": " + trouble_ + "; connecting again");
+    }
+    RecordReader nothing({});
+    if (sent_ == 1 && ++asked_.front().breaks == most_breaks) answer_first(hung_up, nothing);
+    disconnect();
+}
+
+void Link::disconnect() {
+    RecordReader nothing({});
+    const auto sent = asked_.begin() + static_cast<std::ptrdiff_t>(sent_);
+    const auto given_up = std::stable_partition(
+        asked_.begin(), sent, [](const Asked& one) { return one.repeat != Repeat::never; });
+    std::for_each(given_up, sent, [&](const Asked& one) {
+        bytes_asked_ -= one.request.size();
+        one.told(unanswered, nothing);
+    });
+    asked_.erase(given_up, sent);
+    if (state_ == State::is_open) broken_at_ = Clock::now();
+    state_ = State::rests;
+    socket_ = {};
+    in_.clear();
+    out_.clear();
+    written_ = sent_ = 0;
+    window_ = 1;
+    due_ = Clock::now() + std::min(failures_, 50) * 20ms;
+}
+
+}  // namespace quorate::copying

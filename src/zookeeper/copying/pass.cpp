@@ -1,0 +1,266 @@
+// Of Pass, how the trees are walked and compared.
+#include "zookeeper/copying/pass.h"
+
+#include <algorithm>
+#include <map>
+
+namespace quorate::copying {
+
+namespace {
+
+constexpr std::size_t nodes_at_once = 1000;
+/// Of their data and their children's names, unless one node alone has more.
+constexpr std::size_t bytes_at_once = 16 << 20;
+
+std::size_t weight_of(const Seen& node) {
+    constexpr std::size_t bytes_of_a_name = 128;
+    return node.data_bytes + bytes_of_a_name * node.child_count;
+}
+
+std::string why_unreadable(const std::string& side, Code code) {
+    return "it can't be read at " + side + ", nor what is below it: " +
+           (code == Code::no_access ? "log in there as the super user"
+                                    : "error " + std::to_string(static_cast<int>(code)));
+}
+
+}  // namespace
+
+Pass::Pass(Sides& sides, Target& target, const CopyOptions& options, Tally& tally, Purpose purpose,
+           bool trims)
+    : sides_(sides),
+      target_(target),
+      options_(options),
+      tally_(tally),
+      purpose_(purpose),
+      trims_(trims) {}
+
+void Pass::over_all() {
+    is_whole_ = true;
+    target_.forget_rejections();
+    // Where nothing is spared, a survey has only ephemeral nodes to look for.
+    const bool reads_source = purpose_ == Purpose::copy || !trims_;
+    visit({{nullptr, "", reads_source}});
+    tally_.report.nodes = nodes_;
+    tally_.report.ephemeral = ephemeral_;
+    tally_.report.differing = differing_;
+}
+
+void Pass::over(const std::set<std::string>& paths) {
+    is_whole_ = false;
+    std::map<std::ptrdiff_t, std::vector<Wanted>> by_depth;
+    for (const std::string& path : paths) {
+        by_depth[std::count(path.begin(), path.end(), '/')].push_back({nullptr, path});
+    }
+    for (const auto& [depth, wanted] : by_depth) visit(wanted);
+    tally_.report.differing = std::max(tally_.report.differing, differing_);
+}
+
+void Pass::visit(const std::vector<Wanted>& all) {
+    for (std::size_t first = 0; first < all.size() && !sides_.failure; first += nodes_at_once) {
+        std::vector<Node> nodes(std::min(nodes_at_once, all.size() - first));
+        for (std::size_t i = 0; i < nodes.size(); ++i) {
+            Node& node = nodes[i];
+            const Wanted& wanted = *(node.wanted = &all[first + i]);
+            node.path = wanted.parent ? wanted.parent->path + '/' + wanted.name : wanted.name;
+            if (wanted.at_from) sides_.from.read_list(node.path, node.from);
+            if (wanted.at_to && !is_the_servers_own(sides_.to.whole(node.path))) {
+                sides_.to.read_list(node.path, node.to);
+            }
+        }
+        for (std::span rest(nodes); !rest.empty() && sides_.await();) {
+            std::size_t count = 0;
+            for (std::size_t bytes = 0; count < rest.size() && bytes < bytes_at_once; ++count) {
+                bytes += weight_of(rest[count].from) + weight_of(rest[count].to);
+            }
+            copy(rest.first(count));
+            rest = rest.subspan(count);
+        }
+    }
+}
+
+void Pass::copy(std::span<Node> nodes) {
+    const auto each = [&](Plan plan, void (Pass::*step)(Node&)) {
+        for (Node& node : nodes) {
+            if (node.plan == plan && purpose_ == Purpose::copy) (this->*step)(node);
+        }
+        return sides_.await();
+    };
+    for (Node& node : nodes) read(node);
+    if (!sides_.await()) return;
+    std::vector<Wanted> old, anew;
+    for (Node& node : nodes) {
+        node.plan = plan_for(node);
+        if (node.plan != Plan::make_anew) continue;
+        old.push_back({node.wanted->parent, node.wanted->name, false, true});
+        anew.push_back({node.wanted->parent, node.wanted->name, true, false});
+        --nodes_;  // it is visited again
+    }
+    if (sides_.failure || !each(Plan::bring, &Pass::make) || !each(Plan::bring, &Pass::set_data)) {
+        return;
+    }
+    for (Node& node : nodes) {
+        std::exchange(node.from.data, {});
+        std::exchange(node.to.data, {});
+    }
+    visit(old);
+    if (purpose_ == Purpose::copy) visit(anew);
+    visit_children(nodes);
+    if (purpose_ == Purpose::survey || sides_.failure) return;
+    if (!target_.takes_numbers()) raise_next_numbers(nodes);
+    for (Node& node : nodes) finish(node);
+    sides_.await();
+}
+
+void Pass::read(Node& node) {
+    // Older servers tell anybody whether a node is ephemeral.
+    if (node.from.code == Code::no_access) {
+        sides_.from.read_numbers(node.path, node.from, [](Code) {});
+    }
+    const bool at_from = node.from.is_there() && !node.from.is_ephemeral;
+    const bool at_to = node.to.is_there();
+    node.is_deep = is_whole_ || at_from != at_to;
+    if (at_from) sides_.from.read_data(node.path, node.from);
+    if (at_from && at_to) sides_.to.read_data(node.path, node.to);
+    if (!node.is_deep) return;
+    if (at_from && node.from.child_count > 0) sides_.from.read_children(node.path, node.from);
+    if (at_to && node.to.child_count > 0) sides_.to.read_children(node.path, node.to);
+}
+
+Pass::Plan Pass::plan_for(Node& node) {
+    if (node.to.is_ephemeral) {
+        sides_.failure = Error{ErrorCode::not_empty,
+                               "clients use TO, which has the ephemeral node " + shown(node) +
+                                   ": are FROM and TO the right way round? If so, stop those "
+                                   "clients, or copy only paths that they don't use"};
+        return Plan::skip;
+    }
+    if (node.from.is_ephemeral) {
+        ++ephemeral_;
+        node.from = {};
+    }
+    if (node.from.code != Code::no_node) ++nodes_;
+    if (node.from.is_unreadable() || node.to.is_unreadable()) {
+        name(node, node.from.is_unreadable() ? why_unreadable("FROM", node.from.code)
+                                             : why_unreadable("TO", node.to.code));
+        return Plan::skip;
+    }
+    // If it went between two reads, nobody has asked for the children that are to go with it.
+    if (node.from.is_torn || (!node.from.is_there() && node.to.is_there() && !node.is_deep)) {
+        was_overtaken_ = true;
+        return Plan::skip;
+    }
+    node.list = node.to.list;
+    if (!node.from.is_there()) {
+        node.from = {};
+        if (!node.to.is_there()) return Plan::skip;
+        return trims_ ? Plan::remove : spare(node, "only TO has it: CopyOptions::trim removes it");
+    }
+    if (!node.to.is_there()) node.to = {};
+    if (!node.to.is_there() && purpose_ == Purpose::survey) return Plan::skip;
+    List list = target_.translated(node.from.list);
+    auto objection = target_.find_objection(node.path, list);
+    const Node* parent = node.wanted->parent;
+    if (!objection && parent && !parent->to.is_there()) objection = "its parent isn't at TO";
+    if (!objection) objection = check_size(node, list);
+    if (objection) {
+        name(node, *objection);
+        return Plan::children_only;
+    }
+    const Plan plan = node.to.is_there() ? plan_for_both(node) : Plan::bring;
+    if (plan == Plan::bring) node.list = std::move(list);
+    return plan;
+}
+
+/// Sets `needs_two_writes`. Returns an objection if no request can bring the node to the target.
+std::optional<std::string> Pass::check_size(Node& node, const List& list) {
+    const Seen &from = node.from, &to = node.to;
+    const bool has_data = to.is_there() && to.version == from.version && to.data == from.data;
+    if (has_data && to.list == list) return std::nullopt;
+    const std::size_t bytes = has_data || !from.data ? 0 : from.data->size();
+    if (target_.fits_create(node.path, bytes, list)) return std::nullopt;
+    if (!target_.fits_create(node.path, 0, list)) {
+        return "its path and access list exceed the request limit at TO: raise jute.maxbuffer "
+               "there";
+    }
+    node.needs_two_writes = target_.fits_set(node.path, bytes);
+    if (node.needs_two_writes) return std::nullopt;
+    constexpr std::size_t overhead = 20;  // of a request that sets data, beside the path
+    return "its data of " + std::to_string(bytes) +
+           " bytes exceeds the request limit at TO: raise jute.maxbuffer there to at least " +
+           std::to_string(bytes + sides_.to.whole(node.path).size() + overhead);
+}
+
+/// A copy is never ahead of its source. So either somebody has written to the target, or the
+/// source's node is another one of the same name.
+Pass::Plan Pass::plan_for_both(Node& node) {
+    const Seen &from = node.from, &to = node.to;
+    // Except after either of two writes that bring a node of version 0.
+    const bool is_own_work =
+        node.needs_two_writes && from.version == 0 &&
+        (to.version == 0 ? to.data == "" : to.version == 1 && to.data == from.data);
+    const bool is_newer = !is_own_work && (to.version > from.version ||
+                                           (to.version == from.version && to.data != from.data));
+    // A root can't be made anew, so its version counts the change that made it equal.
+    const bool is_root = sides_.to.whole(node.path) == "/";
+    if (is_newer && !trims_ && !(is_root && (to.version == 0 || to.data == from.data))) {
+        spare(node, "it is newer at TO, or another node: CopyOptions::trim overwrites it");
+        return Plan::children_only;
+    }
+    // No server lowers the next number, and Apache's lowers no version.
+    const bool counts_ahead = to.next_number > from.next_number;
+    const bool is_stuck = target_.takes_numbers() ? counts_ahead && to.created_ms != from.created_ms
+                                                  : counts_ahead || is_newer;
+    if (!is_stuck || is_root) return Plan::bring;
+    if (trims_) return Plan::make_anew;
+    // It counts as equal, but it is the target's own: no later pass may remove it.
+    if (!spared_)
+        spared_ = shown(node) + ": it has had more children at TO: CopyOptions::trim makes it anew";
+    return Plan::bring;
+}
+
+Pass::Plan Pass::spare(Node& node, const std::string& why) {
+    if (!spared_) spared_ = shown(node) + ": " + why;
+    name(node, why);
+    return Plan::skip;
+}
+
+void Pass::visit_children(std::span<Node> nodes) {
+    std::vector<Wanted> children;
+    for (Node& node : nodes) {
+        std::vector<std::string> from = std::move(node.from.children);
+        std::vector<std::string> to = std::move(node.to.children);
+        if (node.plan == Plan::skip || node.plan == Plan::make_anew) continue;
+        auto other = to.begin();
+        for (std::string& name : from) {
+            for (; other != to.end() && *other < name; ++other) {
+                children.push_back({&node, std::move(*other), false, true});
+            }
+            const bool at_to = other != to.end() && *other == name;
+            if (at_to) ++other;
+            if (at_to || purpose_ == Purpose::copy) {
+                children.push_back({&node, std::move(name), true, at_to});
+            }
+        }
+        for (; other != to.end(); ++other) {
+            children.push_back({&node, std::move(*other), false, true});
+        }
+    }
+    visit(children);
+}
+
+void Pass::name(Node& node, const std::string& why) {
+    if (purpose_ == Purpose::survey) return;
+    if (!std::exchange(node.is_named, true)) ++differing_;
+    // Of two hashes: one of 32 bits would hide a difference among some 100,000.
+    const std::hash<std::string> hash;
+    const std::uint64_t both = std::uint64_t{hash(node.path)} << 32 ^ hash(why + '\0' + node.path);
+    if (tally_.named.insert(both).second) {
+        sides_.tell({CopyNews::Kind::differs, shown(node), why});
+    }
+}
+
+std::string Pass::shown(const Node& node) const {
+    return options_.path == "/" && !node.path.empty() ? node.path : options_.path + node.path;
+}
+
+}  // namespace quorate::copying

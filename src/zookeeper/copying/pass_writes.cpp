@@ -1,0 +1,202 @@
+// Of Pass, what is written for a node.
+#include <algorithm>
+#include <tuple>
+
+#include "zookeeper/copying/pass.h"
+
+namespace quorate::copying {
+
+namespace {
+
+using Deed = CopyNews::Kind;
+
+constexpr auto every_version = static_cast<std::uint32_t>(-1);
+
+std::string why_refused(Code code, const Seen& source) {
+    if (code == Code::no_access) {
+        return "an access list at TO forbids the change: log in there as the super user";
+    }
+    if (code == Code::unusable_access_list) return "TO doesn't take its access list";
+    if (code == hung_up || code == Code::bad_arguments) {
+        return "TO refuses it: its data of " + std::to_string(source.data_bytes) +
+               " bytes, or its path, may be too long (jute.maxbuffer)";
+    }
+    return "TO refuses the change with error " + std::to_string(static_cast<int>(code));
+}
+
+std::string why_not_raised(const char* what) {
+    return std::string(what) + " stays lower at TO: it takes more than CopyOptions::most_steps";
+}
+
+}  // namespace
+
+void Pass::make(Node& node) {
+    if (node.to.is_there()) return;
+    Node* const parent = node.wanted->parent;
+    open(parent, registry::may_create);
+    if (would_be_denied(node, parent, registry::may_create, node.path)) return;
+    // With the right to administer it, the copier can open it when that is needed.
+    if (!target_.may(registry::may_administer, node.list)) node.to.list = target_.working_list();
+    if (node.to.list.empty()) node.to.list = node.list;
+    // set_data() comes next, and writes what is missing.
+    node.to.data = node.needs_two_writes ? Target::Data("") : node.from.data;
+    if (node.needs_two_writes && node.from.version == 0 && !target_.takes_numbers()) {
+        sides_.tell({.text = shown(node) + " gets version 1 at TO instead of 0: its data is too "
+                                           "long to be sent with the request that creates it"});
+    }
+    target_.make(node.path, node.to.data, node.to.list, [this, &node, parent](Code code) {
+        // The top lacks a parent only if Target::make_parents() was denied.
+        if (code == Code::no_node && node.path.empty()) code = Code::no_access;
+        // A repeated request finds its own node. Its children needn't wait for the next pass.
+        if (code == Code::ok || code == Code::node_exists) node.to.code = Code::ok;
+        if (!is_done(node, code, Deed::would_make)) return;
+        node.is_simulated = options_.dry_run;
+        node.is_opened = node.to.list != node.list;
+        node.to.created_ms = -1;  // unknown, and unlike any other
+        if (parent) ++parent->to.next_number;
+    });
+}
+
+void Pass::set_data(Node& node) {
+    const bool is_behind = !target_.takes_numbers() && node.from.version > node.to.version;
+    std::uint32_t steps = is_behind ? node.from.version - node.to.version : 0;
+    if (steps > options_.most_steps) {
+        name(node, why_not_raised("its version"));
+        steps = 0;
+    }
+    if (steps == 0 && node.to.data == node.from.data) return;
+    steps = std::max(steps, 1U);
+    open(&node, registry::may_write);
+    if (would_be_denied(node, &node, registry::may_write, node.path)) return;
+    target_.set_data(node.path, node.from.data, node.to.version, steps, noting(node));
+    node.to.version += steps;
+}
+
+/// Each round first asks how far a node has come, as answers to earlier writes may have been lost.
+void Pass::raise_next_numbers(std::span<Node> nodes) {
+    constexpr std::size_t most_bytes_a_round = 8 << 20;
+    const auto is_behind = [](const Node& node) {
+        return node.plan == Plan::bring && node.is_deep &&
+               node.to.next_number < node.from.next_number;
+    };
+    for (bool has_asked = true; has_asked;) {
+        for (Node& node : nodes) {
+            if (!is_behind(node)) continue;
+            open(&node, registry::may_read | registry::may_create | registry::may_remove);
+            if (options_.dry_run) continue;
+            sides_.to.read_numbers(node.path, node.to,
+                                   [this, &node](Code code) { is_done(node, code); });
+        }
+        if (!sides_.await()) return;
+        has_asked = false;
+        for (Node& node : nodes) {
+            if (!is_behind(node) || sides_.to.link.bytes_asked() > most_bytes_a_round) continue;
+            const std::uint32_t steps = node.from.next_number - node.to.next_number;
+            if (steps > options_.most_steps) {
+                name(node, why_not_raised("the number of its next sequential child"));
+                node.is_deep = false;  // it is asked about no more
+                continue;
+            }
+            const std::string child = node.path + Target::scratch_child;
+            if (would_be_denied(node, &node, registry::may_create, child) ||
+                would_be_denied(node, &node, registry::may_remove, child)) {
+                continue;
+            }
+            target_.raise_next_number(node.path, steps, [this, &node](Code code) {
+                if (code != unanswered) is_done(node, code);
+            });
+            has_asked = !options_.dry_run;
+        }
+    }
+}
+
+void Pass::finish(Node& node) {
+    if (node.plan == Plan::remove) {
+        open(node.wanted->parent, registry::may_remove);
+        if (would_be_denied(node, node.wanted->parent, registry::may_remove, node.path)) return;
+        return target_.remove(node.path, node.to.version, [this, &node](Code code) {
+            if (code == Code::no_node || is_done(node, code, Deed::would_remove)) return;
+            if (node.is_opened) target_.set_list(node.path, node.list, every_version, noting(node));
+        });
+    }
+    const bool has_other_list = !std::is_permutation(node.list.begin(), node.list.end(),
+                                                     node.to.list.begin(), node.to.list.end());
+    const bool sets_list = has_other_list && (node.plan == Plan::bring || node.is_opened);
+    if (node.plan == Plan::bring && target_.takes_numbers()) {
+        Seen& from = node.from;
+        // Without the children it is unknown how many of them are still to be made.
+        if (!node.is_deep || from.next_number < node.to.next_number) {
+            from.next_number = node.to.next_number;
+        }
+        // The list comes last, as it may end the copier's rights. Setting it counts one.
+        if (sets_list) --from.access_version;
+        const auto numbers = [](const Seen& of) {
+            return std::tie(of.next_number, of.version, of.access_version, of.created_ms,
+                            of.changed_ms);
+        };
+        if (numbers(from) != numbers(node.to)) {
+            if (would_be_denied(node, &node, registry::may_administer, node.path)) return;
+            target_.set_numbers(node.path, from, noting(node));
+        }
+    }
+    if (sets_list && !would_be_denied(node, &node, registry::may_administer, node.path)) {
+        target_.set_list(node.path, node.list, every_version, noting(node));
+    }
+}
+
+/// Gives a node the working list, if the copier lacks `rights` and may do so. finish() undoes it.
+void Pass::open(Node* node, std::uint8_t rights) {
+    if (node == nullptr || target_.may(rights, node->to.list) ||
+        !target_.may(registry::may_administer, node->to.list)) {
+        return;
+    }
+    List list = target_.working_list();
+    if (list.empty()) return;
+    // If it fails, so does what needs the rights.
+    target_.set_list(node->path, list, node->to.access_version++, [](Code) {});
+    node->to.list = std::move(list);
+    node->is_opened = true;
+    // Apache's server judges requests that follow at once by the former list.
+    sides_.await();
+}
+
+/// In a dry run, names `node` and returns true if the list of `guard` would deny a change of
+/// `path`. A null `guard` is a parent that was not read. The list alone cannot prove a denial: the
+/// servers may skip access lists, or match the copier's address to a network.
+bool Pass::would_be_denied(Node& node, Node* guard, std::uint8_t right, const std::string& path) {
+    if (!options_.dry_run || (guard && target_.may(right, guard->to.list))) return false;
+    Node unread;
+    Node& known = guard ? *guard : unread;
+    if ((known.tried_rights & right) == 0) {
+        known.tried_rights |= right;
+        if (known.is_simulated || target_.denies(right, path, node.to))
+            known.denied_rights |= right;
+    }
+    return (known.denied_rights & right) != 0 && !is_done(node, Code::no_access);
+}
+
+/// After a failure nothing more is written to the node: its numbers would pass it off as equal.
+bool Pass::is_done(Node& node, Code code, Deed deed) {
+    if (code != Code::ok) {
+        const bool is_overtaken = code == Code::node_exists || code == Code::no_node ||
+                                  code == Code::bad_version || code == Code::not_empty;
+        was_overtaken_ |= is_overtaken;
+        if (!is_overtaken) name(node, why_refused(code, node.from));
+        node.plan = Plan::children_only;
+        return false;
+    }
+    ++tally_.writes;
+    if (std::exchange(node.is_counted, true)) return true;
+    CopyReport& report = tally_.report;
+    ++(deed == Deed::would_make     ? report.made
+       : deed == Deed::would_remove ? report.removed
+                                    : report.changed);
+    if (options_.dry_run) sides_.tell({deed, shown(node)});
+    return true;
+}
+
+Target::Told Pass::noting(Node& node) {
+    return [this, &node](Code code) { is_done(node, code); };
+}
+
+}  // namespace quorate::copying

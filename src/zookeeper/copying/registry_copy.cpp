@@ -1,0 +1,229 @@
+// A copy from its beginning to its end: whether it may begin, following, and the last pass.
+#include "quorate/registry_copy.h"
+
+#include <algorithm>
+
+#include "zookeeper/copying/pass.h"
+
+namespace quorate {
+
+namespace copying {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// If more paths wait, a whole pass is made in their place.
+constexpr std::size_t most_changed_paths = 100'000;
+
+bool is_within(std::string_view path, std::string_view top) {
+    return path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/');
+}
+
+constexpr const char* trees_overlap =
+    "FROM and TO are the same tree, or one is a part of the other";
+
+class Copy {
+public:
+    Copy(const Place& from, const Place& to, const CopyOptions& options)
+        : options_(options), sides_(from, to, options), target_(sides_, options) {
+        sides_.from.link.on_event = [this](std::string_view path) { note_change(path); };
+    }
+
+    Result<CopyReport> run() {
+        sync();
+        target_.get_to_know();
+        if (auto refusal = find_refusal()) return *refusal;
+        target_.make_parents();
+        if (options_.follow_while) follow();
+        settle();
+        if (sides_.failure) return *sides_.failure;
+        return tally_.report;
+    }
+
+private:
+    /// One ensemble may go by several names. It shows by a node that both have from the same
+    /// change; for the root, which no change has made, by its children's last one.
+    bool do_trees_overlap() {
+        const std::string &from = sides_.from.top, &to = sides_.to.top;
+        if ((!is_within(from, to) && !is_within(to, from)) || (from + to).empty()) return false;
+        for (const std::string& top : {from, to}) {
+            Seen at_from, at_to;
+            sides_.from.read_numbers_at(top.empty() ? "/" : top, at_from, [](Code) {});
+            sides_.to.read_numbers_at(top.empty() ? "/" : top, at_to, [](Code) {});
+            if (!sides_.await()) return false;
+            const auto mark = [&](const Seen& of) {
+                return top.empty() ? of.children_at : of.created_at;
+            };
+            if (mark(at_from) > 0 && mark(at_from) == mark(at_to) &&
+                at_from.created_ms == at_to.created_ms) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Looks before anything is written, as the two sides may have been mixed up.
+    std::optional<Error> find_refusal() {
+        if (do_trees_overlap()) return Error{ErrorCode::bad_argument, trees_overlap};
+        Seen from, to;
+        sides_.from.read_list("", from);
+        sides_.to.read_list("", to);
+        if (!sides_.await()) return sides_.failure;
+        if (from.code == Code::no_node) {
+            return Error{ErrorCode::no_node, "FROM has no node " + sides_.from.whole("")};
+        }
+        // A root has the child `zookeeper`.
+        const bool has_nothing =
+            from.is_there() && from.child_count <= (sides_.from.top.empty() ? 1 : 0);
+        if (options_.trim && has_nothing && to.child_count > (sides_.to.top.empty() ? 1 : 0)) {
+            return Error{ErrorCode::not_empty,
+                         "FROM is empty, so CopyOptions::trim would remove all that TO has: are "
+                         "they the right way round?"};
+        }
+        Pass survey(sides_, target_, options_, tally_, Pass::Purpose::survey, options_.trim);
+        survey.over_all();
+        const std::optional<std::string>& spared = survey.spared();
+        if (!sides_.failure && spared && options_.follow_while) {
+            return Error{ErrorCode::not_empty, "TO can't become equal to FROM, for " + *spared};
+        }
+        // If the target has nothing of its own now, whatever only it has later is a copy.
+        trims_ = !spared;
+        return sides_.failure;
+    }
+
+    /// Events tell of neither access lists nor the numbers that ephemeral children have used up.
+    /// Whole passes bring these, in a tenth of the time at most.
+    void follow() {
+        Clock::time_point next_pass;
+        std::uint64_t connections = 0;
+        while (!sides_.failure && options_.follow_while()) {
+            const bool has_gap = has_lost_events_ || connections != count_connections();
+            if (has_gap || Clock::now() >= next_pass) {
+                const Clock::time_point begun = Clock::now();
+                watch();
+                connections = count_connections();
+                Pass pass = new_pass();
+                pass.over_all();
+                const Clock::duration took = Clock::now() - begun;
+                next_pass = Clock::now() + (can_watch_ ? std::max<Clock::duration>(60s, 9 * took)
+                                                       : std::max<Clock::duration>(1s, took));
+                bring_changes(pass);
+                if (has_gap && !sides_.failure) sides_.tell({CopyNews::Kind::caught_up});
+            } else if (changed_.empty()) {
+                sides_.turn();
+            } else {
+                Pass pass = new_pass();
+                bring_changes(pass);
+            }
+        }
+        tally_.named.clear();  // the last pass names all that still differs
+    }
+
+    /// The trees are equal after a pass during which the source had no change at all. But its
+    /// newest change also moves with sessions and with other paths. Then a further pass has to find
+    /// nothing to write.
+    void settle() {
+        constexpr int most_calm_passes = 3;  // without a broken connection
+        constexpr int most_passes = 20;
+        for (int passes = 0, calm = 0; calm < most_calm_passes && passes < most_passes; ++passes) {
+            watch();
+            const std::uint64_t connections = count_connections();
+            const std::uint64_t writes = tally_.writes;
+            const auto before = sync();
+            Pass pass = new_pass();
+            pass.over_all();
+            const bool stood_still = before && before == sync();
+            if (!stood_still && !options_.dry_run) bring_changes(pass);
+            const bool found_nothing = passes > 0 && tally_.writes == writes && !has_lost_events_;
+            tally_.report.is_settled =
+                options_.dry_run || (!pass.was_overtaken() && (stood_still || found_nothing));
+            if (tally_.report.is_settled || sides_.failure) return;
+            if (connections == count_connections()) ++calm;
+        }
+    }
+
+    /// Both servers catch up with their leaders. Returns the source's newest change.
+    std::optional<std::int64_t> sync() {
+        bool is_synced = true;
+        for (Side* side : {&sides_.from, &sides_.to}) {
+            side->link.ask(Operation::sync, side->body_for(""),
+                           [&](Code code, RecordReader&) { is_synced &= code == Code::ok; });
+        }
+        if (!sides_.await() || !is_synced) return std::nullopt;
+        return sides_.from.link.newest_change();
+    }
+
+    /// Before a whole pass, which sees all that was told until now.
+    void watch() {
+        changed_.clear();
+        has_lost_events_ = false;
+        if (!can_watch_ || options_.dry_run) return;
+        std::string body = sides_.from.body_for("");
+        RecordWriter(body).number(1);  // persistent and recursive
+        sides_.from.link.ask(Operation::add_watch, body,
+                             [this](Code code, RecordReader&) { can_watch_ = code == Code::ok; });
+        if (!sides_.await() || can_watch_) return;
+        sync();  // such a server has hung up
+        if (options_.follow_while) {
+            sides_.tell({.text = "FROM has no recursive watches: it is followed by whole passes"});
+        }
+    }
+
+    void note_change(std::string_view path) {
+        if (is_the_servers_own(path) || !is_within(path, sides_.from.top)) return;
+        has_lost_events_ |= changed_.size() == most_changed_paths;
+        if (has_lost_events_) return;
+        changed_.emplace(path == "/" ? "" : path.substr(sides_.from.top.size()));
+    }
+
+    void bring_changes(Pass& pass) { pass.over(std::exchange(changed_, {})); }
+    Pass new_pass() { return {sides_, target_, options_, tally_, Pass::Purpose::copy, trims_}; }
+    std::uint64_t count_connections() const {
+        return sides_.from.link.connections() + sides_.to.link.connections();
+    }
+
+    const CopyOptions& options_;
+    Sides sides_;
+    Target target_;
+    Tally tally_;
+    bool trims_ = false;
+    bool can_watch_ = true;
+    bool has_lost_events_ = false;
+    std::set<std::string> changed_;
+};
+
+std::optional<std::string> find_problem_in(const CopyOptions& options, const Place& from,
+                                           const Place& to) {
+    if (!options.path.starts_with('/')) return "a path begins with /";
+    if (options.dry_run && options.follow_while) return "a dry run can't follow";
+    for (const auto& [one, other] : options.identities) {
+        if (one.find(':') == std::string::npos || other.find(':') == std::string::npos) {
+            return "CopyOptions::identities takes identities of the form SCHEME:ID";
+        }
+    }
+    const bool share_a_server =
+        std::find_first_of(from.servers.begin(), from.servers.end(), to.servers.begin(),
+                           to.servers.end()) != from.servers.end();
+    if (share_a_server && (is_within(from.top, to.top) || is_within(to.top, from.top))) {
+        return trees_overlap;
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+}  // namespace copying
+
+Result<CopyReport> copy_registry(const CopyOptions& options) {
+    const auto from = copying::Place::parse(options.from.servers, options.path);
+    if (!from) return from.error();
+    const auto to = copying::Place::parse(options.to.servers, options.path);
+    if (!to) return to.error();
+    if (auto problem = copying::find_problem_in(options, *from, *to)) {
+        return Error{ErrorCode::bad_argument, std::move(*problem)};
+    }
+    return copying::Copy(*from, *to, options).run();
+}
+
+}  // namespace quorate

@@ -1,0 +1,32 @@
+#include "zookeeper/copying/request_limit.h"
+
+namespace quorate::copying {
+
+/// The default limit is tried first, so that one probe answers for all ordinary nodes, and two for
+/// all nodes if the limit is the default.
+bool RequestLimit::accepts(std::size_t body_bytes) {
+    constexpr std::size_t header_bytes = 8;  // the xid and the operation
+    constexpr std::size_t by_default = zookeeper::longest_frame - header_bytes;
+    const auto is_unknown = [this](std::size_t bytes) {
+        return longest_accepted_ < bytes && bytes < shortest_rejected_;
+    };
+    for (const std::size_t candidate : {by_default, by_default + 1, body_bytes}) {
+        if (is_unknown(body_bytes) && is_unknown(candidate)) probe(candidate);
+    }
+    return body_bytes < shortest_rejected_;
+}
+
+void RequestLimit::probe(std::size_t body_bytes) {
+    // With no other request under way, a closed connection can only be due to this one.
+    if (!sides_.await()) return;
+    std::string body;
+    RecordWriter(body).bytes("/");
+    body.resize(body_bytes, '\0');  // "no watch", then padding that servers ignore
+    const auto note = [this, body_bytes](Code code, RecordReader&) {
+        (code == hung_up ? shortest_rejected_ : longest_accepted_) = body_bytes;
+    };
+    sides_.to.link.ask(Operation::exists, body, note, Link::Repeat::as_probe);
+    sides_.await();
+}
+
+}  // namespace quorate::copying

@@ -1,0 +1,35 @@
+// The longest request that an ensemble accepts (jute.maxbuffer). No server reports that limit, so
+// it is found with padded read requests: a server closes the connection if one is too long.
+//
+//   if (!limit.accepts(body.size())) …
+#pragma once
+
+#include <cstddef>
+#include <limits>
+
+#include "zookeeper/copying/sides.h"
+
+namespace quorate::copying {
+
+class RequestLimit {
+public:
+    /// Measures the side `sides.to`.
+    explicit RequestLimit(Sides& sides) : sides_(sides) {}
+
+    /// Returns whether a request with a body of that size is accepted. May wait for the server.
+    bool accepts(std::size_t body_bytes);
+    /// Forgets the rejections, because an operator may raise the limit while a copy runs.
+    void forget_rejections() { shortest_rejected_ = unknown; }
+
+private:
+    static constexpr std::size_t unknown = std::numeric_limits<std::size_t>::max();
+
+    void probe(std::size_t body_bytes);
+
+    Sides& sides_;
+    // Sizes of bodies. Invariant: longest_accepted_ < shortest_rejected_.
+    std::size_t longest_accepted_ = 0;
+    std::size_t shortest_rejected_ = unknown;
+};
+
+}  // namespace quorate::copying

@@ -1,0 +1,358 @@
+#include "zookeeper/copying/target.h"
+
+#include <algorithm>
+
+#include "registry/limits.h"
+#include "registry/path.h"
+#include "zookeeper/server/digest.h"
+
+namespace quorate::copying {
+
+namespace {
+
+/// Of one transaction: both kinds of server take that much, unless jute.maxbuffer was lowered.
+constexpr std::uint32_t most_parts = 1000;
+constexpr std::size_t most_transaction_bytes = 128 << 10;
+constexpr std::size_t most_bytes_asked = 8 << 20;
+constexpr std::string_view impossible_path = "/zookeeper/config/nothing";
+
+List open_list() {
+    return {{std::string(registry::anyone), registry::may_do_all}};
+}
+
+void write_count(std::uint32_t count, RecordWriter& writer) {
+    writer.number(static_cast<std::int32_t>(count));
+}
+
+void write_list(const List& list, RecordWriter& writer) {
+    writer.number(static_cast<std::int32_t>(list.size()));
+    for (const registry::Access& entry : list) {
+        const std::string_view who = entry.who;
+        writer.number(entry.rights);
+        writer.bytes(who.substr(0, who.find(':')));
+        writer.bytes(who.substr(who.find(':') + 1));
+    }
+}
+
+/// `body`: the path.
+std::string creation(std::string body, const Target::Data& data, const List& list) {
+    RecordWriter writer(body);
+    data ? writer.bytes(*data) : writer.no_bytes();
+    write_list(list, writer);
+    writer.number(0);  // persistent
+    return body;
+}
+
+std::string setting(std::string body, const Target::Data& data, std::uint32_t version) {
+    RecordWriter writer(body);
+    data ? writer.bytes(*data) : writer.no_bytes();
+    write_count(version, writer);
+    return body;
+}
+
+std::string list_setting(std::string body, const List& list, std::uint32_t access_version) {
+    RecordWriter writer(body);
+    write_list(list, writer);
+    write_count(access_version, writer);
+    return body;
+}
+
+std::string body_at(std::string_view whole_path) {
+    std::string body;
+    RecordWriter(body).bytes(whole_path);
+    return body;
+}
+
+std::string removal(std::string body, std::uint32_t version) {
+    RecordWriter writer(body);
+    write_count(version, writer);
+    return body;
+}
+
+/// Operation::failed ends the transaction.
+void add_part(Operation operation, std::string_view body, std::string& parts) {
+    RecordWriter writer(parts);
+    writer.number(static_cast<std::int32_t>(operation));
+    writer.flag(operation == Operation::failed);
+    writer.number(-1);
+    writer.append(body);
+}
+
+/// If one part has failed, all are told as failed, and those before it with the code `ok`.
+Code outcome_of_parts(RecordReader& reader) {
+    while (static_cast<Operation>(reader.number()) == Operation::failed && !reader.flag()) {
+        reader.number();
+        if (const auto code = static_cast<Code>(reader.number()); code != Code::ok) return code;
+    }
+    return Code::ok;
+}
+
+std::optional<std::string> find_excess_for_quorate(const std::string& path, const List& list) {
+    if (const auto problem = registry::find_problem_in_path(path)) {
+        return "at TO " + problem->message;
+    }
+    if (list.size() > registry::max_access_entries) {
+        return "at TO an access list has at most 64 entries";
+    }
+    for (const registry::Access& entry : list) {
+        const std::string_view scheme = std::string_view(entry.who).substr(0, entry.who.find(':'));
+        if (scheme != "world" && scheme != "digest" && scheme != "ip" && scheme != "x509") {
+            return "TO doesn't know the scheme of " + entry.who +
+                   " in its access list: CopyOptions::identities replaces an identity";
+        }
+        if (entry.who.size() > registry::max_identity_bytes) {
+            return "at TO an identity has at most 1024 bytes";
+        }
+    }
+    return std::nullopt;
+}
+
+std::optional<std::string> find_excess_for_apache(const std::string& path) {
+    const auto begins_four_bytes = [](unsigned char byte) { return byte >= 0xF0; };
+    if (std::ranges::none_of(path, begins_four_bytes)) return std::nullopt;
+    return "at TO a path has no character above U+FFFF, such as an emoji: rename the node";
+}
+
+}  // namespace
+
+/// One question at a time: a server hangs up behind one that it doesn't know.
+void Target::get_to_know() {
+    for (const std::string& login : options_.to.logins) {
+        identities_.push_back("digest:" + zookeeper::user_digest(login));
+    }
+    sides_.to.link.ask(Operation::who_am_i, {}, [this](Code, RecordReader& reader) {
+        for (std::size_t left = reader.count(8); left > 0; --left) {
+            const std::string_view scheme = reader.buffer();
+            const std::string_view id = reader.buffer();
+            if (scheme == "ip") identities_.push_back("ip:" + std::string(id));
+            is_super_user_ |= scheme == "super";
+        }
+    });
+    if (!sides_.await()) return;
+    std::string body = body_at(impossible_path);
+    body.append(32, '\0');
+    sides_.to.link.ask(Operation::set_stat, body, [this](Code code, RecordReader&) {
+        takes_numbers_ = code != Code::unknown_operation && code != hung_up;
+    });
+    sides_.await();
+}
+
+/// If one can't be made, that shows when the top is made.
+void Target::make_parents() {
+    const std::string& top = sides_.to.top;
+    for (std::size_t end = 0; (end = top.find('/', end + 1)) != std::string::npos;) {
+        const std::string path = top.substr(0, end);
+        change(Operation::create, creation(body_at(path), "", open_list()),
+               [this, path](Code code) {
+                   if (code != Code::ok || options_.dry_run) return;
+                   sides_.tell(
+                       {.text = "TO lacked " + path + ": it is made empty, and open to anybody"});
+               });
+    }
+    sides_.await();
+}
+
+List Target::translated(const List& list) const {
+    List result;
+    for (registry::Access entry : list) {
+        const auto other = options_.identities.find(entry.who);
+        if (other != options_.identities.end()) entry.who = other->second;
+        // Servers drop an entry that is there twice.
+        if (std::find(result.begin(), result.end(), entry) == result.end()) result.push_back(entry);
+    }
+    return result;
+}
+
+std::optional<std::string> Target::find_objection(std::string_view path, const List& list) {
+    const std::string whole = sides_.to.whole(path);
+    if (is_the_servers_own(whole)) return "at TO it would be the servers' own /zookeeper";
+    for (const registry::Access& entry : list) {
+        if (entry.who.starts_with("digest:") && entry.who.ends_with(":x")) {
+            return "FROM hides the digests in its access list: log in there as the super user";
+        }
+    }
+    if (auto excess =
+            takes_numbers_ ? find_excess_for_quorate(whole, list) : find_excess_for_apache(whole)) {
+        return excess;
+    }
+    for (const registry::Access& entry : list) {
+        if (accepts_identity(entry.who)) continue;
+        return "TO doesn't accept " + entry.who +
+               " in an access list: CopyOptions::identities replaces an identity";
+    }
+    return std::nullopt;
+}
+
+/// Servers validate a list before they look the node up.
+bool Target::accepts_identity(const std::string& identity) {
+    const bool is_digest = identity.starts_with("digest:") && !identity.ends_with(':') &&
+                           std::ranges::count(identity, ':') == 2;
+    if (is_digest || identity == registry::anyone) return true;
+    const auto [known, is_new] = accepted_identities_.emplace(identity, true);
+    if (is_new) {
+        const std::string body =
+            list_setting(body_at(impossible_path), {{identity, registry::may_read}}, 1U << 30);
+        known->second = call(Operation::set_access, body) != Code::unusable_access_list;
+    }
+    return known->second;
+}
+
+/// The node may be created with the working list, so the longer of the two counts.
+bool Target::fits_create(std::string_view path, std::size_t data_bytes, const List& list) {
+    const std::string named = sides_.to.body_for(path);
+    std::size_t bytes = creation(named, "", list).size();
+    if (!may(registry::may_administer, list) && !identities_.empty()) {
+        const List working = {{identities_.front(), registry::may_do_all}};
+        bytes = std::max(bytes, creation(named, "", working).size());
+    }
+    return limit_.accepts(bytes + data_bytes);
+}
+
+bool Target::fits_set(std::string_view path, std::size_t data_bytes) {
+    return limit_.accepts(setting(sides_.to.body_for(path), "", 0).size() + data_bytes);
+}
+
+/// Servers check the access list before the version. A transaction is made to fail by a last part
+/// that removes the root; setting a list, which no transaction may do, by a wrong version.
+bool Target::denies(std::uint8_t right, std::string_view path, const Seen& node) {
+    std::string whole = sides_.to.whole(path);
+    if (right == registry::may_administer) {
+        const std::uint32_t wrong_version = (node.access_version ^ (1U << 30)) & 0x7FFF'FFFFU;
+        const List nobody = {{std::string(registry::anyone), 0}};
+        return call(Operation::set_access, list_setting(body_at(whole), nobody, wrong_version)) ==
+               Code::no_access;
+    }
+    constexpr auto any_version = static_cast<std::uint32_t>(-1);
+    while (true) {
+        std::string parts;
+        if (right == registry::may_create) {
+            add_part(Operation::create, creation(body_at(whole), "", open_list()), parts);
+        } else if (right == registry::may_remove) {
+            add_part(Operation::remove, removal(body_at(whole), any_version), parts);
+        } else {
+            add_part(Operation::set_data, setting(body_at(whole), "", any_version), parts);
+        }
+        add_part(Operation::remove, removal(body_at("/"), any_version), parts);
+        add_part(Operation::failed, {}, parts);
+        const Code code = call(Operation::several, parts);
+        if (code != Code::no_node || right != registry::may_create || whole == "/") {
+            return code == Code::no_access;
+        }
+        // A real run would have made the missing parents first.
+        whole = std::string(registry::parent_of(whole));
+    }
+}
+
+void Target::forget_rejections() {
+    limit_.forget_rejections();
+    std::erase_if(accepted_identities_, [](const auto& each) { return !each.second; });
+}
+
+/// Returns the size at which a transaction is sent. Its last part may be as long again.
+std::size_t Target::transaction_bytes() {
+    constexpr std::size_t least = 64;
+    std::size_t bytes = most_transaction_bytes;
+    while (bytes > least && !limit_.accepts(2 * bytes)) bytes /= 2;
+    return bytes;
+}
+
+bool Target::may(std::uint8_t rights, const List& list) const {
+    int held = 0;
+    for (const registry::Access& entry : list) {
+        const bool is_own = std::count(identities_.begin(), identities_.end(), entry.who) > 0;
+        if (is_own || entry.who == registry::anyone) held |= entry.rights;
+    }
+    return is_super_user_ || (held & rights) == rights;
+}
+
+/// The identity is the same in the next run, which so can finish what a killed one has begun.
+List Target::working_list() {
+    if (identities_.empty()) return {};
+    const std::string& own = identities_.front();
+    if (own.starts_with("ip:") && !options_.dry_run && !std::exchange(has_told_of_address_, true)) {
+        sides_.tell({.text = "without a login at TO, nodes whose access lists would lock the copy "
+                             "out are open to " +
+                             own + " until they are complete"});
+    }
+    return {{own, registry::may_do_all}};
+}
+
+void Target::make(std::string_view path, const Data& data, const List& list, Told told) {
+    change(Operation::create, creation(sides_.to.body_for(path), data, list), std::move(told));
+}
+
+void Target::remove(std::string_view path, std::uint32_t version, Told told) {
+    change(Operation::remove, removal(sides_.to.body_for(path), version), std::move(told));
+}
+
+/// Only the last step carries the data. A run that ends before it leaves a version that is behind,
+/// so the next run goes on from there.
+void Target::set_data(std::string_view path, const Data& data, std::uint32_t version,
+                      std::uint32_t steps, const Told& told) {
+    const std::string named = sides_.to.body_for(path);
+    while (steps > 1) {
+        const std::size_t most_bytes = transaction_bytes();
+        std::string parts;
+        for (std::uint32_t i = 0; i < most_parts && steps > 1 && parts.size() < most_bytes;
+             ++i, --steps) {
+            add_part(Operation::set_data, setting(named, "", version++), parts);
+        }
+        add_part(Operation::failed, {}, parts);
+        change(Operation::several, parts, told);
+        if (sides_.to.link.bytes_asked() > most_bytes_asked && !sides_.await()) return;
+    }
+    change(Operation::set_data, setting(named, data, version), told);
+}
+
+void Target::set_list(std::string_view path, const List& list, std::uint32_t access_version,
+                      Told told) {
+    change(Operation::set_access, list_setting(sides_.to.body_for(path), list, access_version),
+           std::move(told));
+}
+
+void Target::set_numbers(std::string_view path, const Seen& numbers, Told told) {
+    std::string body = sides_.to.body_for(path);
+    RecordWriter writer(body);
+    writer.long_number(numbers.next_number);
+    write_count(numbers.version, writer);
+    write_count(numbers.access_version, writer);
+    writer.long_number(numbers.created_ms);
+    writer.long_number(numbers.changed_ms);
+    change(Operation::set_stat, body, std::move(told));
+}
+
+/// Nobody ever sees the child. No version guards the transaction, so it isn't repeated.
+void Target::raise_next_number(std::string_view path, std::uint32_t steps, Told told) {
+    const std::string child = sides_.to.body_for(std::string(path) + scratch_child);
+    std::string step;
+    add_part(Operation::create, creation(child, "", open_list()), step);
+    add_part(Operation::remove, removal(child, 0), step);
+    const std::size_t most_bytes = transaction_bytes();
+    std::string parts;
+    for (steps = std::min(steps, most_parts / 2); steps > 0 && parts.size() < most_bytes; --steps) {
+        parts += step;
+    }
+    add_part(Operation::failed, {}, parts);
+    change(Operation::several, parts, std::move(told), Link::Repeat::never);
+}
+
+Code Target::call(Operation operation, std::string_view body) {
+    Code outcome = unanswered;
+    if (sides_.failure) return outcome;
+    sides_.to.link.ask(operation, body, [&](Code code, RecordReader& reader) {
+        outcome =
+            code == Code::ok && operation == Operation::several ? outcome_of_parts(reader) : code;
+    });
+    sides_.await();
+    return outcome;
+}
+
+void Target::change(Operation operation, std::string_view body, Told told, Link::Repeat repeat) {
+    if (options_.dry_run) return told(Code::ok);
+    const auto take = [operation, told = std::move(told)](Code code, RecordReader& reader) {
+        told(code == Code::ok && operation == Operation::several ? outcome_of_parts(reader) : code);
+    };
+    sides_.to.link.ask(operation, body, take, repeat);
+}
+
+}  // namespace quorate::copying

@@ -1,0 +1,66 @@
+#include "zookeeper/ensemble/address.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "registry/path.h"
+
+namespace quorate::ensemble {
+
+namespace {
+
+constexpr std::string_view scheme = "zookeeper:";
+constexpr std::string_view usual_port = ":2181";
+
+Error unreadable_address(std::string_view where, const std::string& why) {
+    return {ErrorCode::bad_argument, std::string(where) + ": " + why};
+}
+
+bool is_port(std::string_view text) {
+    unsigned port = 0;
+    const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), port);
+    return problem == std::errc() && end == text.data() + text.size() && port >= 1 && port <= 65535;
+}
+
+/// "zk1", "zk1:2181", "[::1]", "[::1]:2181". Empty: it is none of them.
+std::string with_port(std::string_view server) {
+    const std::size_t host_end = server.starts_with('[') ? server.find(']') : server.find(':');
+    const std::size_t colon = server.find(':', host_end);
+    const std::string_view host = server.substr(0, colon);
+    const bool printable = std::all_of(host.begin(), host.end(),
+                                       [](unsigned char each) { return each > ' ' && each < 127; });
+    if (host.empty() || !printable) return {};
+    if (colon == server.npos) return std::string(server) + std::string(usual_port);
+    return is_port(server.substr(colon + 1)) ? std::string(server) : std::string();
+}
+
+}  // namespace
+
+Result<Address> read_address(std::string_view where) {
+    if (!where.starts_with(scheme)) {
+        return unreadable_address(where, "a registry is opened by zookeeper:HOST:PORT,.../PATH");
+    }
+    const std::string_view rest = where.substr(scheme.size());
+    const std::size_t slash = std::min(rest.find('/'), rest.size());
+    Address address{{}, std::string(rest.substr(slash))};
+    if (address.below == "/") address.below.clear();
+    if (!address.below.empty()) {
+        if (const auto wrong = registry::find_problem_in_path(address.below)) {
+            return unreadable_address(where, wrong->message);
+        }
+    }
+    std::string_view servers = rest.substr(0, slash);
+    while (true) {
+        const std::size_t comma = std::min(servers.find(','), servers.size());
+        const std::string server = with_port(servers.substr(0, comma));
+        if (server.empty()) {
+            return unreadable_address(where,
+                                      "each server is HOST or HOST:PORT, with commas between");
+        }
+        address.servers += (address.servers.empty() ? "" : ",") + server;
+        if (comma == servers.size()) return address;
+        servers.remove_prefix(comma + 1);
+    }
+}
+
+}  // namespace quorate::ensemble

@@ -1,0 +1,195 @@
+#include "zookeeper/ensemble/change.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+#include <variant>
+
+#include "registry/limits.h"
+#include "registry/path.h"
+
+namespace quorate::ensemble {
+
+namespace {
+
+/// Before whoever asks is told that parents come and go.
+constexpr std::size_t most_tries = 20;
+
+const std::string& path_of_part(const registry::Part& part) {
+    return std::visit([](const auto& one) -> const std::string& { return one.path; }, part);
+}
+
+std::int64_t version_in(const registry::Part& part) {
+    return std::visit(
+        [](const auto& one) {
+            if constexpr (requires { one.version; }) return one.version;
+            return registry::any_version;
+        },
+        part);
+}
+
+/// ZooKeeper makes them one by one.
+bool stands_alone(const registry::Part& part) {
+    const auto* create = std::get_if<registry::Create>(&part);
+    return create != nullptr && (create->lifetime == registry::Lifetime::container ||
+                                 create->lifetime == registry::Lifetime::expiring);
+}
+
+std::string sentence_for(ErrorCode code) {
+    switch (code) {
+        case ErrorCode::no_node:
+            return "there is no such node, or none above it";
+        case ErrorCode::node_exists:
+            return "there is such a node already";
+        case ErrorCode::not_empty:
+            return "the node has children";
+        case ErrorCode::bad_version:
+            return "has another version";
+        case ErrorCode::no_access:
+            return "its access list does not permit that";
+        case ErrorCode::ephemeral_parent:
+            return "its parent goes with a session, and so has no children";
+        case ErrorCode::session_lost:
+            return "the session is over";
+        case ErrorCode::unknown_outcome:
+            return "the connection broke before the ensemble said what became of it";
+        default:
+            return "the ensemble refuses that";
+    }
+}
+
+std::optional<Error> find_problem_in_part(const registry::Part& part) {
+    const auto* create = std::get_if<registry::Create>(&part);
+    const std::string& path = path_of_part(part);
+    // Of "/queue/" the name is the number alone.
+    const bool numbered = create != nullptr && create->numbered;
+    if (auto wrong = registry::find_problem_in_path(numbered ? path + "0000000000" : path)) {
+        return wrong;
+    }
+    if (create != nullptr && path == "/" && !numbered) {
+        return Error{ErrorCode::node_exists, "the root is always there"};
+    }
+    if (std::holds_alternative<registry::Remove>(part) && path == "/") {
+        return Error{ErrorCode::bad_argument, "the root can't be removed"};
+    }
+    const std::int64_t version = version_in(part);
+    if (version < registry::any_version || version > std::numeric_limits<std::int32_t>::max()) {
+        return Error{ErrorCode::bad_version, path + ": no node has such a version"};
+    }
+    const auto* set = std::get_if<registry::Set>(&part);
+    const std::size_t bytes = create ? create->data.size() : set ? set->data.size() : 0;
+    // What each ensemble takes: ZooKeeper's as it comes, and one of ours at any level.
+    if (bytes > registry::max_data_bytes_of_level_1) {
+        return Error{ErrorCode::too_large, path + ": a node has at most 1,000,000 bytes"};
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<RequestDone> Change::find_refusal() const {
+    for (std::size_t i = 0; i < parts_.size(); ++i) {
+        if (auto wrong = find_problem_in_part(parts_[i])) return refused(i, std::move(*wrong));
+        if (parts_.size() > 1 && stands_alone(parts_[i])) {
+            return refused(i, {ErrorCode::bad_argument,
+                               path_of_part(parts_[i]) +
+                                   ": an ensemble makes containers, and nodes that expire, by "
+                                   "themselves alone: not in a transaction"});
+        }
+    }
+    return std::nullopt;
+}
+
+bool Change::is_there(const registry::Tree& tree, const std::string& path) const {
+    if (there_.contains(path)) return true;
+    return !missing_.contains(path) && tree.find(path) != nullptr;
+}
+
+std::vector<Operation> Change::operations(const registry::Tree& tree) const {
+    std::vector<Operation> all;
+    std::set<std::string> made;
+    for (std::size_t i = 0; i < parts_.size(); ++i) {
+        const auto* create = std::get_if<registry::Create>(&parts_[i]);
+        if (create != nullptr && create->make_parents) {
+            const std::string& path = create->path;
+            for (std::size_t end = path.find('/', 1); end != path.npos;
+                 end = path.find('/', end + 1)) {
+                const std::string parent = path.substr(0, end);
+                if (is_there(tree, parent) || !made.insert(parent).second) continue;
+                all.push_back(
+                    {registry::Create{.path = parent, .access = create->access}, i, true});
+            }
+        }
+        if (create != nullptr && !create->numbered) made.insert(create->path);
+        all.push_back({parts_[i], i});
+    }
+    if (all.size() > 1 && stands_alone(all.back().part)) all.pop_back();
+    return all;
+}
+
+bool Change::is_decided(std::span<const Operation> operations, const Answer& answer) {
+    if (!answer.error) {
+        if (!operations.back().is_parent) return true;
+        for (const Operation& each : operations) there_.insert(path_of_part(each.part));
+        return false;
+    }
+    const auto failed = std::find_if(answer.operations.begin(), answer.operations.end(),
+                                     [](const DoneOperation& each) {
+                                         return each.error && each.error != ErrorCode::rolled_back;
+                                     });
+    if (failed == answer.operations.end() || ++tries_ > most_tries) return true;
+    const Operation& operation =
+        operations[static_cast<std::size_t>(failed - answer.operations.begin())];
+    const std::string& path = path_of_part(operation.part);
+    const auto* create = std::get_if<registry::Create>(&operation.part);
+    if (operation.is_parent && failed->error == ErrorCode::node_exists) {
+        there_.insert(path);
+        missing_.erase(path);
+        return false;
+    }
+    const bool needs_parents = operation.is_parent || (create != nullptr && create->make_parents);
+    const std::string parent(registry::parent_of(path));
+    if (!needs_parents || failed->error != ErrorCode::no_node || parent == "/") return true;
+    missing_.insert(parent);
+    there_.erase(parent);
+    return false;
+}
+
+RequestDone Change::refused(std::size_t part, Error why) const {
+    RequestDone done{request_, why, 0, {}};
+    done.parts.assign(parts_.size(), {Error{ErrorCode::rolled_back, "another part failed"}});
+    done.parts[part].error = std::move(why);
+    return done;
+}
+
+RequestDone Change::outcome(std::span<const Operation> operations, const Answer& answer,
+                            const registry::Tree& tree) const {
+    if (answer.error && answer.error != ErrorCode::unknown_outcome) {
+        for (std::size_t i = 0; i < answer.operations.size(); ++i) {
+            const auto& error = answer.operations[i].error;
+            if (!error || error == ErrorCode::rolled_back) continue;
+            return refused(operations[i].of, {*error, path_of_part(operations[i].part) + ": " +
+                                                          sentence_for(*error)});
+        }
+    }
+    if (answer.error) {
+        return {request_, Error{*answer.error, sentence_for(*answer.error)}, 0, {}};
+    }
+    RequestDone done{request_, {}, 0, {}};
+    for (std::size_t i = 0; i < operations.size(); ++i) {
+        if (operations[i].is_parent) continue;
+        const DoneOperation& told = answer.operations[i];
+        PartDone& part = done.parts.emplace_back();
+        part.path = told.path;
+        part.version = told.stat.version;
+        part.created_at = told.stat.created_at;
+        const registry::Node* node =
+            tree.find(told.path.empty() ? path_of_part(operations[i].part) : told.path);
+        if (part.created_at != 0 || node == nullptr) continue;
+        part.version = node->version;
+        part.created_at = node->created_at;
+    }
+    return done;
+}
+
+}  // namespace quorate::ensemble

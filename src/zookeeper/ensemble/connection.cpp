@@ -1,0 +1,373 @@
+#include "zookeeper/ensemble/connection.h"
+
+#include <zookeeper/zookeeper.h>
+
+#include <deque>
+#include <utility>
+#include <vector>
+
+#include "io/spare.h"
+#include "io/standard_descriptors.h"
+
+namespace quorate::ensemble {
+
+namespace {
+
+/// The C library's two, and one for a trial thread that the kernel has not released yet.
+constexpr std::size_t library_threads = 3;
+
+/// Nothing: it was done.
+std::optional<ErrorCode> error_of(int code) {
+    switch (code) {
+        case ZOK:
+            return std::nullopt;
+        case ZNONODE:
+            return ErrorCode::no_node;
+        case ZNODEEXISTS:
+            return ErrorCode::node_exists;
+        case ZNOTEMPTY:
+            return ErrorCode::not_empty;
+        case ZBADVERSION:
+            return ErrorCode::bad_version;
+        case ZNOAUTH:
+            return ErrorCode::no_access;
+        case ZNOCHILDRENFOREPHEMERALS:
+            return ErrorCode::ephemeral_parent;
+        case ZRUNTIMEINCONSISTENCY:
+            return ErrorCode::rolled_back;
+        case ZCONNECTIONLOSS:
+        case ZOPERATIONTIMEOUT:
+        case ZSESSIONEXPIRED:
+        case ZSESSIONMOVED:
+        case ZINVALIDSTATE:
+        case ZCLOSING:
+            return ErrorCode::unknown_outcome;
+        default:
+            return ErrorCode::bad_argument;
+    }
+}
+
+registry::Stat stat_of(const ::Stat& stat) {
+    return {.created_at = static_cast<std::uint64_t>(stat.czxid),
+            .changed_at = static_cast<std::uint64_t>(stat.mzxid),
+            .children_at = static_cast<std::uint64_t>(stat.pzxid),
+            .created_ms = stat.ctime,
+            .changed_ms = stat.mtime,
+            .version = static_cast<std::uint32_t>(stat.version),
+            .children_version = static_cast<std::uint32_t>(stat.cversion),
+            .access_version = static_cast<std::uint32_t>(stat.aversion),
+            .session = static_cast<std::uint64_t>(stat.ephemeralOwner),
+            .data_bytes = static_cast<std::uint32_t>(stat.dataLength),
+            .children = static_cast<std::uint32_t>(stat.numChildren)};
+}
+
+int mode_of(const registry::Create& how) {
+    switch (how.lifetime) {
+        case registry::Lifetime::persistent:
+            break;
+        case registry::Lifetime::ephemeral:
+        case registry::Lifetime::lock:
+            return how.numbered ? ZOO_EPHEMERAL_SEQUENTIAL : ZOO_EPHEMERAL;
+        case registry::Lifetime::container:
+            return ZOO_CONTAINER;
+        case registry::Lifetime::expiring:
+            return how.numbered ? ZOO_PERSISTENT_SEQUENTIAL_WITH_TTL : ZOO_PERSISTENT_WITH_TTL;
+    }
+    return how.numbered ? ZOO_PERSISTENT_SEQUENTIAL : ZOO_PERSISTENT;
+}
+
+/// What the library would write to the host's standard error.
+void say_nothing(const char*) {}
+
+}  // namespace
+
+/// What was asked for, until it is answered.
+struct Connection::Call {
+    Connection* connection = nullptr;
+    std::uint64_t number = 0;
+    Then then;
+    Answer answer;
+    // Of several operations, what the library writes to:
+    std::vector<zoo_op_result_t> results;
+    std::vector<std::string> paths;
+    std::vector<::Stat> stats;
+
+    static Call& of(const void* call) { return *static_cast<Call*>(const_cast<void*>(call)); }
+};
+
+Connection::Connection(Address address, base::Nanos timeout, Inbox& inbox, const OwnUser& own,
+                       Heard heard)
+    : address_(std::move(address)), inbox_(inbox), own_(own), heard_(std::move(heard)) {
+    const auto timeout_ms =
+        static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count());
+    // The C library asserts that its threads start. Without a handle the client retries later.
+    if (!io::try_threads(library_threads, "a registry on an ensemble")) return;
+    io::hold_standard_descriptors();
+    handle_ = zookeeper_init2(address_.servers.c_str(), &Connection::watch, timeout_ms, nullptr,
+                              this, ZOO_NO_LOG_CLIENTENV, &say_nothing);
+    if (handle_ != nullptr) be(own_.credentials());
+}
+
+Connection::~Connection() {
+    if (handle_ != nullptr) zookeeper_close(handle_);
+}
+
+std::uint64_t Connection::session() const {
+    return static_cast<std::uint64_t>(zoo_client_id(handle_)->client_id);
+}
+
+base::Nanos Connection::timeout() const {
+    return std::chrono::milliseconds(zoo_recv_timeout(handle_));
+}
+
+std::string Connection::outside(const std::string& path) const {
+    if (path != "/") return address_.below + path;
+    return address_.below.empty() ? path : address_.below;
+}
+
+std::string Connection::inside(const std::string& path) const {
+    return path == address_.below ? "/" : path.substr(address_.below.size());
+}
+
+/// On a thread of the library's.
+void Connection::watch(_zhandle*, int type, int state, const char* path, void* self) {
+    Connection& connection = *static_cast<Connection*>(self);
+    const std::weak_ptr<const bool> lives = connection.lives_;
+    const Heard& heard = connection.heard_;
+    const auto leave = [&](auto tell) {
+        connection.inbox_.leave([lives, tell] {
+            if (!lives.expired()) tell();
+        });
+    };
+    if (type == ZOO_SESSION_EVENT) {
+        const bool is_over = state == ZOO_EXPIRED_SESSION_STATE || state == ZOO_AUTH_FAILED_STATE;
+        const State now = state == ZOO_CONNECTED_STATE ? State::connected
+                          : is_over                    ? State::over
+                                                       : State::broken;
+        return leave([&heard, now] { heard.state(now); });
+    }
+    const Event event = type == ZOO_CREATED_EVENT   ? Event::created
+                        : type == ZOO_DELETED_EVENT ? Event::removed
+                        : type == ZOO_CHANGED_EVENT ? Event::data_changed
+                                                    : Event::children_changed;
+    leave([&heard, event, where = connection.inside(path)] { heard.event(event, where); });
+}
+
+Connection::Call& Connection::begin(Then then) {
+    auto call = std::make_shared<Call>();
+    call->connection = this;
+    call->then = std::move(then);
+    const std::scoped_lock lock(mutex_);
+    call->number = ++last_call_;
+    return *(calls_[call->number] = std::move(call));
+}
+
+void Connection::begun(Call& call, int code) {
+    if (code != ZOK) end(call, code);
+}
+
+void Connection::end(const void* call, int code) {
+    Call& ended = Call::of(call);
+    ended.connection->end(ended, code);
+}
+
+void Connection::end(Call& call, int code) {
+    std::shared_ptr<Call> ended;
+    {
+        const std::scoped_lock lock(mutex_);
+        ended = std::move(calls_.extract(call.number).mapped());
+    }
+    ended->answer.error = error_of(code);
+    inbox_.leave([lives = std::weak_ptr(lives_), ended] {
+        if (!lives.expired()) ended->then(ended->answer);
+    });
+}
+
+void Connection::read(const Read& read, Then then) {
+    const std::string path = outside(read.path);
+    Call& call = begin(std::move(then));
+    switch (read.what) {
+        case Read::What::data:
+            return begun(call, zoo_aget(
+                                   handle_, path.c_str(), 1,
+                                   [](int code, const char* data, int size, const ::Stat* stat,
+                                      const void* asked) {
+                                       Answer& answer = Call::of(asked).answer;
+                                       answer.lacks_data = size < 0;
+                                       if (size > 0) answer.data.assign(data, size);
+                                       if (stat != nullptr) answer.stat = stat_of(*stat);
+                                       end(asked, code);
+                                   },
+                                   &call));
+        case Read::What::children:
+            return begun(call, zoo_aget_children2(
+                                   handle_, path.c_str(), 1,
+                                   [](int code, const String_vector* names, const ::Stat* stat,
+                                      const void* asked) {
+                                       Answer& answer = Call::of(asked).answer;
+                                       if (names != nullptr) {
+                                           answer.names.assign(names->data,
+                                                               names->data + names->count);
+                                       }
+                                       if (stat != nullptr) answer.stat = stat_of(*stat);
+                                       end(asked, code);
+                                   },
+                                   &call));
+        case Read::What::access:
+            return begun(call, zoo_aget_acl(
+                                   handle_, path.c_str(),
+                                   [](int code, ACL_vector* list, ::Stat* stat, const void* asked) {
+                                       Call& asked_for = Call::of(asked);
+                                       if (list != nullptr) {
+                                           asked_for.answer.access =
+                                               read_access(*list, asked_for.connection->own_);
+                                       }
+                                       if (stat != nullptr) asked_for.answer.stat = stat_of(*stat);
+                                       end(asked, code);
+                                   },
+                                   &call));
+        case Read::What::stat:
+            return begun(call, zoo_aexists(
+                                   handle_, path.c_str(), 1,
+                                   [](int code, const ::Stat* stat, const void* asked) {
+                                       if (stat != nullptr) {
+                                           Call::of(asked).answer.stat = stat_of(*stat);
+                                       }
+                                       end(asked, code);
+                                   },
+                                   &call));
+    }
+}
+
+void Connection::sync(Then then) {
+    Call& call = begin(std::move(then));
+    begun(call, zoo_async(
+                    handle_, outside("/").c_str(),
+                    [](int code, const char*, const void* asked) { end(asked, code); }, &call));
+}
+
+void Connection::make_root(Then then) {
+    const std::string& path = address_.below;
+    if (path.empty()) return then({});
+    const AccessVector anyone({}, own_);
+    // What is there already is no trouble, nor is what may only be read.
+    const auto make = [&](const std::string& node, Then told) {
+        Call& call = begin(std::move(told));
+        begun(call, zoo_acreate(
+                        handle_, node.c_str(), nullptr, -1, anyone.get(), ZOO_PERSISTENT,
+                        [](int code, const char*, const void* asked) { end(asked, code); }, &call));
+    };
+    for (std::size_t end_of_part = path.find('/', 1); end_of_part != path.npos;
+         end_of_part = path.find('/', end_of_part + 1)) {
+        make(path.substr(0, end_of_part), [](const Answer&) {});
+    }
+    make(path, std::move(then));
+}
+
+void Connection::be(const std::string& credentials) {
+    zoo_add_auth(handle_, "digest", credentials.data(), static_cast<int>(credentials.size()),
+                 nullptr, nullptr);
+}
+
+void Connection::change(std::span<const Operation> operations, Then then) {
+    Call& call = begin(std::move(then));
+    call.answer.operations.resize(operations.size());
+    const bool is_check = std::holds_alternative<registry::Check>(operations.front().part);
+    operations.size() == 1 && !is_check ? change_one(operations.front(), call)
+                                        : change_several(operations, call);
+}
+
+/// Of a change that is one operation.
+void Connection::end_one(int code, const ::Stat* stat, const void* call) {
+    DoneOperation& done = Call::of(call).answer.operations.front();
+    done.error = error_of(code);
+    if (stat != nullptr) done.stat = stat_of(*stat);
+    end(call, code);
+}
+
+void Connection::change_one(const Operation& operation, Call& call) {
+    if (const auto* create = std::get_if<registry::Create>(&operation.part)) {
+        const AccessVector access(create->access, own_);
+        const int size = create->lacks_data ? -1 : static_cast<int>(create->data.size());
+        const auto made = [](int code, const char* path, const ::Stat* stat, const void* asked) {
+            Call& asked_for = Call::of(asked);
+            if (path != nullptr) {
+                asked_for.answer.operations.front().path = asked_for.connection->inside(path);
+            }
+            end_one(code, stat, asked);
+        };
+        const bool expires = create->lifetime == registry::Lifetime::expiring;
+        const std::string path = outside(create->path);
+        return begun(call,
+                     expires ? zoo_acreate2_ttl(handle_, path.c_str(), create->data.view().data(),
+                                                size, access.get(), mode_of(*create),
+                                                static_cast<std::int64_t>(create->expires_after_ms),
+                                                made, &call)
+                             : zoo_acreate2(handle_, path.c_str(), create->data.view().data(), size,
+                                            access.get(), mode_of(*create), made, &call));
+    }
+    const auto done = [](int code, const void* asked) { end_one(code, nullptr, asked); };
+    if (const auto* set = std::get_if<registry::Set>(&operation.part)) {
+        return begun(call, zoo_aset(handle_, outside(set->path).c_str(), set->data.view().data(),
+                                    set->lacks_data ? -1 : static_cast<int>(set->data.size()),
+                                    static_cast<int>(set->version), &Connection::end_one, &call));
+    }
+    if (const auto* set = std::get_if<registry::SetAccess>(&operation.part)) {
+        const AccessVector access(set->access, own_);
+        return begun(
+            call, zoo_aset_acl(handle_, outside(set->path).c_str(), static_cast<int>(set->version),
+                               const_cast<ACL_vector*>(access.get()), done, &call));
+    }
+    const auto& remove = std::get<registry::Remove>(operation.part);
+    begun(call, zoo_adelete(handle_, outside(remove.path).c_str(), static_cast<int>(remove.version),
+                            done, &call));
+}
+
+void Connection::change_several(std::span<const Operation> operations, Call& call) {
+    const std::size_t count = operations.size();
+    call.results.resize(count);
+    call.stats.resize(count);
+    call.paths.resize(count);
+    std::vector<zoo_op_t> all(count);
+    std::vector<std::string> paths(count);
+    std::deque<AccessVector> access;  // each stays where it is
+    for (std::size_t i = 0; i < count; ++i) {
+        const registry::Part& part = operations[i].part;
+        paths[i] = outside(std::visit([](const auto& one) { return one.path; }, part));
+        const char* path = paths[i].c_str();
+        if (const auto* create = std::get_if<registry::Create>(&part)) {
+            // With its number, and the byte that ends it.
+            call.paths[i].resize(paths[i].size() + 24);
+            const int size = create->lacks_data ? -1 : static_cast<int>(create->data.size());
+            access.emplace_back(create->access, own_);
+            zoo_create_op_init(&all[i], path, create->data.view().data(), size, access.back().get(),
+                               mode_of(*create), call.paths[i].data(),
+                               static_cast<int>(call.paths[i].size()));
+        } else if (const auto* set = std::get_if<registry::Set>(&part)) {
+            zoo_set_op_init(&all[i], path, set->data.view().data(),
+                            set->lacks_data ? -1 : static_cast<int>(set->data.size()),
+                            static_cast<int>(set->version), &call.stats[i]);
+        } else if (const auto* check = std::get_if<registry::Check>(&part)) {
+            zoo_check_op_init(&all[i], path, static_cast<int>(check->version));
+        } else {
+            const auto& remove = std::get<registry::Remove>(part);
+            zoo_delete_op_init(&all[i], path, static_cast<int>(remove.version));
+        }
+    }
+    const auto done = [](int code, const void* asked) {
+        Call& asked_for = Call::of(asked);
+        for (std::size_t i = 0; i < asked_for.results.size(); ++i) {
+            DoneOperation& one = asked_for.answer.operations[i];
+            one.error = error_of(asked_for.results[i].err);
+            if (code != ZOK) continue;
+            const std::string path = asked_for.paths[i].c_str();
+            if (!path.empty()) one.path = asked_for.connection->inside(path);
+            one.stat = stat_of(asked_for.stats[i]);
+        }
+        end(asked, code);
+    };
+    begun(call, zoo_amulti(handle_, static_cast<int>(count), all.data(), call.results.data(), done,
+                           &call));
+}
+
+}  // namespace quorate::ensemble

@@ -1,0 +1,320 @@
+// OpenedRegistry: the component's side, as a Group has it (group_events.cpp), with a client of an
+// ensemble for a worker.
+#include <chrono>
+#include <deque>
+#include <map>
+#include <mutex>
+#include <utility>
+
+#include "base/hidden.h"
+#include "group/component/registry_impl.h"
+#include "group/thread/published.h"
+#include "group/thread/system_clock.h"
+#include "group/thread/wake_up.h"
+#include "io/fork_watch.h"
+#include "io/machine_refusals.h"
+#include "io/mutex.h"
+#include "quorate/ensemble.h"
+#include "quorate/spec.h"
+#include "zookeeper/ensemble/client.h"
+#include "zookeeper/ensemble/random_id.h"
+
+namespace quorate {
+
+namespace {
+
+/// Each request is told something by then.
+constexpr base::Nanos longest_request = std::chrono::seconds(5);
+/// After which whoever wanted to look again later does.
+constexpr base::Nanos soon = std::chrono::milliseconds(50);
+/// What a server takes by default; a transaction has a few bytes more for each of its parts.
+constexpr std::size_t most_bytes = 0xfffff;
+constexpr std::size_t bytes_beside_a_part = 128;
+
+}  // namespace
+
+class QUORATE_HIDDEN OpenedRegistry::Impl {
+public:
+    Impl(ensemble::Address address, const OpenOptions& options)
+        : client_(std::make_unique<ensemble::Client>(
+              std::move(address), options.session_timeout,
+              ensemble::Client::Front{.published = published_,
+                                      .wake = [this] { wake(); },
+                                      .tell = [this](const RequestDone& done) { arrive(done); }})) {
+        GroupStatus status;
+        status.id = ensemble::random_id();
+        published_.set_status(std::move(status));
+    }
+    ~Impl() {
+        if (in_child()) io::leave_to_parent(std::move(client_));
+    }
+
+    Result<> start() {
+        if (!events_wait_.ready()) return io::no_descriptors("a registry on an ensemble");
+        return client_->start();
+    }
+    bool in_child() const { return fork_.in_child(); }
+    Registry& registry() { return registry_.handle(); }
+    int descriptor() const { return events_wait_.get(); }
+
+    Request ask(std::vector<registry::Part> parts, std::vector<std::string> identities,
+                Completion done);
+    /// Tells `then` once all that was decided before can be read.
+    Request look(std::optional<Error> then, Completion done);
+    Request retry(RequestId request, Completion done);
+    void leave();
+
+    std::size_t dispatch(Duration timeout);
+    Result<RequestDone> await(const Request& request, Duration timeout);
+
+private:
+    Request issue(ensemble::Asked asked, Completion done);
+    void wake() {
+        if (in_child()) return;  // it shares the descriptor with its parent
+        published_.set_news();
+        events_wait_.raise();
+    }
+    void arrive(const RequestDone& done);
+    void collect();
+    std::size_t tell_all();
+    std::optional<Completion> end_request(RequestId request);
+    void show_pending();
+    struct ShowAtEnd {  ///< also when a handler throws
+        Impl& impl;
+        ~ShowAtEnd() { impl.show_pending(); }
+    };
+
+    const io::ForkWatch fork_;
+    group::Published published_;
+    group::WakeFlag events_wait_;
+
+    io::Mutex mutex_;
+    // guarded by mutex_:
+    RequestId last_request_ = 0;
+    std::map<RequestId, Completion> outstanding_;
+    std::deque<RequestDone> arrived_;
+    bool left_ = false;
+
+    // the component's thread's own:
+    std::deque<RequestDone> pending_;
+    bool dispatching_ = false;
+    RegistryAlone::Impl registry_{
+        {.published = published_,
+         .ask =
+             [this](std::vector<registry::Part> parts, Completion done) {
+                 return ask(std::move(parts), registry_.identities(), std::move(done));
+             },
+         .retry = [this](RequestId of, Completion done) { return retry(of, std::move(done)); },
+         .wake = [this] { wake(); },
+         .never = [] { return std::optional<Error>(); },
+         .in_child = [this] { return in_child(); }}};
+    /// It ends before all that it tells.
+    std::unique_ptr<ensemble::Client> client_;
+};
+
+Request OpenedRegistry::Impl::ask(std::vector<registry::Part> parts,
+                                  std::vector<std::string> identities, Completion done) {
+    if (auto problem = registry::find_problem_in(parts)) return *problem;
+    for (const std::string& each : identities) {
+        if (ensemble::is_identity(each) && each.size() <= registry::max_identity_bytes) continue;
+        return Error{ErrorCode::bad_argument,
+                     "an ensemble knows users by their passwords: digest:USER:PASSWORD"};
+    }
+    std::size_t bytes = 0;
+    for (const registry::Part& part : parts) {
+        bytes += registry::bytes_of(part) + bytes_beside_a_part;
+    }
+    if (bytes > most_bytes) {
+        return Error{ErrorCode::too_large, "a transaction of " + std::to_string(bytes) +
+                                               " bytes is over what an ensemble takes, " +
+                                               std::to_string(most_bytes)};
+    }
+    ensemble::Asked asked;
+    asked.change.emplace(RequestId{0}, std::move(parts));
+    asked.identities = std::move(identities);
+    return issue(std::move(asked), std::move(done));
+}
+
+Request OpenedRegistry::Impl::look(std::optional<Error> then, Completion done) {
+    ensemble::Asked asked;
+    asked.then = std::move(then);
+    return issue(std::move(asked), std::move(done));
+}
+
+/// An ensemble doesn't know a request again. What can be had is certainty about what is there.
+Request OpenedRegistry::Impl::retry(RequestId request, Completion done) {
+    if (!in_child()) {
+        const std::scoped_lock lock(mutex_);
+        if (outstanding_.contains(request)) {
+            return Error{ErrorCode::bad_argument, "the outcome of this request was not told yet"};
+        }
+    }
+    return look(Error{ErrorCode::too_late,
+                      "an ensemble doesn't know a request again: the registry shows by now what "
+                      "became of it"},
+                std::move(done));
+}
+
+Request OpenedRegistry::Impl::issue(ensemble::Asked asked, Completion done) {
+    if (in_child()) {
+        return Error{ErrorCode::left,
+                     "this process was forked from the one that opened the registry: open another"};
+    }
+    const std::scoped_lock lock(mutex_);
+    if (left_) {
+        return Error{ErrorCode::left, "the session was ended: open another registry"};
+    }
+    if (outstanding_.size() >= MemberOptions{}.mailbox_commands) {
+        return Error{ErrorCode::would_block, std::to_string(outstanding_.size()) +
+                                                 " requests are outstanding: dispatch their "
+                                                 "outcomes, then try again"};
+    }
+    asked.request = ++last_request_;
+    if (asked.change) asked.change->number(asked.request);
+    asked.deadline = io::read_monotonic() + longest_request;
+    outstanding_.emplace(asked.request, std::move(done));
+    const RequestId request = asked.request;
+    client_->ask(std::move(asked));
+    return request;
+}
+
+void OpenedRegistry::Impl::leave() {
+    if (in_child()) return;
+    {
+        const std::scoped_lock lock(mutex_);
+        left_ = true;
+    }
+    client_->leave();
+}
+
+/// On the client's thread.
+void OpenedRegistry::Impl::arrive(const RequestDone& done) {
+    {
+        const std::scoped_lock lock(mutex_);
+        arrived_.push_back(done);
+    }
+    events_wait_.raise();
+}
+
+void OpenedRegistry::Impl::collect() {
+    events_wait_.lower();
+    const std::scoped_lock lock(mutex_);
+    pending_.insert(pending_.end(), std::make_move_iterator(arrived_.begin()),
+                    std::make_move_iterator(arrived_.end()));
+    arrived_.clear();
+}
+
+/// So that the descriptor tells of what was left.
+void OpenedRegistry::Impl::show_pending() {
+    if (published_.take_look_later()) client_->wake_in(soon);
+    if (!pending_.empty() || published_.has_news()) events_wait_.raise();
+}
+
+std::optional<Completion> OpenedRegistry::Impl::end_request(RequestId request) {
+    const std::scoped_lock lock(mutex_);
+    auto node = outstanding_.extract(request);
+    if (node.empty()) return std::nullopt;
+    return std::move(node.mapped());
+}
+
+std::size_t OpenedRegistry::Impl::tell_all() {
+    const ShowAtEnd show_at_end{*this};
+    collect();
+    std::size_t handled = registry_.tell();
+    // What waits now, not what comes of it.
+    for (std::size_t left = pending_.size(); left > 0 && !pending_.empty(); --left) {
+        const RequestDone done = std::move(pending_.front());
+        pending_.pop_front();
+        const std::optional<Completion> completion = end_request(done.request);
+        ++handled;
+        if (completion && *completion) (*completion)(done);
+    }
+    return handled;
+}
+
+std::size_t OpenedRegistry::Impl::dispatch(Duration timeout) {
+    if (in_child() || std::exchange(dispatching_, true)) return 0;
+    const struct ClearAtEnd {
+        bool& flag;
+        ~ClearAtEnd() { flag = false; }
+    } clear_at_end{dispatching_};
+    std::size_t handled = tell_all();
+    const base::Nanos now = io::read_monotonic();
+    const base::Nanos deadline = timeout >= base::never - now ? base::never : now + timeout;
+    while (handled == 0 && timeout > Duration::zero()) {
+        pollfd ready{events_wait_.get(), POLLIN, 0};
+        const group::Woken woken = group::wait_until({&ready, 1}, deadline);
+        handled = tell_all();
+        if (woken != group::Woken::ready) break;
+    }
+    return handled;
+}
+
+Result<RequestDone> OpenedRegistry::Impl::await(const Request& request, Duration timeout) {
+    if (!request) return request.error();
+    {
+        const std::scoped_lock lock(mutex_);
+        if (!outstanding_.contains(*request)) {
+            return Error{ErrorCode::bad_argument, "the outcome of this request was told already"};
+        }
+    }
+    const base::Nanos deadline =
+        io::read_monotonic() + std::min<base::Nanos>(timeout, std::chrono::hours(24));
+    const ShowAtEnd show_at_end{*this};
+    while (true) {
+        collect();
+        for (auto each = pending_.begin(); each != pending_.end(); ++each) {
+            if (each->request != *request) continue;
+            RequestDone done = std::move(*each);
+            pending_.erase(each);
+            end_request(done.request);
+            registry_.follow();
+            if (done.error) return *done.error;
+            return done;
+        }
+        pollfd more{events_wait_.get(), POLLIN, 0};
+        if (group::wait_until({&more, 1}, deadline) == group::Woken::timeout) {
+            return Error{ErrorCode::unknown_outcome,
+                         "no outcome within the timeout: it comes as an event later"};
+        }
+    }
+}
+
+OpenedRegistry::OpenedRegistry(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+OpenedRegistry::OpenedRegistry(OpenedRegistry&&) noexcept = default;
+OpenedRegistry& OpenedRegistry::operator=(OpenedRegistry&&) noexcept = default;
+OpenedRegistry::~OpenedRegistry() = default;
+
+Registry& OpenedRegistry::registry() const {
+    return impl_->registry();
+}
+std::size_t OpenedRegistry::dispatch(Duration timeout) {
+    return impl_->dispatch(timeout);
+}
+Result<RequestDone> OpenedRegistry::await(const Request& request, Duration timeout) {
+    return impl_->await(request, timeout);
+}
+Request OpenedRegistry::sync(Completion done) {
+    return impl_->look({}, std::move(done));
+}
+int OpenedRegistry::descriptor() const {
+    return impl_->descriptor();
+}
+void OpenedRegistry::leave() {
+    impl_->leave();
+}
+
+Result<OpenedRegistry> open_registry(const std::string& where, const OpenOptions& options) {
+    const auto address = ensemble::read_address(where);
+    if (!address) return address.error();
+    constexpr Duration shortest = std::chrono::milliseconds(100);
+    constexpr Duration longest = std::chrono::hours(24);
+    if (options.session_timeout < shortest || options.session_timeout > longest) {
+        return Error{ErrorCode::bad_argument, "a session's timeout is 100 ms to 24 h"};
+    }
+    auto impl = std::make_unique<OpenedRegistry::Impl>(*address, options);
+    if (auto started = impl->start(); !started) return started.error();
+    return OpenedRegistry(std::move(impl));
+}
+
+}  // namespace quorate

@@ -1,0 +1,138 @@
+#include "zookeeper/ensemble/requests.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::ensemble {
+
+void Requests::ask(Asked asked) {
+    open_[asked.request] = {.deadline = asked.deadline};
+    if (asked.change) {
+        if (const auto refused = asked.change->find_refusal()) return tell(*refused);
+    }
+    waiting_.push_back(std::move(asked));
+    send_all();
+}
+
+void Requests::begin(Connection& connection) {
+    connection_ = &connection;
+    send_all();
+}
+
+void Requests::send_all() {
+    while (connection_ != nullptr && first_ == 0 && !waiting_.empty()) {
+        const auto asked = std::make_shared<Asked>(std::move(waiting_.front()));
+        waiting_.pop_front();
+        open_[asked->request].sent = asked->change.has_value();
+        identify(asked->identities);
+        send(asked);
+    }
+}
+
+/// A session keeps whom it has been.
+void Requests::identify(const std::vector<std::string>& identities) {
+    bool is_more = false;
+    for (const std::string& each : identities) {
+        if (!known_.insert(each).second) continue;
+        connection_->be(each.substr(each.find(':') + 1));
+        is_more = true;
+    }
+    if (is_more) rounds_.read_refused();
+}
+
+void Requests::send(const std::shared_ptr<Asked>& asked) {
+    if (!asked->change) {
+        return connection_->sync([this, asked](const Answer& answer) {
+            if (answer.error) return wait_again(asked);  // it changes nothing
+            rounds_.when_shown([this, asked] { tell({asked->request, asked->then, 0, {}}); });
+        });
+    }
+    const std::vector<Operation> operations = asked->change->operations(rounds_.tree());
+    const bool makes_parents =
+        std::any_of(operations.begin(), operations.end(),
+                    [](const Operation& operation) { return operation.is_parent; });
+    if (makes_parents) first_ = asked->request;
+    connection_->change(operations, [this, asked, operations](const Answer& answer) {
+        take(asked, operations, answer);
+    });
+}
+
+/// It was not done, and nobody was told anything of it; else it is over.
+void Requests::wait_again(const std::shared_ptr<Asked>& asked) {
+    const auto open = open_.find(asked->request);
+    if (open == open_.end()) return;
+    open->second.sent = false;
+    waiting_.push_front(std::move(*asked));
+}
+
+void Requests::take(const std::shared_ptr<Asked>& asked, const std::vector<Operation>& operations,
+                    const Answer& answer) {
+    if (!asked->change->is_decided(operations, answer)) {
+        first_ = asked->request;
+        if (connection_ != nullptr) return send(asked);
+        first_ = 0;
+        return wait_again(asked);
+    }
+    const auto told = [this, asked, operations, answer] {
+        if (first_ == asked->request) first_ = 0;
+        tell(asked->change->outcome(operations, answer, rounds_.tree()));
+        send_all();
+    };
+    if (answer.error == ErrorCode::unknown_outcome) return told();
+    const auto open = open_.find(asked->request);
+    if (open != open_.end()) {
+        open->second.outcome = asked->change->outcome(operations, answer, rounds_.tree());
+    }
+    const auto* access = std::get_if<registry::SetAccess>(&operations.front().part);
+    if (access != nullptr && !answer.error) rounds_.read_access_of(access->path);
+    rounds_.when_shown(told);
+}
+
+void Requests::tell(const RequestDone& done) {
+    if (open_.erase(done.request) > 0) tell_(done);
+}
+
+void Requests::tell_all(const Error& why, bool sent_alone) {
+    std::vector<RequestDone> all;
+    for (const auto& [request, open] : open_) {
+        if (sent_alone && !open.sent) continue;
+        all.push_back(open.outcome ? *open.outcome : RequestDone{request, why, 0, {}});
+    }
+    for (const RequestDone& done : all) tell(done);
+}
+
+void Requests::forget_session() {
+    connection_ = nullptr;
+    first_ = 0;
+    known_.clear();
+    tell_all({ErrorCode::unknown_outcome,
+              "the session ended before the ensemble said what became of it"},
+             true);
+}
+
+void Requests::end(const Error& why) {
+    connection_ = nullptr;
+    waiting_.clear();
+    tell_all(why, false);
+}
+
+void Requests::expire(base::Nanos now) {
+    while (deadline() <= now) {
+        const auto& [request, open] = *open_.begin();
+        RequestDone done{request, {}, 0, {}};
+        if (open.outcome) {
+            done = *open.outcome;
+        } else if (open.sent) {
+            done.error = Error{ErrorCode::unknown_outcome,
+                               "the ensemble has not said in time what became of it"};
+        } else {
+            done.error =
+                Error{ErrorCode::no_quorum,
+                      "no server of the ensemble was reached in time, or its tree is not read yet"};
+        }
+        std::erase_if(waiting_, [&](const Asked& each) { return each.request == done.request; });
+        tell(done);
+    }
+}
+
+}  // namespace quorate::ensemble

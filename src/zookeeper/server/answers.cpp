@@ -1,0 +1,129 @@
+// Of Server, how requests are answered: in their order, from a tree that shows what was done.
+#include <utility>
+
+#include "registry/pages.h"
+#include "zookeeper/server/answer_writer.h"
+#include "zookeeper/server/reads.h"
+#include "zookeeper/server/reconfig.h"
+#include "zookeeper/server/server.h"
+
+namespace quorate::zookeeper {
+
+void Server::go_on_soon(Client& client) {
+    if (!std::exchange(client.has_news, true)) with_news_.push_back(client.id);
+}
+
+void Server::go_on(Client& client, base::Nanos now) {
+    while (client.state == Client::State::is_served && !client.under_way.empty() &&
+           client.waiting() <= settings_.most_bytes_before_answers) {
+        Request& request = client.under_way.front();
+        if (!request.is_known || !answer(client, request, now)) break;
+        client.bytes_under_way -= request.bytes;
+        bytes_under_way_ -= request.bytes;
+        client.under_way.pop_front();
+        ++client.answered;
+        // Those behind it may be asked for by now.
+        ask_store(client);
+    }
+    if (client.state == Client::State::is_served && !client.unread().empty()) take_in(client, now);
+    touch(client);
+}
+
+/// False: not yet.
+bool Server::answer(Client& client, Request& request, base::Nanos now) {
+    if (request.changed.at > store_.changed_at()) {
+        // It is told once it can be read.
+        go_on_soon(client);
+        return false;
+    }
+    const bool is_read = !is_change(request.operation) && request.operation != Operation::sync &&
+                         request.operation != Operation::close_session;
+    if (request.operation == Operation::get_ephemerals && !find_ephemerals(client, request)) {
+        return false;
+    }
+    if (is_read) {
+        // ask_store() has passed it, as what is known has been asked.
+        client.waiting_reads.remove(request.operation, request.body);
+        answer_read(client, request, request.body);
+    } else {
+        answer_known(client, request);
+    }
+    took(client, request, now);
+    return true;
+}
+
+void Server::answer_known(Client& client, const Request& request) {
+    if (request.changed.fate == Changed::Fate::unknown) return end(client);
+    const bool closes = request.operation == Operation::close_session;
+    AnswerWriter answer(client.out, request.xid, store_.changed_at());
+    if (closes || request.changed.fate == Changed::Fate::session_over) {
+        forget_session(client);
+        answer.end(closes ? Code::ok : Code::session_over);
+        return end(client, Client::State::parts);
+    }
+    if (request.operation == Operation::sync) {
+        RecordReader reader(request.body);
+        answer.body().bytes(reader.string());
+        return answer.end(reader.broken() ? Code::unreadable : Code::ok);
+    }
+    if (request.operation == Operation::reconfigure) {
+        return answer.end(
+            write_reconfigured(request.changes, request.changed.outcome, answer.body()));
+    }
+    answer.end(write_outcome(request.changes, request.changed.outcome, store_.tree(), seen_,
+                             answer.body()));
+}
+
+/// Looks at some nodes more. False: not at all of them yet.
+bool Server::find_ephemerals(Client& client, Request& request) {
+    constexpr std::size_t nodes_a_turn = 10'000;
+    const registry::PageWanted some{.path = "/",
+                                    .levels = registry::max_depth,
+                                    .after = request.looked_until,
+                                    .most_nodes = nodes_a_turn,
+                                    .most_bytes = static_cast<std::size_t>(-1)};
+    const std::string_view wanted = RecordReader(request.body).buffer();
+    std::string last;
+    const bool has_more = registry::read_page(
+        store_.tree(), some, [&](const std::string& path, const registry::Node& node) {
+            last = path;
+            const bool is_wanted = wanted == "/" || path.starts_with(wanted);
+            if (node.session == client.session.id && is_wanted) request.found.push_back(path);
+        });
+    if (!has_more) return true;
+    request.looked_until = last;
+    is_looking_ = true;
+    go_on_soon(client);
+    return false;
+}
+
+void Server::answer_read(Client& client, const Request& request, std::string_view body) {
+    RecordReader reader(body);
+    const Reads reads{store_.tree(), seen_, watches_, client.id, client.rights, tell_late_};
+    Code code = Code::ok;
+    // What there is to tell comes before the answer.
+    const bool tells = Reads::tells(request.operation);
+    if (tells) code = reads.set_watches(request.operation, reader);
+    AnswerWriter answer(client.out, request.xid, store_.changed_at());
+    if (request.operation == Operation::get_ephemerals) {
+        answer.body().number(static_cast<std::int32_t>(request.found.size()));
+        for (const std::string& path : request.found) answer.body().bytes(path);
+    } else if (!tells) {
+        code = reads.answer(request.operation, reader, answer.body());
+    }
+    answer.end(code);
+    if (code == Code::unknown_operation) end(client, Client::State::parts);
+}
+
+void Server::took(Client& client, const Request& request, base::Nanos now) {
+    client.last_operation = request.operation;
+    client.last_xid = request.xid;
+    client.last_zxid = store_.changed_at();
+    client.last_answer = now;
+    client.last_took = now - request.since;
+    client.figures.answer(client.last_took);
+    figures_.answer(client.last_took);
+    touch(client);
+}
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,165 @@
+#include "zookeeper/server/reads.h"
+
+namespace quorate::zookeeper {
+
+Code Reads::answer(Operation operation, RecordReader& reader, RecordWriter& writer) const {
+    switch (operation) {
+        case Operation::exists:
+            return exists(reader, writer);
+        case Operation::get_data:
+            return get_data(reader, writer);
+        case Operation::get_access:
+            return get_access(reader, writer);
+        case Operation::get_children:
+        case Operation::get_children_and_stat:
+            return get_children(operation == Operation::get_children_and_stat, reader, writer);
+        case Operation::count_all_below:
+            return count_all_below(reader, writer);
+        case Operation::several_reads:
+            return read_several(reader, writer);
+        case Operation::who_am_i:
+            return who_am_i(writer);
+        case Operation::add_watch:
+            return add_watch(reader, writer);
+        case Operation::check_watches:
+        case Operation::remove_watches:
+            return look_for_watch(operation == Operation::remove_watches, reader);
+        default:
+            return Code::unknown_operation;
+    }
+}
+
+Reads::Found Reads::find(RecordReader& reader, std::uint8_t needed) const {
+    Found found;
+    found.path = reader.string();
+    if (reader.broken()) {
+        found.code = Code::unreadable;
+        return found;
+    }
+    found.node = seen.find(tree, found.path);
+    if (found.node == nullptr) {
+        found.code = Code::no_node;
+    } else if (!rights.may(needed, found.node->access)) {
+        found.code = Code::no_access;
+    }
+    return found;
+}
+
+void Reads::write_stat_of(const Found& found, RecordWriter& writer) const {
+    write_stat(registry::stat_of(*found.node), seen.own_children(*found.node, found.path), writer);
+}
+
+/// Whoever finds nothing may want to know when there is something.
+Code Reads::exists(RecordReader& reader, RecordWriter& writer) const {
+    const Found found = find(reader, registry::may_read);
+    const bool watch = reader.flag();
+    if (reader.broken()) return Code::unreadable;
+    if (found.path.find('\0') != std::string_view::npos) return Code::bad_arguments;
+    if (found.code == Code::no_access) return found.code;
+    if (watch) watches.add(found.path, connection, Watches::data);
+    if (found.code == Code::ok) write_stat_of(found, writer);
+    return found.code;
+}
+
+Code Reads::get_data(RecordReader& reader, RecordWriter& writer) const {
+    const Found found = find(reader, registry::may_read);
+    const bool watch = reader.flag();
+    if (reader.broken()) return Code::unreadable;
+    if (found.code != Code::ok) return found.code;
+    if (watch) watches.add(found.path, connection, Watches::data);
+    found.node->lacks_data ? writer.no_bytes() : writer.bytes(view(found.node->data));
+    write_stat_of(found, writer);
+    return Code::ok;
+}
+
+/// Digests are shown to those alone who may change the list.
+Code Reads::get_access(RecordReader& reader, RecordWriter& writer) const {
+    const Found found = find(reader, registry::may_read | registry::may_administer);
+    if (found.code != Code::ok) return found.code;
+    const bool shows_digests = rights.may(registry::may_administer, found.node->access);
+    const std::vector<registry::Access> anyone = {{"world:anyone", registry::may_do_all}};
+    const auto& list = found.node->access ? found.node->access->entries : anyone;
+    writer.number(static_cast<std::int32_t>(list.size()));
+    for (const registry::Access& access : list) {
+        const std::string_view who = access.who;
+        const std::string_view scheme = who.substr(0, who.find(':'));
+        const std::string_view id = who.substr(scheme.size() + 1);
+        writer.number(access.rights);
+        writer.bytes(scheme);
+        if (scheme == "digest" && !shows_digests) {
+            writer.bytes(std::string(id.substr(0, id.find(':'))) + ":x");
+        } else {
+            writer.bytes(id);
+        }
+    }
+    write_stat_of(found, writer);
+    return Code::ok;
+}
+
+void Reads::write_children(const Found& found, RecordWriter& writer) const {
+    const std::size_t count =
+        found.node->children.size() + seen.own_children(*found.node, found.path);
+    writer.number(static_cast<std::int32_t>(count));
+    seen.each_child(*found.node, found.path, [&](std::string_view name) { writer.bytes(name); });
+}
+
+Code Reads::get_children(bool with_stat, RecordReader& reader, RecordWriter& writer) const {
+    const Found found = find(reader, registry::may_read);
+    const bool watch = reader.flag();
+    if (reader.broken()) return Code::unreadable;
+    if (found.code != Code::ok) return found.code;
+    if (watch) watches.add(found.path, connection, Watches::children);
+    write_children(found, writer);
+    if (with_stat) write_stat_of(found, writer);
+    return Code::ok;
+}
+
+Code Reads::count_all_below(RecordReader& reader, RecordWriter& writer) const {
+    const Found found = find(reader, registry::may_read);
+    if (found.code != Code::ok) return found.code;
+    writer.number(static_cast<std::int32_t>(seen.count_below(*found.node, found.path)));
+    return Code::ok;
+}
+
+Code Reads::who_am_i(RecordWriter& writer) const {
+    writer.number(static_cast<std::int32_t>(rights.identities().size()));
+    for (const std::string_view who : rights.identities()) {
+        const std::string_view scheme = who.substr(0, who.find(':'));
+        std::string_view id = who.substr(scheme.size() + 1);
+        if (scheme == "digest") id = id.substr(0, id.find(':'));
+        writer.bytes(scheme);
+        writer.bytes(id);
+    }
+    return Code::ok;
+}
+
+Code Reads::read_several(RecordReader& reader, RecordWriter& writer) const {
+    const auto write_head = [&](Operation operation, bool is_last, Code code) {
+        writer.number(static_cast<std::int32_t>(operation));
+        writer.flag(is_last);
+        writer.number(static_cast<std::int32_t>(code));
+    };
+    while (true) {
+        const auto operation = static_cast<Operation>(reader.number());
+        const bool is_last = reader.flag();
+        reader.number();
+        if (is_last && !reader.broken()) break;
+        if (operation != Operation::get_data && operation != Operation::get_children) {
+            return Code::unreadable;
+        }
+        std::string answer;
+        RecordWriter part(answer);
+        const Code code = this->answer(operation, reader, part);
+        if (code == Code::unreadable) return code;
+        write_head(code == Code::ok ? operation : Operation::failed, false, code);
+        if (code == Code::ok) {
+            writer.append(answer);
+        } else {
+            writer.number(static_cast<std::int32_t>(code));
+        }
+    }
+    write_head(Operation::failed, true, static_cast<Code>(-1));
+    return Code::ok;
+}
+
+}  // namespace quorate::zookeeper

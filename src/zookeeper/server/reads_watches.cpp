@@ -1,0 +1,72 @@
+// Of Reads, what clients watch.
+#include "zookeeper/server/reads.h"
+
+namespace quorate::zookeeper {
+
+namespace {
+
+/// As clients number them.
+std::uint8_t kinds_of_watch(std::int32_t type) {
+    constexpr std::int32_t of_children = 1;
+    constexpr std::int32_t of_data = 2;
+    constexpr std::int32_t any = 3;
+    if (type == of_children) return Watches::all_of_children;
+    if (type == of_data) return Watches::all_of_data;
+    return type == any ? Watches::all_of_children | Watches::all_of_data : 0;
+}
+
+}  // namespace
+
+Code Reads::add_watch(RecordReader& reader, RecordWriter& writer) const {
+    const std::string_view path = reader.string();
+    const std::int32_t mode = reader.number();
+    if (reader.broken() || (mode != 0 && mode != 1)) return Code::unreadable;
+    watches.add(path, connection, mode == 1 ? Watches::recursive : Watches::persistent);
+    writer.number(static_cast<std::int32_t>(Code::ok));
+    return Code::ok;
+}
+
+Code Reads::look_for_watch(bool remove, RecordReader& reader) const {
+    const std::string_view path = reader.string();
+    const std::uint8_t kinds = kinds_of_watch(reader.number());
+    if (reader.broken() || kinds == 0) return Code::unreadable;
+    const bool was_there =
+        remove ? watches.remove(path, connection, kinds) : watches.has(path, connection, kinds);
+    return was_there ? Code::ok : Code::no_watch;
+}
+
+/// What is different since the client's last answer is told at once, where a watch tells once.
+Code Reads::set_watches(Operation operation, RecordReader& reader) const {
+    const auto since = static_cast<std::uint64_t>(reader.long_number());
+    const auto each = [&](auto&& set) {
+        for (std::size_t left = reader.count(4); left > 0 && !reader.broken(); --left) {
+            const std::string_view path = reader.string();
+            if (!reader.broken()) set(path, seen.find(tree, path));
+        }
+    };
+    each([&](std::string_view path, const registry::Node* node) {
+        if (node == nullptr) return tell(connection, Event::removed, path);
+        if (node->changed_at > since) return tell(connection, Event::data_changed, path);
+        watches.add(path, connection, Watches::data);
+    });
+    each([&](std::string_view path, const registry::Node* node) {
+        if (node != nullptr) return tell(connection, Event::created, path);
+        watches.add(path, connection, Watches::data);
+    });
+    each([&](std::string_view path, const registry::Node* node) {
+        if (node == nullptr) return tell(connection, Event::removed, path);
+        if (node->children_at > since) return tell(connection, Event::children_changed, path);
+        watches.add(path, connection, Watches::children);
+    });
+    if (operation == Operation::set_watches_of_all_kinds) {
+        each([&](std::string_view path, const registry::Node*) {
+            watches.add(path, connection, Watches::persistent);
+        });
+        each([&](std::string_view path, const registry::Node*) {
+            watches.add(path, connection, Watches::recursive);
+        });
+    }
+    return reader.broken() ? Code::unreadable : Code::ok;
+}
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,114 @@
+#include "zookeeper/server/reconfig.h"
+
+#include <algorithm>
+
+#include "quorate/zookeeper_servers.h"
+#include "registry/path.h"
+#include "zookeeper/server/lists.h"
+
+namespace quorate::zookeeper {
+
+namespace {
+
+struct Reconfig {
+    std::string_view joining;
+    std::string_view leaving;
+    std::string_view all;  ///< in place of both
+    std::int64_t from_version = -1;
+};
+
+/// A server listens where its own file says: a request can't move it.
+bool listens_alike(const EnsembleServer& before, const EnsembleServer& after) {
+    const bool names_both = before.client_port != 0 && after.client_port != 0;
+    return before.port == after.port && (!names_both || before.client_port == after.client_port);
+}
+
+/// Nothing: the request makes no sense, or asks for what can't be done.
+std::optional<EnsembleConfig> ensemble_after(const EnsembleConfig& before, Reconfig asked) {
+    const bool is_whole = !asked.all.empty();
+    if (is_whole != (asked.joining.empty() && asked.leaving.empty())) return std::nullopt;
+    const auto named = parse_ensemble(is_whole ? asked.all : asked.joining);
+    if (!named) return std::nullopt;
+    EnsembleConfig after = is_whole ? EnsembleConfig{} : before;
+    after.version = before.version + 1;
+    while (!asked.leaving.empty()) {
+        const auto id = number_in<std::uint64_t>(take_item(asked.leaving, ","));
+        if (!id) return std::nullopt;
+        after.servers.erase(*id);
+    }
+    for (const auto& [id, server] : named->servers) {
+        const auto known = before.servers.find(id);
+        if (known != before.servers.end() && !listens_alike(known->second, server)) {
+            return std::nullopt;
+        }
+        after.servers.insert_or_assign(id, server);
+    }
+    // Of two, neither can go: the other would have no quorum to give its place up.
+    if (after.participants() < std::min(before.participants(), 2U)) return std::nullopt;
+    return after;
+}
+
+bool is_majority_of(const EnsembleConfig& ensemble, const std::set<std::uint64_t>& ids) {
+    const auto participants =
+        std::ranges::count_if(ids, [&](std::uint64_t id) { return ensemble.has_participant(id); });
+    return static_cast<std::uint32_t>(participants) > ensemble.participants() / 2;
+}
+
+/// Until the first change, each server shows the servers of its own file, and the tree has no node.
+std::vector<registry::Part> parts_that_write(std::string text, const registry::Node& shown,
+                                             const registry::Tree& tree) {
+    const std::string path(SeenTree::config_path);
+    if (tree.find(path) != nullptr) {
+        return {registry::Set{path, Payload(std::move(text)), shown.version}};
+    }
+    std::vector<registry::Part> parts;
+    const std::string folder(registry::parent_of(path));
+    if (tree.find(folder) == nullptr) parts.emplace_back(registry::Create{.path = folder});
+    parts.emplace_back(registry::Create{
+        .path = path, .data = Payload(std::move(text)), .access = shown.access->entries});
+    return parts;
+}
+
+}  // namespace
+
+Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const SeenTree& seen,
+                      const registry::Tree& tree, const Settings& settings) {
+    const auto refused = [](Code code) { return Changes{Operation::reconfigure, {}, {}, code}; };
+    const Reconfig asked{reader.buffer(), reader.buffer(), reader.buffer(), reader.long_number()};
+    if (reader.broken()) return refused(Code::unreadable);
+    const registry::Node& node = *seen.find(tree, SeenTree::config_path);
+    const auto parsed = parse_ensemble(view(node.data));
+    const EnsembleConfig before = parsed ? *parsed : EnsembleConfig{};
+    const auto after = ensemble_after(before, asked);
+    if (!after) return refused(Code::bad_arguments);
+    // At Apache's server the version in the text is the node's zxid, and clients give either.
+    const auto from = static_cast<std::uint64_t>(asked.from_version);
+    if (asked.from_version != -1 && from != before.version && from != node.changed_at) {
+        return refused(Code::bad_version);
+    }
+    if (!rights.may(registry::may_write, node.access)) return refused(Code::no_access);
+    // Some clients know no code that says "switched off". A server that is alone has no port at
+    // which others could reach it.
+    if (!settings.reconfigurable || before.servers.empty()) return refused(Code::unknown_operation);
+    if (settings.connected_servers && !is_majority_of(*after, settings.connected_servers())) {
+        return refused(Code::new_config_no_quorum);
+    }
+    return {Operation::reconfigure, {}, parts_that_write(to_string(*after), node, tree)};
+}
+
+Code write_reconfigured(const Changes& changes, const registry::Outcome& outcome,
+                        RecordWriter& writer) {
+    if (changes.refused != Code::ok) return changes.refused;
+    if (outcome.error) {
+        const Code code = code_of(outcome.error->code);
+        const bool came_second = code == Code::bad_version || code == Code::node_exists;
+        return came_second ? Code::reconfig_under_way : code;
+    }
+    const registry::Part& part = changes.parts.back();
+    const auto* set = std::get_if<registry::Set>(&part);
+    writer.bytes((set != nullptr ? set->data : std::get<registry::Create>(part).data).view());
+    write_stat(outcome.parts.back().stat, 0, writer);
+    return Code::ok;
+}
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,90 @@
+#include "zookeeper/server/seen_tree.h"
+
+namespace quorate::zookeeper {
+
+using registry::Node;
+using registry::Shared;
+
+SeenTree::SeenTree(std::string_view config) {
+    const auto add = [&](std::string_view above, std::string_view name, const Node& node) {
+        own_.change(above, [&](Node& parent) {
+            parent.children =
+                parent.children.with(registry::make_text(name), Shared<Node>::make(node));
+        });
+    };
+    add("/", "zookeeper", {});
+    add("/zookeeper", "quota", {});
+    Node shown;
+    shown.data = registry::make_text(config);
+    shown.access = Shared<registry::AccessList>::make(
+        std::vector<registry::Access>{{"world:anyone", registry::may_read}});
+    // So it is where nobody ever changed it.
+    shown.access_version = static_cast<std::uint32_t>(-1);
+    add("/zookeeper", "config", shown);
+}
+
+const Node* SeenTree::find(const registry::Tree& tree, std::string_view path) const {
+    const Node* node = tree.find(path);
+    return node == nullptr && path.starts_with("/zookeeper") ? own_.find(path) : node;
+}
+
+bool SeenTree::is_own(std::string_view path) const {
+    return path == "/" || (path.starts_with("/zookeeper") && own_.find(path) != nullptr);
+}
+
+void SeenTree::each_child(const Node& node, std::string_view path,
+                          const std::function<void(std::string_view name)>& of) const {
+    for (const registry::ChildEntry& child : node.children) of(view(child.name));
+    const Node* own = is_own(path) ? own_.find(path) : nullptr;
+    if (own == nullptr || own == &node) return;
+    for (const registry::ChildEntry& child : own->children) {
+        if (node.children.find(view(child.name)) == nullptr) of(view(child.name));
+    }
+}
+
+std::size_t SeenTree::own_children(const Node& node, std::string_view path) const {
+    const Node* own = is_own(path) ? own_.find(path) : nullptr;
+    if (own == nullptr || own == &node) return 0;
+    std::size_t count = 0;
+    for (const registry::ChildEntry& child : own->children) {
+        count += node.children.find(view(child.name)) == nullptr ? 1 : 0;
+    }
+    return count;
+}
+
+std::size_t SeenTree::count_below(const Node& node, std::string_view path) const {
+    std::size_t count = node.children.totals().nodes;
+    const Node* own = is_own(path) ? own_.find(path) : nullptr;
+    if (own == nullptr || own == &node) return count;
+    for (const registry::ChildEntry& child : own->children) {
+        const std::string_view name = view(child.name);
+        const std::string below = std::string(path == "/" ? "" : path) + '/' + std::string(name);
+        const Node* real = node.children.find(name);
+        count += real != nullptr ? count_below(*real, below) - real->children.totals().nodes
+                                 : 1 + child.node->children.totals().nodes;
+    }
+    return count;
+}
+
+void write_stat(const registry::Stat& stat, std::size_t more_children, RecordWriter& writer) {
+    const auto more = static_cast<std::uint32_t>(more_children);
+    const auto number = [&](std::uint32_t value) {
+        writer.number(static_cast<std::int32_t>(value));
+    };
+    const auto long_number = [&](std::uint64_t value) {
+        writer.long_number(static_cast<std::int64_t>(value));
+    };
+    long_number(stat.created_at);
+    long_number(stat.changed_at);
+    writer.long_number(stat.created_ms);
+    writer.long_number(stat.changed_ms);
+    number(stat.version);
+    number(stat.children_version - more);
+    number(stat.access_version);
+    long_number(stat.session);
+    number(stat.data_bytes);
+    number(stat.children + more);
+    long_number(stat.children_at);
+}
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,156 @@
+#include "zookeeper/server/watches.h"
+
+#include <algorithm>
+
+#include "registry/path.h"
+
+namespace quorate::zookeeper {
+
+namespace {
+
+constexpr std::uint8_t told_once = Watches::data | Watches::children;
+
+}  // namespace
+
+void Watches::add(std::string_view path, ConnectionId who, Kind kind) {
+    auto entry = at_.find(path);
+    if (entry == at_.end()) entry = at_.emplace(std::string(path), std::vector<Watcher>()).first;
+    if (of_[who].insert(&*entry).second) {
+        entry->second.push_back({who, 0});
+        ++size_;
+    }
+    // Most often it was the last one that came.
+    Watcher* watcher = &entry->second.back();
+    if (watcher->who != who) watcher = find(path, who);
+    if ((kind & recursive) && !(watcher->kinds & recursive)) ++recursive_;
+    watcher->kinds |= kind;
+}
+
+Watches::Watcher* Watches::find(std::string_view path, ConnectionId who) {
+    const auto entry = at_.find(path);
+    if (entry == at_.end()) return nullptr;
+    const auto found = std::find_if(entry->second.begin(), entry->second.end(),
+                                    [&](const Watcher& each) { return each.who == who; });
+    return found == entry->second.end() ? nullptr : &*found;
+}
+
+bool Watches::has(std::string_view path, ConnectionId who, std::uint8_t kinds) const {
+    const Watcher* watcher = const_cast<Watches*>(this)->find(path, who);
+    return watcher != nullptr && (watcher->kinds & kinds) != 0;
+}
+
+bool Watches::remove(std::string_view path, ConnectionId who, std::uint8_t kinds) {
+    Watcher* watcher = find(path, who);
+    if (watcher == nullptr || !(watcher->kinds & kinds)) return false;
+    const bool was_recursive = (watcher->kinds & recursive) != 0;
+    watcher->kinds &= static_cast<std::uint8_t>(~kinds);
+    if (was_recursive && !(watcher->kinds & recursive)) --recursive_;
+    if (watcher->kinds == 0) {
+        const auto entry = at_.find(path);
+        let_go(&*entry, who);
+        drop(entry, static_cast<std::size_t>(watcher - entry->second.data()));
+    }
+    return true;
+}
+
+void Watches::let_go(const Entry* entry, ConnectionId who) {
+    const auto of = of_.find(who);
+    of->second.erase(entry);
+    if (of->second.empty()) of_.erase(of);
+}
+
+/// Its place in `of_` is free already.
+void Watches::drop(ByPath::iterator entry, std::size_t index) {
+    std::vector<Watcher>& watchers = entry->second;
+    watchers[index] = watchers.back();
+    watchers.pop_back();
+    --size_;
+    if (watchers.empty()) at_.erase(entry);
+}
+
+void Watches::forget(ConnectionId who) {
+    const auto mine = of_.extract(who);
+    if (mine.empty()) return;
+    for (const Entry* at : mine.mapped()) {
+        const auto entry = at_.find(at->first);
+        for (std::size_t i = 0; i < entry->second.size(); ++i) {
+            if (entry->second[i].who != who) continue;
+            if (entry->second[i].kinds & recursive) --recursive_;
+            drop(entry, i);
+            break;
+        }
+    }
+}
+
+void Watches::trigger(const registry::Recorded& change, const Tell& tell) {
+    using What = registry::Recorded::What;
+    const std::string_view path = change.path;
+    const Event event = change.what == What::created        ? Event::created
+                        : change.what == What::data_changed ? Event::data_changed
+                                                            : Event::removed;
+    told_.clear();
+    const auto kinds = static_cast<std::uint8_t>(
+        change.what == What::removed ? all_of_data | all_of_children : all_of_data);
+    tell_of(path, kinds, event, path, tell);
+    if (recursive_ > 0) tell_those_above(path, kinds & recursive, event, tell);
+    if (change.what == What::data_changed) return;
+    told_.clear();
+    const std::string_view above = registry::parent_of(path);
+    tell_of(above, children | persistent_children, Event::children_changed, above, tell);
+}
+
+void Watches::tell_those_above(std::string_view path, std::uint8_t kinds, Event event,
+                               const Tell& tell) {
+    for (std::string_view above = path; above != "/";) {
+        above = registry::parent_of(above);
+        tell_of(above, kinds, event, path, tell);
+    }
+}
+
+void Watches::tell_of(std::string_view path, std::uint8_t kinds, Event event,
+                      std::string_view about, const Tell& tell) {
+    const auto entry = at_.find(path);
+    if (entry == at_.end()) return;
+    std::vector<Watcher>& watchers = entry->second;
+    // Backwards, as the last one takes the place of one that goes.
+    for (std::size_t i = watchers.size(); i > 0; --i) {
+        Watcher& watcher = watchers[i - 1];
+        if (!(watcher.kinds & kinds)) continue;
+        const ConnectionId who = watcher.who;
+        watcher.kinds &= static_cast<std::uint8_t>(~(kinds & told_once));
+        const bool over = watcher.kinds == 0;
+        // Who watches recursively may be told of a path by several.
+        if (recursive_ == 0 || told_.insert(who).second) tell(who, event, about);
+        if (!over) continue;
+        let_go(&*entry, who);
+        watchers[i - 1] = watchers.back();
+        watchers.pop_back();
+        --size_;
+    }
+    if (watchers.empty()) at_.erase(entry);
+}
+
+std::vector<ConnectionId> Watches::watching() const {
+    std::vector<ConnectionId> all;
+    for (const auto& [who, paths] : of_) all.push_back(who);
+    return all;
+}
+
+std::vector<std::string_view> Watches::paths_of(ConnectionId who) const {
+    std::vector<std::string_view> paths;
+    const auto of = of_.find(who);
+    if (of == of_.end()) return paths;
+    for (const Entry* entry : of->second) paths.push_back(entry->first);
+    return paths;
+}
+
+void Watches::each(
+    const std::function<void(std::string_view, const std::vector<ConnectionId>&)>& of) const {
+    for (const auto& [path, watchers] : at_) {
+        std::vector<ConnectionId> who;
+        for (const Watcher& watcher : watchers) who.push_back(watcher.who);
+        of(path, who);
+    }
+}
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,174 @@
+#include "zookeeper/serving/client_store.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::serving {
+
+// ---- what is asked for ----
+
+void ClientStore::begin() {
+    backend_.ask({});
+}
+
+void ClientStore::send() {
+    if (!syncs_.empty() && under_way_.empty()) {
+        under_way_ = std::exchange(syncs_, {});
+        backend_.sync([this](bool known) { synced_ = known; });
+    }
+    if (requests_.commands.empty() && requests_.heard.empty()) return;
+    backend_.ask(std::exchange(requests_, {}));
+}
+
+std::optional<consensus::Turn> ClientStore::take_turn(zookeeper::SessionId session, Done& done) {
+    const auto found = links_.find(session);
+    if (found == links_.end()) {
+        too_late_.push_back(std::move(done));
+        return std::nullopt;
+    }
+    Link& link = found->second;
+    link.waiting.push_back(std::move(done));
+    return consensus::Turn{session, link.index, ++link.asked};
+}
+
+void ClientStore::change(Asker asker, std::vector<registry::Part> parts, Done done) {
+    const auto turn = take_turn(asker.session, done);
+    if (!turn) return;
+    // A network is named once for each part whose list has it: repeats must not crowd others out.
+    std::vector<std::string> identities;
+    for (std::string& each : asker.identities) {
+        if (identities.size() == consensus::max_identities) break;
+        if (std::ranges::find(identities, each) == identities.end()) {
+            identities.push_back(std::move(each));
+        }
+    }
+    requests_.commands.emplace_back(consensus::ChangeRegistry{.from = {},
+                                                              .parts = std::move(parts),
+                                                              .identities = std::move(identities),
+                                                              .client = turn});
+}
+
+void ClientStore::close(zookeeper::SessionId session, Done done) {
+    if (const auto turn = take_turn(session, done)) {
+        requests_.commands.emplace_back(consensus::CloseClient{{}, *turn});
+    }
+}
+
+void ClientStore::open(const zookeeper::Session& wanted,
+                       std::function<void(std::optional<zookeeper::Session>)> done) {
+    const std::uint64_t request = ++last_opening_;
+    openings_[request] = {std::move(done), backend_.now()};
+    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(wanted.timeout).count();
+    requests_.commands.emplace_back(
+        consensus::OpenClient{{},
+                              request,
+                              wanted.id,
+                              wanted.id == 0 ? backend_.draw_password() : wanted.password,
+                              static_cast<std::uint32_t>(std::max<std::int64_t>(ms, 1))});
+}
+
+void ClientStore::sync(std::function<void(bool)> done) {
+    syncs_.push_back(std::move(done));
+}
+
+void ClientStore::heard(std::span<const zookeeper::SessionId> sessions) {
+    const base::Nanos now = backend_.now();
+    for (const zookeeper::SessionId session : sessions) {
+        const auto link = links_.find(session);
+        if (link == links_.end() ||
+            now - link->second.told_at < io::told_for(link->second.timeout)) {
+            continue;
+        }
+        link->second.told_at = now;
+        requests_.heard.push_back(session);
+    }
+}
+
+base::Nanos ClientStore::confirmed_at(zookeeper::SessionId session) const {
+    const auto link = links_.find(session);
+    return link == links_.end() ? base::long_ago : link->second.confirmed_at;
+}
+
+// ---- what becomes of it ----
+
+bool ClientStore::follow(std::vector<registry::Recorded>& changes) {
+    // Its outcome came behind the tree that has it all.
+    const std::optional<bool> synced = std::exchange(synced_, std::nullopt);
+    bool lists_all = true;
+    backend_.feed.follow(backend_.collect, [&](const io::ClientNews& news) {
+        changes.insert(changes.end(), news.changes.begin(), news.changes.end());
+        lists_all = lists_all && news.lists_all;
+        take(news);
+    });
+    for (const Done& done : std::exchange(too_late_, {})) {
+        done({.fate = zookeeper::Changed::Fate::session_over, .at = changed_at()});
+    }
+    if (synced) {
+        for (const auto& done : std::exchange(under_way_, {})) done(*synced);
+    }
+    return lists_all;
+}
+
+void ClientStore::take(const io::ClientNews& news) {
+    if (news.begins_anew) begin_anew();
+    for (const consensus::ClientOpened& opened : news.opened) take(opened);
+    for (const consensus::ClientChanged& changed : news.changed) take(changed);
+    for (const io::ClientNews::Gone& gone : news.gone) take(gone);
+    for (const io::ClientNews::Kept& kept : news.kept) {
+        for (const std::uint64_t session : kept.sessions) {
+            const auto link = links_.find(session);
+            if (link == links_.end()) continue;
+            link->second.confirmed_at = std::max(link->second.confirmed_at, kept.asked);
+        }
+    }
+}
+
+void ClientStore::take(const consensus::ClientOpened& opened) {
+    const auto opening = openings_.extract(opened.request);
+    if (opening.empty()) return;
+    const auto& [done, asked_at] = opening.mapped();
+    if (opened.is_refused) return done(std::nullopt);
+    if (opened.session == 0) return done(zookeeper::Session{});
+    const base::Nanos timeout = std::chrono::milliseconds(opened.client.timeout_ms);
+    Link link;
+    link.index = opened.link;
+    link.timeout = timeout;
+    link.confirmed_at = link.told_at = asked_at;
+    // What was asked for by a former link is not done any more, and its connection is closed.
+    links_.insert_or_assign(opened.session, std::move(link));
+    done(zookeeper::Session{opened.session, opened.client.password, timeout});
+}
+
+void ClientStore::take(const consensus::ClientChanged& changed) {
+    const auto found = links_.find(changed.turn.session);
+    if (found == links_.end() || found->second.index != changed.turn.link) return;
+    Link& link = found->second;
+    // They are answered in their order.
+    if (link.waiting.empty() || changed.turn.number + link.waiting.size() != link.asked + 1) return;
+    const Done done = std::move(link.waiting.front());
+    link.waiting.pop_front();
+    done({.fate = zookeeper::Changed::Fate::known, .outcome = changed.outcome, .at = changed.at});
+}
+
+void ClientStore::take(const io::ClientNews::Gone& gone) {
+    const auto link = links_.find(gone.session);
+    if (link == links_.end() || link->second.index > gone.link) return;
+    part_with(gone.session, gone.is_over ? zookeeper::Changed::Fate::session_over
+                                         : zookeeper::Changed::Fate::unknown);
+}
+
+void ClientStore::part_with(zookeeper::SessionId session, zookeeper::Changed::Fate fate) {
+    const auto link = links_.extract(session);
+    for (const Done& done : link.mapped().waiting) done({.fate = fate, .at = changed_at()});
+    gone_.push_back(session);
+}
+
+void ClientStore::begin_anew() {
+    for (auto& [request, opening] : std::exchange(openings_, {})) opening.done(std::nullopt);
+    std::vector<zookeeper::SessionId> known;
+    for (const auto& [session, link] : links_) known.push_back(session);
+    for (const zookeeper::SessionId session : known)
+        part_with(session, zookeeper::Changed::Fate::unknown);
+}
+
+}  // namespace quorate::serving

@@ -1,0 +1,98 @@
+#include "zookeeper/serving/member_metrics.h"
+
+#include <sys/resource.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+
+namespace quorate::serving {
+
+namespace {
+
+/// `bound` is one of the histogram's own.
+std::uint64_t count_above(const DurationHistogram& histogram, Duration bound) {
+    std::uint64_t count = 0;
+    for (std::size_t i = 1; i < DurationHistogram::ranges; ++i) {
+        if (DurationHistogram::bounds_ns[i - 1] >= bound.count()) count += histogram.in_range(i);
+    }
+    return count;
+}
+
+std::optional<std::size_t> count_open_descriptors() {
+    constexpr const char* folder = "/proc/self/fd";
+    // From Linux 6.2 on its size is their number. To list ten thousand takes milliseconds.
+    struct stat about {};
+    if (stat(folder, &about) == 0 && about.st_size > 0) {
+        return static_cast<std::size_t>(about.st_size);
+    }
+    std::error_code error;
+    std::size_t count = 0;
+    for (std::filesystem::directory_iterator each(folder, error), end; !error && each != end;
+         each.increment(error)) {
+        ++count;
+    }
+    if (error || count == 0) return std::nullopt;
+    return count - 1;  // the one by which they are listed
+}
+
+}  // namespace
+
+void add_group_metrics(const GroupStatus& status, const GroupMetrics& group,
+                       zookeeper::MetricTable& to) {
+    to.gauge("global_sessions", group.client_sessions, "Sessions of clients, at all servers.");
+    to.gauge("quorum_size", status.size, "Servers of the ensemble, without observers.");
+    to.counter("commit_count", group.commit_index, "Entries of the log that are agreed on.");
+    to.counter("proposal_count", group.proposals.count, "Commands proposed while this server led.");
+    to.summary("election_time", group.election_duration.sum(), group.election_duration.count(),
+               "From missing a leader to knowing the next one, in ms.");
+    to.summary("fsynctime", group.disk_syncs.sum(), group.disk_syncs.count(),
+               "Writing to the log, until it is on the disk, in ms.");
+    to.counter("fsync_threshold_exceed_count",
+               count_above(group.disk_syncs, std::chrono::seconds(1)),
+               "Of these, the ones that took more than a second.");
+}
+
+void add_leader_metrics(const GroupStatus& status, const GroupMetrics& group,
+                        zookeeper::MetricTable& to) {
+    std::size_t heard = 0;
+    std::size_t voters = 0;
+    std::size_t without_seat = 0;
+    std::size_t observers = 0;
+    for (const MemberInfo& member : status.members) {
+        if (member.id == status.id || !member.alive) continue;
+        ++heard;
+        const bool keeps_up = std::any_of(
+            group.peers.begin(), group.peers.end(),
+            [&](const PeerMetrics& peer) { return peer.id == member.id && peer.keeps_up; });
+        if (keeps_up)
+            ++(member.role == Role::observer ? observers : member.voter ? voters : without_seat);
+    }
+    to.gauge("learners", heard, "Other servers that the leader hears, observers among them.");
+    to.gauge("followers", heard, "The same, by the name that it had until ZooKeeper 3.5.");
+    to.gauge("synced_followers", voters, "Of those, the voters that keep up with the log.");
+    to.gauge("synced_non_voting_followers", without_seat, "Likewise, those without a seat.");
+    to.gauge("synced_observers", observers, "Likewise, the observers.");
+    to.gauge("pending_syncs", group.syncs_waiting, "Servers' syncs that wait for a quorum.");
+    const auto size = [&](std::size_t bytes) {
+        return group.proposals.count == 0 ? -1 : static_cast<std::int64_t>(bytes);
+    };
+    to.gauge("last_proposal_size", size(group.proposals.last),
+             "Bytes of the last command; -1: none.");
+    to.gauge("min_proposal_size", size(group.proposals.least), "Bytes of the shortest command.");
+    to.gauge("max_proposal_size", size(group.proposals.most), "Bytes of the longest command.");
+}
+
+void add_process_metrics(zookeeper::MetricTable& to) {
+    if (const auto open = count_open_descriptors()) {
+        to.gauge("open_file_descriptor_count", *open,
+                 "File descriptors that the process has open.");
+    }
+    rlimit limit{};
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
+        to.gauge("max_file_descriptor_count", limit.rlim_cur, "How many it may have.");
+    }
+}
+
+}  // namespace quorate::serving

@@ -1,0 +1,199 @@
+#include "zookeeper/serving/served_registry.h"
+
+#include <sys/random.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "group/component/coordinator_impl.h"
+#include "group/thread/system_clock.h"
+#include "io/machine_refusals.h"
+#include "quorate/zookeeper_servers.h"
+#include "registry/limits.h"
+#include "zookeeper/serving/member_metrics.h"
+
+namespace quorate::serving {
+
+namespace {
+
+/// Whoever has one can go on as that client: nobody may guess it from others.
+zookeeper::Password draw_password() {
+    zookeeper::Password password{};
+    const ssize_t drawn = getrandom(password.data(), password.size(), 0);
+    QUORATE_CHECK(drawn == static_cast<ssize_t>(password.size()),
+                  "a machine that gave randomness once does so again");
+    return password;
+}
+
+std::optional<Error> find_problem_in_serving(const ServeOptions& options) {
+    constexpr std::size_t least_bytes = 64;  // a greeting fits
+    // A client is promised that a node takes whatever fits into a request.
+    constexpr std::size_t most_bytes = registry::max_data_bytes;
+    if (options.most_request_bytes < least_bytes || options.most_request_bytes > most_bytes) {
+        return Error{ErrorCode::bad_argument, "ServeOptions::most_request_bytes must be from " +
+                                                  std::to_string(least_bytes) + " to " +
+                                                  std::to_string(most_bytes) + ", not " +
+                                                  std::to_string(options.most_request_bytes)};
+    }
+    const auto& known = zookeeper::ClientRights::schemes;
+    for (const std::string& scheme : options.needed_schemes) {
+        if (std::find(known.begin(), known.end(), scheme) != known.end()) continue;
+        return Error{
+            ErrorCode::bad_argument,
+            "ServeOptions::needed_schemes takes digest, x509 and ip, not \"" + scheme + '"'};
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+ServedRegistry::ServedRegistry(group::ServingBackend group, std::string name, std::string component,
+                               const ServeOptions& options)
+    : group_(std::move(group)),
+      name_(std::move(name)),
+      component_(std::move(component)),
+      log_(options.log),
+      on_status_(options.on_status),
+      began_(group::read_elapsed()),
+      mode_([this](const std::function<void(bool)>& done) { sync(done); }),
+      store_({.feed = group_.published.clients(),
+              .ask = group_.ask,
+              .collect = group_.collect,
+              .sync = [this](const std::function<void(bool)>& done) { sync(done); },
+              .mode = [this] { return mode(); },
+              .now = group::read_elapsed,
+              .draw_password = draw_password}),
+      server_(store_, settings_of(options)),
+      sockets_(server_, options.most_per_address) {
+    store_.begin();
+}
+
+zookeeper::Settings ServedRegistry::settings_of(const ServeOptions& options) {
+    zookeeper::Settings settings;
+    settings.tick = options.tick;
+    settings.least_timeout = options.least_timeout;
+    settings.most_timeout = options.most_timeout;
+    settings.words = options.words;
+    settings.super_digest = options.super_digest;
+    settings.ensemble = options.ensemble;
+    settings.shown = options.shown;
+    settings.most_request_bytes = options.most_request_bytes;
+    settings.needed_schemes = options.needed_schemes;
+    settings.skips_access_lists = options.skips_access_lists;
+    settings.reconfigurable = options.reconfigurable;
+    // Under other names, the members cannot be matched to the lines of the ensemble.
+    if (const auto own_id = server_id_of({.id = {}, .name = component_})) {
+        settings.connected_servers = [this, id = *own_id] { return connected_servers(id); };
+    }
+    settings.on_refusal = [this](const std::string& sentence) {
+        log(LogModule::net, LogLevel::warning, sentence);
+    };
+    settings.add_metrics = [this](std::vector<ServerMetric>& rows) { add_metrics(rows); };
+    settings.on_metrics = options.on_metrics;
+    return settings;
+}
+
+Result<std::uint16_t> ServedRegistry::listen(const ServeOptions& options) {
+    if (options.tls.port != 0) {
+        const auto context = zookeeper::TlsContext::load(options.tls);
+        if (!context) return context.error();
+        const auto port = sockets_.listen(options.tls.host, options.tls.port, *context);
+        if (!port || options.tls.alone) return port;
+    }
+    return sockets_.listen(options.host, options.port);
+}
+
+void ServedRegistry::sync(const std::function<void(bool)>& done) {
+    const Request asked = group_.sync([done](const RequestDone& outcome) { done(!outcome.error); });
+    if (!asked) done(false);
+}
+
+std::optional<ServingMode::Mode> ServedRegistry::mode() {
+    const auto mode = mode_.of(*group_.published.status());
+    // No event tells when a leader that was only late is heard again.
+    if (!mode) group_.published.look_later();
+    return mode;
+}
+
+/// A new server counts while it waits for a place: the reconfiguration is what makes one for it.
+std::set<std::uint64_t> ServedRegistry::connected_servers(std::uint64_t own_id) const {
+    std::vector<MemberInfo> members = group_.published.status()->members;
+    GroupMetrics metrics = group_.published.metrics();
+    for (std::string& name : metrics.newcomers) {
+        members.push_back({.id = {}, .name = std::move(name)});
+    }
+    std::set<std::uint64_t> ids = {own_id};
+    for (const MemberInfo& member : members) {
+        if (const auto id = server_id_of(member); id && member.alive) ids.insert(*id);
+    }
+    return ids;
+}
+
+void ServedRegistry::turn() {
+    const base::Nanos now = group::read_elapsed();
+    do {
+        sockets_.turn(now);
+        store_.send();
+    } while (store_.has_answers());
+    notice_status(now);
+}
+
+void ServedRegistry::notice_status(base::Nanos now) {
+    std::shared_ptr<const GroupStatus> status = group_.published.status();
+    const auto serves_as = mode();
+    if (status == seen_status_ && serves_as == seen_mode_) return;
+    if (status->state == State::leader && std::exchange(led_term_, status->term) != status->term) {
+        leads_since_ = now;
+    }
+    ServeStatus fresh{serves_as.has_value(), describe_serving(serves_as, *status)};
+    seen_status_ = std::move(status);
+    seen_mode_ = serves_as;
+    if (fresh == told_) return;
+    told_ = std::move(fresh);
+    log(LogModule::group, LogLevel::info, told_.sentence);
+    if (on_status_) on_status_(told_);
+}
+
+void ServedRegistry::add_metrics(std::vector<ServerMetric>& rows) {
+    const base::Nanos now = group::read_elapsed();
+    const std::shared_ptr<const GroupStatus> status = group_.published.status();
+    const GroupMetrics metrics = group_.published.metrics();
+    zookeeper::MetricTable table(rows);
+    table.gauge("uptime", now - began_, "Since this server began, in ms.");
+    add_process_metrics(table);
+    add_group_metrics(*status, metrics, table);
+    if (mode() != ServingMode::Mode::leader) return;
+    table.gauge("leader_uptime", status->term == led_term_ ? now - leads_since_ : base::Nanos(),
+                "Since it was elected, in ms.");
+    add_leader_metrics(*status, metrics, table);
+}
+
+void ServedRegistry::log(LogModule module, LogLevel level, const std::string& text) const {
+    if (!log_.wants(module, level)) return;
+    log_.sink(
+        {module, level, name_, component_, group_.published.summary().id.hex().substr(0, 8), text});
+}
+
+}  // namespace quorate::serving
+
+namespace quorate {
+
+Result<std::uint16_t> Coordinator::serve_registry(Group& group, const ServeOptions& options) {
+    if (impl_->in_child()) return Group::Impl::forked();
+    if (auto problem = group.impl_->find_why_never()) return *problem;
+    if (impl_->serves(group)) {
+        return Error{ErrorCode::bad_argument,
+                     "the registry of " + group.name() + " is served already"};
+    }
+    if (auto problem = serving::find_problem_in_serving(options)) return *problem;
+    auto served = std::make_unique<serving::ServedRegistry>(
+        group.impl_->serving_backend(), group.name(), impl_->options().component, options);
+    if (served->descriptor() < 0) return io::no_descriptors(group.name());
+    const auto port = served->listen(options);
+    if (!port) return port.error();
+    if (!impl_->add(group, std::move(served))) return io::no_descriptors(group.name());
+    return *port;
+}
+
+}  // namespace quorate

@@ -1,0 +1,62 @@
+// A group's registry as ZooKeeper's clients see it: their connections, a server for them, and the
+// group that it stands on.
+//
+// The component's thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "group/component/served.h"
+#include "quorate/group.h"
+#include "quorate/zookeeper.h"
+#include "zookeeper/server/sockets.h"
+#include "zookeeper/serving/client_store.h"
+#include "zookeeper/serving/serving_mode.h"
+
+namespace quorate::serving {
+
+class ServedRegistry final : public group::Served {
+public:
+    /// `name`: the group's; `component`: this member's. Both are for the log.
+    ServedRegistry(group::ServingBackend group, std::string name, std::string component,
+                   const ServeOptions& options);
+
+    /// The port in clear; or that of TLS, where there is no other.
+    Result<std::uint16_t> listen(const ServeOptions& options);
+    int descriptor() const override { return sockets_.descriptor(); }
+    void turn() override;
+
+private:
+    zookeeper::Settings settings_of(const ServeOptions& options);
+    void sync(const std::function<void(bool)>& done);
+    std::optional<ServingMode::Mode> mode();
+    std::set<std::uint64_t> connected_servers(std::uint64_t own_id) const;
+    void notice_status(base::Nanos now);
+    void add_metrics(std::vector<ServerMetric>& rows);
+    void log(LogModule module, LogLevel level, const std::string& text) const;
+
+    const group::ServingBackend group_;
+    const std::string name_;
+    const std::string component_;
+    const LogOptions log_;
+    const std::function<void(const ServeStatus&)> on_status_;
+    const base::Nanos began_;
+    /// As of the last turn. The sentence is put together only when one of the first two changes.
+    std::shared_ptr<const GroupStatus> seen_status_;
+    std::optional<ServingMode::Mode> seen_mode_;
+    ServeStatus told_;
+    std::uint64_t led_term_ = 0;  ///< the last in which this member was seen leading
+    base::Nanos leads_since_{};
+    ServingMode mode_;
+    ClientStore store_;
+    zookeeper::Server server_;
+    zookeeper::Sockets sockets_;
+};
+
+}  // namespace quorate::serving

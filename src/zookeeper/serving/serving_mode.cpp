@@ -1,0 +1,52 @@
+#include "zookeeper/serving/serving_mode.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::serving {
+
+namespace {
+
+/// Null: the roster has none.
+const MemberInfo* find_member(const GroupStatus& status, MemberId id) {
+    const auto found = std::find_if(status.members.begin(), status.members.end(),
+                                    [&](const MemberInfo& member) { return member.id == id; });
+    return found == status.members.end() ? nullptr : &*found;
+}
+
+}  // namespace
+
+std::optional<ServingMode::Mode> ServingMode::of(const GroupStatus& status) {
+    if (find_member(status, status.id) == nullptr || !status.quorum) {
+        is_current_ = false;
+        ++absences_;
+        return std::nullopt;
+    }
+    if (!is_current_ && status.leader && !std::exchange(asks_, true)) {
+        sync_([this, before = absences_](bool done) {
+            asks_ = false;
+            is_current_ = done && absences_ == before;
+        });
+    }
+    if (!is_current_) return std::nullopt;
+    if (status.state == State::leader) return status.size == 1 ? Mode::standalone : Mode::leader;
+    return status.state == State::observer ? Mode::observer : Mode::follower;
+}
+
+std::string describe_serving(std::optional<ServingMode::Mode> mode, const GroupStatus& status) {
+    using Mode = ServingMode::Mode;
+    if (!mode) {
+        return std::string("doesn't serve clients: ") +
+               (find_member(status, status.id) == nullptr ? "it isn't in an ensemble"
+                : !status.quorum                          ? "it hears no quorum"
+                                                          : "it isn't up to date yet");
+    }
+    if (*mode == Mode::standalone) return "serves clients alone";
+    if (*mode == Mode::leader) return "serves clients as leader";
+    const MemberInfo* leader = find_member(status, status.leader);
+    return std::string("serves clients as ") +
+           (*mode == Mode::observer ? "observer; " : "follower; ") +
+           (leader != nullptr ? leader->name : "nobody") + " leads";
+}
+
+}  // namespace quorate::serving
