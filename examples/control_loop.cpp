@@ -1,7 +1,7 @@
 // control_loop: a 1 kHz loop under SCHED_FIFO, with locked memory, that never allocates. Each
 // member sends a reading to the leader in every cycle. The leader drives the output, and raises the
 // set point when a vote approves. Shows fencing_token(), byte views, a vote's result callback and
-// bounded dispatch(). docs/real_time.md lists the functions that such a loop may call.
+// bounded dispatch(). docs/concepts/real_time.md lists the functions that such a loop may call.
 //
 // To try it, in three terminals; then kill the member that drives:
 //   sudo build/release/bin/examples/control_loop anna

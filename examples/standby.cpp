@@ -9,7 +9,7 @@
 //   build/release/bin/examples/standby third
 // The beacon brings them together, or seeds do: standby bert tcp://127.0.0.1:40123
 //
-// docs/standby.md compares this with a lock and with a witness.
+// docs/tutorials/standby.md compares this with a lock and with a witness.
 #include <quorate/quorate.h>
 #include <quorate/recipes/update.h>
 

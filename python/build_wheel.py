@@ -15,7 +15,7 @@ import zipfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-ADVICE = "quorate can't be built here. On Debian, script/bootstrap installs what that needs (docs/python.md)."
+ADVICE = "quorate can't be built here. On Debian, script/bootstrap installs what that needs (docs/how-to/python.md)."
 
 
 def _cmake(*arguments: object) -> None:

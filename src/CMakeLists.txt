@@ -1,4 +1,4 @@
-# One library a module; who may see whom is told in docs/architecture.md and checked by a test.
+# One library a module; who may see whom is told in docs/internals/architecture.md and checked by a test.
 quorate_schema(quorate_schemas log.capnp wire.capnp)
 
 quorate_module(base)

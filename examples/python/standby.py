@@ -9,7 +9,7 @@ drives nothing: it holds the set point, and breaks the tie.
 Kill the controller that drives, or let its loop hang for a minute: pkill -USR1 -f 'standby.py anna'
 The beacon brings them together, or seeds do: standby.py bert tcp://127.0.0.1:40123
 
-docs/standby.md compares this with a lock and with a witness.
+docs/tutorials/standby.md compares this with a lock and with a witness.
 """
 
 import itertools

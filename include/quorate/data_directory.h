@@ -1,4 +1,4 @@
-// Inspects and repairs the data directory of a durable member (docs/durability.md) while no member uses it: `quorate inspect`,
+// Inspects and repairs the data directory of a durable member (docs/how-to/durability.md) while no member uses it: `quorate inspect`,
 // `repair` and `recover` in the library.
 //
 //   const auto kept = quorate::inspect_data("/var/lib/relay");

@@ -18,7 +18,7 @@
 //   - identities are users with passwords: identify({"digest:ann:secret"}). Access lists show their digest. A node that
 //     a component may not read has no data here. A session keeps each identity until it ends;
 //   - create() makes containers and nodes with expires_after; a transaction can't.
-// All of it: docs/zookeeper.md.
+// All of it: docs/how-to/zookeeper.md.
 //
 // Built where Apache's C library is, as a library of its own: quorate::ensemble for CMake. Threads: as for a Coordinator. One
 // thread, the component's, dispatches; requests may be called from any.

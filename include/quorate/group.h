@@ -10,7 +10,7 @@
 //
 // Threads, for everything below: requests and queries may be called from any thread; handlers,
 // pulling and await() belong to the component's thread, the one that calls dispatch(). Everything
-// may be called from handlers. Only await() waits for the group. docs/real_time.md lists which
+// may be called from handlers. Only await() waits for the group. docs/concepts/real_time.md lists which
 // functions take a lock or allocate.
 #pragma once
 
@@ -399,7 +399,7 @@ public:
     GroupSpec spec() const;
     /// The present time on the clock that MemberOptions::clock selects, since that clock's epoch. The group's own clock is
     /// 0 until a leader is heard, and never goes back within an incarnation, unless a leader had to begin anew
-    /// (docs/real_time.md).
+    /// (docs/concepts/real_time.md).
     Duration action_time() const;
     /// The bound on that clock's error now; nothing if it isn't known.
     std::optional<Duration> action_time_error() const;

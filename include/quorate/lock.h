@@ -9,7 +9,7 @@
 //   disk.acquire();
 //
 // A holder that is killed, stopped or cut off loses the lock: held() turns false there before anybody else gets it, as
-// safely as am_leader() does (docs/guarantees.md). So, to be sure, ask held() just before you act, or change the registry
+// safely as am_leader() does (docs/concepts/guarantees.md). So, to be sure, ask held() just before you act, or change the registry
 // by a transaction that is `held(lock)`.
 //
 // Who holds it and who waits: recipes/contenders.h. To wait for it no longer than for a while: recipes/lock_within.h.
@@ -36,7 +36,7 @@ struct LockOptions {
 class Lock {
 public:
     /// `path`: the node below which each contender has a node, named as kazoo does. It is made if it is missing. Programs
-    /// with a library for ZooKeeper may queue there, too (docs/zookeeper.md).
+    /// with a library for ZooKeeper may queue there, too (docs/how-to/zookeeper.md).
     Lock(Registry& registry, std::string path, LockOptions options = {});
     Lock(Lock&&) noexcept;
     Lock& operator=(Lock&&) noexcept;

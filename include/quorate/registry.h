@@ -225,7 +225,7 @@ public:
     Transaction& held(const Lock& lock);
 
     /// Why the group would refuse it whatever the registry holds: paths that are none, or something over its
-    /// bounds (docs/limits.md).
+    /// bounds (docs/reference/limits.md).
     std::optional<Error> problem() const;
 
 private:
@@ -241,7 +241,7 @@ public:
     Registry& operator=(const Registry&) = delete;
 
     // ---- requests: as in group.h ----
-    // Requests over the bounds (of a path, an access list, the identities: docs/limits.md) are refused at once, with
+    // Requests over the bounds (of a path, an access list, the identities: docs/reference/limits.md) are refused at once, with
     // bad_argument or too_large. So are options that exclude each other. Further errors by RequestDone, both in its `error`
     // and in that of the part that failed: no_node, node_exists, not_empty, bad_version, ephemeral_parent, bad_argument (a
     // path), too_large.

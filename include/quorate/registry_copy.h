@@ -5,7 +5,7 @@
 //   if (!report) return complain(report.error());
 //   if (!report->is_whole()) return complain("the trees differ");
 //
-// docs/moving.md says what is copied, and how to move clients without losing a write.
+// docs/how-to/moving.md says what is copied, and how to move clients without losing a write.
 #pragma once
 
 #include <chrono>

@@ -12,7 +12,7 @@
 //                                                  .authorized_keys = "/etc/quorate/keys",
 //                                                  .token = *token}}};
 //
-// Keys are texts of 40 characters (Z85, as ZeroMQ writes them). docs/security.md says what this
+// Keys are texts of 40 characters (Z85, as ZeroMQ writes them). docs/how-to/security.md says what this
 // protects from, and what it doesn't. The functions read or write small files and may be called
 // from any thread.
 #pragma once

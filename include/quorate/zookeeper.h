@@ -6,7 +6,7 @@
 //   if (!port) return report(port.error());
 //   while (running()) coordinator.dispatch(10ms);   // they are served meanwhile, on this thread
 //
-// docs/zookeeper.md says what clients can do, and what differs from ZooKeeper.
+// docs/how-to/zookeeper.md says what clients can do, and what differs from ZooKeeper.
 #pragma once
 
 #include <cstddef>
@@ -38,7 +38,7 @@ struct ServeTls {
     enum class Certificates : std::uint8_t { needed, asked, none } certificates = Certificates::needed;
 };
 
-/// A number of a server, by the name and in the unit that Apache's server has for it. docs/observability.md lists
+/// A number of a server, by the name and in the unit that Apache's server has for it. docs/how-to/observability.md lists
 /// them.
 struct ServerMetric {
     std::string name;     ///< as in `mntr`, without zk_

@@ -1,5 +1,5 @@
 // A CURVE public key: who a process is to the others when members are authenticated
-// (docs/security.md). A plain value; any thread.
+// (docs/how-to/security.md). A plain value; any thread.
 #pragma once
 
 #include <array>

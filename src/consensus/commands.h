@@ -21,7 +21,7 @@ namespace quorate::consensus {
 
 /// By which rules a group's log is written and read. A later version of the library adds a level
 /// with whatever members of an older one could not read. A group goes by the newest that all its
-/// members understand: RaiseLevel. docs/protocol.md says what each level brings.
+/// members understand: RaiseLevel. docs/internals/protocol.md says what each level brings.
 inline constexpr std::uint16_t newest_level = 3;
 /// From which on a group can change its timing.
 inline constexpr std::uint16_t level_of_retiming = 3;
@@ -131,7 +131,7 @@ struct FinishResize {
     std::uint64_t judged = 0;  ///< index
 };
 
-/// Asks for another timing, which holds from this entry on (docs/protocol.md, Retiming).
+/// Asks for another timing, which holds from this entry on (docs/internals/protocol.md, Retiming).
 struct Retime {
     MemberId requester;
     std::uint64_t request = 0;

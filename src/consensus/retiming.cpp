@@ -1,4 +1,4 @@
-// The group's timing, changed through the log (docs/protocol.md, Retiming).
+// The group's timing, changed through the log (docs/internals/protocol.md, Retiming).
 #include <algorithm>
 #include <limits>
 

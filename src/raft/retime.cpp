@@ -1,5 +1,5 @@
-// Another timing for a node that runs, while others still go by the former one (docs/protocol.md,
-// Retiming). What keeps leases apart meanwhile is in promise.cpp.
+// Another timing for a node that runs, while others still go by the former one
+// (docs/internals/protocol.md, Retiming). What keeps leases apart meanwhile is in promise.cpp.
 #include <algorithm>
 
 #include "base/check.h"

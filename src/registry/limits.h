@@ -1,5 +1,5 @@
 // How much a tree may hold: the same at all members, as each applies the same changes.
-// docs/limits.md names them.
+// docs/reference/limits.md names them.
 #pragma once
 
 #include <cstddef>

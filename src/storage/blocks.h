@@ -1,5 +1,5 @@
-// How bytes stand in a member's files (docs/disk_format.md): a header at the beginning of each
-// file, and blocks one behind the other. All are whole words, the lowest byte first.
+// How bytes stand in a member's files (docs/internals/disk_format.md): a header at the beginning of
+// each file, and blocks one behind the other. All are whole words, the lowest byte first.
 //
 // A block says how far everything was on disk when it was written. So of one that can't be read it
 // is known whether a power cut has torn it, or whether something that was kept has been damaged.

@@ -1,4 +1,4 @@
-// The file `member` in a data directory: whose it is (docs/disk_format.md).
+// The file `member` in a data directory: whose it is (docs/internals/disk_format.md).
 #pragma once
 
 #include <optional>

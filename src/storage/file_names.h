@@ -1,5 +1,5 @@
-// Which files in a data directory are its member's (docs/disk_format.md), by their names. All
-// others are somebody else's: nobody reads, moves or removes them.
+// Which files in a data directory are its member's (docs/internals/disk_format.md), by their names.
+// All others are somebody else's: nobody reads, moves or removes them.
 #pragma once
 
 #include <cstdint>

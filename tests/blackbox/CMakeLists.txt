@@ -11,10 +11,10 @@ target_compile_definitions(blackbox PRIVATE QUORATE_ROLLING_RESTART="${PROJECT_S
                                             QUORATE_UNIT="${PROJECT_SOURCE_DIR}/packaging/quorate@.service")
 add_dependencies(blackbox quorate_cli)
 
-# What docs/command_line.md, manual pages and tab completion say against what the executable does, and what it could say.
+# What docs/reference/command_line.md, manual pages and tab completion say against what the executable does, and what it could say.
 quorate_test(reference SOURCES reference.cpp pages.cpp LINK test_process quorate_apps own_network LABELS blackbox)
-target_compile_definitions(reference PRIVATE COMMAND_LINE_PAGE="${PROJECT_SOURCE_DIR}/docs/command_line.md"
-                                             CONFIGURATION_PAGE="${PROJECT_SOURCE_DIR}/docs/configuration.md"
+target_compile_definitions(reference PRIVATE COMMAND_LINE_PAGE="${PROJECT_SOURCE_DIR}/docs/reference/command_line.md"
+                                             CONFIGURATION_PAGE="${PROJECT_SOURCE_DIR}/docs/reference/configuration.md"
                                              CHANGELOG="${PROJECT_SOURCE_DIR}/CHANGELOG.md"
                                              PROJECT_VERSION="${PROJECT_VERSION}")
 add_dependencies(reference quorate_cli)

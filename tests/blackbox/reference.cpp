@@ -1,4 +1,4 @@
-// docs/command_line.md against the program: nothing undocumented, nothing invented.
+// docs/reference/command_line.md against the program: nothing undocumented, nothing invented.
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -135,7 +135,7 @@ TEST(Reference, has_every_option_and_its_default) {
     EXPECT_EQ(documented_options("quorate registry"), registry);
 }
 
-/// `name = value`, as docs/configuration.md shows one of each option, in a file.
+/// `name = value`, as docs/reference/configuration.md shows one of each option, in a file.
 TEST(Reference, has_an_example_of_every_option_that_is_taken_as_it_stands) {
     std::ifstream page(CONFIGURATION_PAGE);
     const std::regex example("\\| `([a-z-]+) = [^`]+` \\|.*");

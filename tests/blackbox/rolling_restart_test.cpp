@@ -1,4 +1,4 @@
-// examples/rolling_restart.sh, as docs/operation.md shows it, on a group that is written to
+// examples/rolling_restart.sh, as docs/how-to/operation.md shows it, on a group that is written to
 // all the while.
 #include <gtest/gtest.h>
 #include <signal.h>

@@ -13,7 +13,7 @@ sys.path.insert(0, str(root / "python"))
 
 from generate import headers, table  # noqa: E402
 
-page = (root / "docs/real_time.md").read_text().partition("## Calls from a control loop")[2].partition("\n## ")[0]
+page = (root / "docs/concepts/real_time.md").read_text().partition("## Calls from a control loop")[2].partition("\n## ")[0]
 listed = set(re.findall(r"`(\w+)\(\)`", "\n".join(re.findall(r"(?m)^\|[^|]*", page))))
 functions = {
     function.name
@@ -23,5 +23,5 @@ functions = {
     if function.returns and not function.name.startswith("on_")
 }
 missing = sorted(functions - listed)
-print(f"docs/real_time.md lacks: {' '.join(missing)}" if missing else f"{len(functions)} functions are listed")
+print(f"docs/concepts/real_time.md lacks: {' '.join(missing)}" if missing else f"{len(functions)} functions are listed")
 sys.exit(1 if missing or not functions else 0)

@@ -429,7 +429,7 @@ def test_a_mistyped_name_is_refused(plant: Plant, tmp_path: Path, words: str, pr
 
 
 def test_the_program_of_the_manual_runs_both_ways(plant: Plant, tmp_path: Path) -> None:
-    page = (Path(__file__).parents[2] / "docs/riaps.md").read_text()
+    page = (Path(__file__).parents[2] / "docs/how-to/riaps.md").read_text()
     file = tmp_path / "Relay.py"
     file.write_text(page.split("```python\n")[1].split("```")[0])
     by_itself = plant.start(sys.executable, "-c", "import runpy, quorate.riaps\n"

@@ -1,10 +1,10 @@
-# docs/tutorial.md, as a reader follows it: against what is installed, on two hosts. Takes root and iproute2 from its second
+# docs/tutorials/tutorial.md, as a reader follows it: against what is installed, on two hosts. Takes root and iproute2 from its second
 # step on; says why where it is skipped. A reader's program knows nothing of sanitizers.
 if(QUORATE_SANITIZE OR NOT QUORATE_BUILD_EXECUTABLE)
   return()
 endif()
 quorate_test(tutorial SOURCES tutorial_test.cpp page.cpp LINK test_network LABELS netns TIMEOUT 900)
-target_compile_definitions(tutorial PRIVATE TUTORIAL_PAGE="${PROJECT_SOURCE_DIR}/docs/tutorial.md"
+target_compile_definitions(tutorial PRIVATE TUTORIAL_PAGE="${PROJECT_SOURCE_DIR}/docs/tutorials/tutorial.md"
                                             STAND_INS="${CMAKE_CURRENT_SOURCE_DIR}/stand_ins"
                                             BUILD_FOLDER="${PROJECT_BINARY_DIR}")
 add_dependencies(tutorial quorate_cli)

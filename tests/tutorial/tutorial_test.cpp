@@ -1,5 +1,5 @@
-// docs/tutorial.md does what it says: its files are saved, its commands are typed, and what it
-// shows is awaited. Each relay has a host of its own, with a firewall that lets nobody in.
+// docs/tutorials/tutorial.md does what it says: its files are saved, its commands are typed, and
+// what it shows is awaited. Each relay has a host of its own, with a firewall that lets nobody in.
 #include <gtest/gtest.h>
 #include <signal.h>
 

@@ -15,7 +15,7 @@ try:
 except ImportError as missing:
     servers.skip(f"{missing}: apt-get install python3-kazoo python3-pytest python3-mock python3-objgraph")
 
-# What no server of ours does: docs/zookeeper.md says so.
+# What no server of ours does: docs/how-to/zookeeper.md says so.
 NOT_DONE = ["sasl"]
 
 

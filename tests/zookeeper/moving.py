@@ -1,4 +1,4 @@
-"""`quorate registry copy` between Apache's server and `quorate serve`: docs/moving.md to the letter, and each thing that it says.
+"""`quorate registry copy` between Apache's server and `quorate serve`: docs/how-to/moving.md to the letter, and each thing that it says.
 
 Usage: moving.py [NAME...]      only the tests whose names have one of these in them"""
 
@@ -27,7 +27,7 @@ try:
 except ImportError:
     servers.skip("kazoo isn't there: apt-get install python3-kazoo")
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "moving.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/how-to/moving.md"
 AS_SUPER = ("--from-auth", "super:test", "--to-auth", "super:test")
 EPHEMERAL, SEQUENTIAL = 1, 2
 READ, ADMIN, ALL = 1, 16, 31

@@ -1,4 +1,4 @@
-"""networkzero's calls on a Quorate group. A program changes its import, and nothing else (docs/networkzero.md).
+"""networkzero's calls on a Quorate group. A program changes its import, and nothing else (docs/how-to/networkzero.md).
 
     import quorate.networkzero as nw0
 

@@ -1,4 +1,4 @@
-"""Runs components that were written for the groups of RIAPS. docs/riaps.md tells what differs.
+"""Runs components that were written for the groups of RIAPS. docs/how-to/riaps.md tells what differs.
 
     from quorate.riaps import Component, run
 

@@ -1,4 +1,4 @@
-"""A driver for tooz that needs no server: the coordinators themselves are the members of a group (docs/tooz.md).
+"""A driver for tooz that needs no server: the coordinators themselves are the members of a group (docs/how-to/tooz.md).
 
     coordinator = tooz.coordination.get_coordinator("quorate://workers?size=3", b"anna")
     coordinator.start()

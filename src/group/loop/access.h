@@ -1,5 +1,5 @@
 // Who may speak for whom, and what becomes of a member that the others don't let in
-// (docs/security.md). Without keys nothing of this happens.
+// (docs/how-to/security.md). Without keys nothing of this happens.
 #pragma once
 
 #include <map>

@@ -3,7 +3,7 @@
 //
 // GroupLoop: one member of one group, without a thread. Joins the Raft core, the agreed state, the
 // clock, the network, the disk and the component into the behaviour that the rules promise
-// (docs/protocol.md).
+// (docs/internals/protocol.md).
 //
 // GroupThread drives it with real sockets; the simulator drives thousands of them in one thread:
 //

@@ -1,5 +1,5 @@
 // GroupLoop's inside: its parts, and what they do together.
-// docs/protocol.md tells the story that they follow.
+// docs/internals/protocol.md tells the story that they follow.
 //
 // Two states: outside, looking for an incarnation to found or join; and inside, from enter() to
 // give_up() or the end.

@@ -1,4 +1,4 @@
-// Who is dead: from a reason to look to a proof (rule 7; docs/protocol.md, Detection).
+// Who is dead: from a reason to look to a proof (rule 7; docs/internals/protocol.md, Detection).
 //
 //   detection.suspect(id);   // a connection closed, or somebody is silent
 //   detection.on_turn();     // until the member is heard, or proven dead

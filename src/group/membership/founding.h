@@ -1,5 +1,5 @@
-// Founding an incarnation (rule 2; docs/protocol.md, Founding): outside, where enough others are
-// outside too, and none of them leads anywhere.
+// Founding an incarnation (rule 2; docs/internals/protocol.md, Founding): outside, where enough
+// others are outside too, and none of them leads anywhere.
 //
 //   founding.begin_if_possible();   // every turn, while none is under way: proposes one
 //   founding.on_turn();             // … while one is: enough have accepted it, or too few

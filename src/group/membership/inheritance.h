@@ -1,4 +1,4 @@
-// Clean leaves cost a volatile group no data (docs/protocol.md, Inheritance).
+// Clean leaves cost a volatile group no data (docs/internals/protocol.md, Inheritance).
 //
 // Where they have cost it its quorum, each member that stays is an *heir*. It keeps the
 // incarnation, and the registry can be read there, until enough members are back to found the next

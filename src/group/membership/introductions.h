@@ -1,4 +1,4 @@
-// Who is there: Hello, its answer, contacts passed on, and the beacon (docs/protocol.md,
+// Who is there: Hello, its answer, contacts passed on, and the beacon (docs/internals/protocol.md,
 // Introductions).
 //
 //   introductions.on_turn();
@@ -59,7 +59,7 @@ public:
     bool is_settled() const;
 
 private:
-    /// This member's host has another address (docs/protocol.md, Moving).
+    /// This member's host has another address (docs/internals/protocol.md, Moving).
     void tell_of_move();
     bool says_it_has_moved(const wire::Header& from, const wire::Introduction& self) const;
     void look_for(const wire::Header& from, const wire::Introduction& self);

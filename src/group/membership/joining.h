@@ -1,4 +1,5 @@
-// Getting into an incarnation that lives: the newcomer's side (rule 3; docs/protocol.md, Joining).
+// Getting into an incarnation that lives: the newcomer's side (rule 3; docs/internals/protocol.md,
+// Joining).
 //
 //   joining.on_turn();             // outside: finds one that decides, and asks
 //   joining.ask_again();           // inside, and evicted or out of touch with its leader

@@ -1,6 +1,6 @@
 // A leaderless group: no leader and no log. A newcomer is in at once; each member finds out for
-// itself who else is there, by Hello and its answer, and tells its component (docs/protocol.md,
-// Leaderless groups).
+// itself who else is there, by Hello and its answer, and tells its component
+// (docs/internals/protocol.md, Leaderless groups).
 //
 // One loop owns it; the list of who is there is GroupState's.
 #pragma once

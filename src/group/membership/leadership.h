@@ -1,5 +1,5 @@
 // Whether the component may act alone: Raft's lease, as far as the component is fit for it
-// (docs/protocol.md, The component's lease).
+// (docs/internals/protocol.md, The component's lease).
 //
 //   leadership.on_turn();                          // before Raft acts: does this member decline?
 //   const Nanos until = leadership.lease_until();  // what the component may be shown

@@ -1,4 +1,4 @@
-// Leaving cleanly, within 2 s in any case (rule 4; docs/protocol.md, Leaving).
+// Leaving cleanly, within 2 s in any case (rule 4; docs/internals/protocol.md, Leaving).
 //
 //   leaving.begin(request);
 //   if (leaving.on_turn()) …     // every turn from then on; true: this member is free to go

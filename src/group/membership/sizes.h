@@ -1,5 +1,5 @@
 // The size of the deployment that this member goes with, while another is being agreed on, and
-// outside (rule 1; docs/protocol.md, Resizing). The one that holds now is
+// outside (rule 1; docs/internals/protocol.md, Resizing). The one that holds now is
 // context.options.spec.size.
 //
 // One loop owns it.

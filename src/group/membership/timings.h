@@ -1,6 +1,6 @@
-// The timing that this member goes by, where a group changes it (docs/protocol.md, Retiming). The
-// one that holds now is context.timing(): inside, that of the agreed state; outside, the latest
-// that this member has heard of.
+// The timing that this member goes by, where a group changes it (docs/internals/protocol.md,
+// Retiming). The one that holds now is context.timing(): inside, that of the agreed state; outside,
+// the latest that this member has heard of.
 //
 //   timings.follow(index);            // the state has changed, or is another one
 //   timings.consider(from, reply);    // outside, with each fresh answer to a Hello

@@ -1,6 +1,6 @@
 // When a worker with real-time priority that is always busy rests for others: a millisecond for
 // each four of work. Otherwise Linux takes its processor away, for 50 ms at once
-// (docs/real_time.md).
+// (docs/concepts/real_time.md).
 //
 //   RealTimeThrottle throttle(now);
 //   if (const auto end = throttle.end(now, slept)) wait_until({}, *end);      // once a turn

@@ -46,7 +46,7 @@ struct TcpOptions {
     std::size_t link_bytes = 256 << 20;        ///< their bytes; one frame may always wait
     base::Nanos redial_after = std::chrono::seconds(1);  ///< as in LinkLimits
     std::size_t frame_bytes = 64 << 20;  ///< longer frames are neither sent nor taken
-    Security security = {};              ///< CURVE on every connection; see docs/security.md
+    Security security = {};              ///< CURVE on every connection; see docs/how-to/security.md
     SharedPorts* ports = nullptr;  ///< where `group` may share its port with others; null: nowhere
     std::string group = {};
     /// By which endpoint() follows what a wildcard stands for (own_endpoint.h); null: it stays.

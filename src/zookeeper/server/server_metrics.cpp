@@ -1,4 +1,4 @@
-// Of Server, what it counts and measures. docs/observability.md lists it.
+// Of Server, what it counts and measures. docs/how-to/observability.md lists it.
 #include <algorithm>
 
 #include "zookeeper/server/metric_table.h"

@@ -1,5 +1,5 @@
-// Of a server's metrics, those that its group and its process know. docs/observability.md lists
-// them.
+// Of a server's metrics, those that its group and its process know. docs/how-to/observability.md
+// lists them.
 #pragma once
 
 #include "quorate/events.h"

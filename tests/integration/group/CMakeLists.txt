@@ -31,8 +31,8 @@ set(allocations ${PROJECT_SOURCE_DIR}/tests/integration/steady/allocations.cpp)
 target_sources(integration_group PRIVATE ${allocations})
 set_source_files_properties(${allocations} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
-# What docs/registry.md shows compiles and runs: each of its pieces of C++ is a function of its own.
-set(manual ${PROJECT_SOURCE_DIR}/docs/registry.md)
+# What docs/how-to/registry.md shows compiles and runs: each of its pieces of C++ is a function of its own.
+set(manual ${PROJECT_SOURCE_DIR}/docs/how-to/registry.md)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${manual})
 file(READ ${manual} page)
 set(functions "")

@@ -1,6 +1,6 @@
 // Heap calls and locks on the component's thread: the table "Calls from a control loop" in
-// docs/real_time.md. This thread is the component of all three members, so it sees both the
-// sender's and the receivers' side. There is no warm-up beyond the founding of the group.
+// docs/concepts/real_time.md. This thread is the component of all three members, so it sees both
+// the sender's and the receivers' side. There is no warm-up beyond the founding of the group.
 #include <gtest/gtest.h>
 
 #include <array>

@@ -1,5 +1,5 @@
-// Who changes the size or the timing of the group in some seeds, as docs/operation.md tells people
-// to. And who starts one member too many beside a durable group.
+// Who changes the size or the timing of the group in some seeds, as docs/how-to/operation.md tells
+// people to. And who starts one member too many beside a durable group.
 #pragma once
 
 #include "tests/sim/world/world.h"

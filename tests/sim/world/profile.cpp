@@ -117,7 +117,7 @@ void draw_faults(base::Random& random, Profile& profile) {
 }
 
 /// Weather and faults stay those of the faster timing. The configurations say the slower one, as
-/// docs/operation.md asks.
+/// docs/how-to/operation.md asks.
 void draw_retiming(base::Random& random, Profile& profile) {
     GroupSpec& spec = profile.spec;
     const Timing fast = spec.timing;

@@ -1,5 +1,5 @@
-// What the pieces of C++ in docs/registry.md take for granted: a group, and a component that does
-// something with what it is told.
+// What the pieces of C++ in docs/how-to/registry.md take for granted: a group, and a component that
+// does something with what it is told.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The pieces of C++ in docs/registry.md do what the page says of them, in a group of one.
+// The pieces of C++ in docs/how-to/registry.md do what the page says of them, in a group of one.
 #include <gtest/gtest.h>
 
 #include <algorithm>
