@@ -1,54 +1,20 @@
-// quorate status, members, watch, elections, registry, groups: what running members know, asked
+// quorate status, members, watch, elections, groups: what running members know, asked
 // from outside.
 #include <unistd.h>
 
 #include <iostream>
 
-#include "apps/common/manual.h"
 #include "apps/common/option_words.h"
 #include "apps/common/subcommand.h"
 #include "apps/query/known_nodes.h"
 #include "apps/query/query_options.h"
 #include "apps/query/query_output.h"
+#include "apps/query/query_runner.h"
 #include "apps/query/reader_watch.h"
-#include "apps/registry/registry_tool.h"
 
 namespace quorate::apps {
 
 namespace {
-
-int end_with(const std::string& name, const Result<>& done) {
-    if (done) return exit_ok;
-    complain(name, done.error().message);
-    return exit_code_of(done.error());
-}
-
-/// Reads the options, and leaves the rest to `run`.
-template <class Run>
-int with_inspect_options(const std::string& name, Manual (*manual)(), const Arguments& arguments,
-                         Run&& run) {
-    const auto parsed = parse_inspect_options(name, arguments);
-    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
-        complain(name, bad->sentence);
-        return exit_usage;
-    }
-    const auto* options = std::get_if<InspectCommandOptions>(&parsed);
-    if (options == nullptr) {
-        std::cout << help_text(manual());
-        return exit_ok;
-    }
-    return run(*options);
-}
-
-/// The same, with an open inspector.
-template <class Run>
-int inspect(const std::string& name, Manual (*manual)(), const Arguments& arguments, Run&& run) {
-    return with_inspect_options(name, manual, arguments, [&](const InspectCommandOptions& options) {
-        if (options.copy) return run_copy(*options.copy);
-        auto opened = Inspector::open(options.inspector);
-        return end_with(name, opened ? run(**opened, options) : Result<>(opened.error()));
-    });
-}
 
 void print(const std::vector<Json>& lines) {
     for (const Json& line : lines) std::cout << json_line(line);
@@ -155,10 +121,6 @@ int watch_command(const Arguments& arguments) {
     return inspect("watch", watch_manual, arguments, [](Inspector& inspector, const auto& options) {
         return Watcher(inspector, options).run();
     });
-}
-
-int registry_command(const Arguments& arguments) {
-    return inspect("registry", registry_manual, arguments, use_registry);
 }
 
 int groups_command(const Arguments& arguments) {

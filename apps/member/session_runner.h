@@ -1,0 +1,36 @@
+// The start-up that `quorate member` and `quorate run` share.
+#pragma once
+
+#include <signal.h>
+
+#include <string>
+
+#include "apps/common/allowed_descriptors.h"
+#include "apps/common/ending_signals.h"
+#include "apps/common/subcommand.h"
+#include "apps/run/guard_line.h"
+#include "quorate/quorate.h"
+
+namespace quorate::apps {
+
+/// Each other member that it talks to takes two of them, and the usual limit is 1024.
+inline constexpr unsigned long wanted_descriptors = 16'384;
+
+/// `make(coordinator, signals)` makes the session.
+template <class Make>
+int run_session(const std::string& subcommand, const std::string& name, const Make& make) {
+    const Descriptor signals(take_over_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1}));
+    if (const auto problem = allow_descriptors(wanted_descriptors)) {
+        complain(subcommand, *problem);
+        return exit_internal;
+    }
+    Coordinator coordinator{CoordinatorOptions{.component = name}};
+    auto session = make(coordinator, signals.get());
+    if (const auto problem = session.join()) {
+        complain(subcommand, problem->message);
+        return exit_code_of(*problem);
+    }
+    return session.run();
+}
+
+}  // namespace quorate::apps

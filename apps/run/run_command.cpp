@@ -1,0 +1,58 @@
+// quorate run: parses the options, then runs the session or the guard process.
+#include <signal.h>
+
+#include <charconv>
+#include <iostream>
+#include <string>
+#include <system_error>
+
+#include "apps/common/encoding.h"
+#include "apps/common/manual.h"
+#include "apps/common/subcommand.h"
+#include "apps/member/session_runner.h"
+#include "apps/run/guard.h"
+#include "apps/run/run_session.h"
+
+namespace quorate::apps {
+
+namespace {
+
+int run_program(RunCommandOptions options) {
+    options.program.inheritance = Inheritance::capture();
+    signal(SIGCHLD, SIG_DFL);  // an ignored SIGCHLD would discard exit statuses
+    if (options.only_cleans_up) {
+        clean_up(options.program);
+        return exit_ok;
+    }
+    const std::string& program = options.program.command.front();
+    if (!is_runnable(program)) {
+        complain("run", "PROGRAM " + quoted(program) + " is no file that can be run");
+        return exit_usage;
+    }
+    return run_session("run", options.member.name, [&](Coordinator& coordinator, int signals) {
+        return RunSession(options, coordinator, signals);
+    });
+}
+
+}  // namespace
+
+int run_command(const Arguments& arguments) try {
+    if (arguments.size() == 2 && arguments[0] == guard_option) {
+        int line = -1;
+        std::from_chars(arguments[1].data(), arguments[1].data() + arguments[1].size(), line);
+        return be_guard(GuardLine(Descriptor(line)));
+    }
+    const auto parsed = parse_run_options(arguments);
+    if (const auto* bad = std::get_if<BadUsage>(&parsed)) {
+        complain("run", bad->sentence);
+        return exit_usage;
+    }
+    if (const auto* options = std::get_if<RunCommandOptions>(&parsed)) return run_program(*options);
+    std::cout << help_text(run_manual());
+    return exit_ok;
+} catch (const std::system_error& refused) {
+    complain("run", refused.what());
+    return exit_internal;
+}
+
+}  // namespace quorate::apps
