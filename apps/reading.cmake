@@ -5,6 +5,6 @@ set(reading common/command_line common/config_file common/cpu_list common/encodi
 list(TRANSFORM reading PREPEND ${CMAKE_CURRENT_LIST_DIR}/)
 list(TRANSFORM reading APPEND .cpp)
 add_library(quorate_reading STATIC ${reading})
-target_include_directories(quorate_reading PUBLIC ${PROJECT_SOURCE_DIR})
+target_include_directories(quorate_reading PUBLIC ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(quorate_reading PUBLIC quorate::quorate Boost::program_options
                                              nlohmann_json::nlohmann_json PRIVATE quorate_flags)

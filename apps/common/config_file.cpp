@@ -12,6 +12,7 @@
 #include "apps/common/nearest.h"
 #include "apps/common/option_words.h"
 #include "quorate/spec.h"
+#include "support/trim.h"
 
 namespace quorate::apps {
 
@@ -21,11 +22,7 @@ namespace {
 
 constexpr std::size_t most_bytes = 1 << 20;
 
-std::string trimmed(const std::string& text) {
-    const std::size_t begin = text.find_first_not_of(" \t");
-    if (begin == std::string::npos) return {};
-    return text.substr(begin, text.find_last_not_of(" \t") - begin + 1);
-}
+using support::trimmed;
 
 /// For a sentence: a line may be long.
 std::string shortened(const std::string& text) {

@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "support/base64.h"
+
 namespace quorate::apps {
 
 /// Whether `bytes` are well-formed UTF-8 (RFC 3629: no overlong forms, no surrogates).
@@ -39,10 +41,9 @@ private:
     bool is_wide_ = false;
     bool is_little_endian_ = false;
 };
-/// RFC 4648, with padding.
-std::string to_base64(std::string_view bytes);
-/// Its inverse; nothing for what to_base64() would write otherwise.
-std::optional<std::string> from_base64(std::string_view text);
+
+using support::from_base64;
+using support::to_base64;
 
 /// UTF-8 as a terminal may show it: control characters, which could do anything there, are written
 /// as \x1b is. Tabs stay.

@@ -1,10 +1,11 @@
 #include "apps/member/listen_advice.h"
 
 #include <net/if.h>
-#include <netdb.h>
 #include <strings.h>
 
 #include <string_view>
+
+#include "support/address_lookup.h"
 
 namespace quorate::apps {
 
@@ -19,15 +20,6 @@ std::string host_in(std::string_view endpoint) {
     return std::string(endpoint);
 }
 
-bool is_digits(const std::string& host) {
-    addrinfo hints{};
-    hints.ai_flags = AI_NUMERICHOST;
-    addrinfo* found = nullptr;
-    if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return false;
-    freeaddrinfo(found);
-    return true;
-}
-
 }  // namespace
 
 std::optional<std::string> find_unwanted_loopback(const MemberOptions& member,
@@ -36,7 +28,7 @@ std::optional<std::string> find_unwanted_loopback(const MemberOptions& member,
     if (!member.advertise.empty() || !(told.starts_with("127.") || told == "::1")) return {};
     const std::string name = host_in(member.listen);
     const bool meant = strcasecmp(name.c_str(), "localhost") == 0 || name == "*" ||
-                       is_digits(name) || if_nametoindex(name.c_str()) != 0;
+                       support::is_numeric_host(name) || if_nametoindex(name.c_str()) != 0;
     if (meant) return {};
     return "--listen: " + name + " stands for " + told +
            " on this machine, which no other host reaches: for members of other hosts, listen on "

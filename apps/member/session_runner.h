@@ -6,9 +6,9 @@
 #include <string>
 
 #include "apps/common/allowed_descriptors.h"
+#include "apps/common/descriptor.h"
 #include "apps/common/ending_signals.h"
 #include "apps/common/subcommand.h"
-#include "apps/run/guard_line.h"
 #include "quorate/quorate.h"
 
 namespace quorate::apps {

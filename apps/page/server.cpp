@@ -13,6 +13,7 @@
 
 #include "apps/common/encoding.h"
 #include "apps/page/files.h"
+#include "support/address_lookup.h"
 
 namespace quorate::apps::page {
 
@@ -85,12 +86,9 @@ Result<std::unique_ptr<Server>> Server::start(const std::string& address, Board&
     std::unique_ptr<Server> server(new Server(board));
     server->host_ = address.starts_with("*:") ? "0.0.0.0" : address.substr(0, colon);
 
-    addrinfo* found = nullptr;
-    if (const int failure =
-            getaddrinfo(without_brackets(server->host_).c_str(), port.c_str(), nullptr, &found)) {
-        return cannot(gai_strerror(failure));
-    }
-    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, freeaddrinfo);
+    const support::AddressLookup lookup(without_brackets(server->host_).c_str(), port.c_str());
+    if (!lookup) return cannot(lookup.error());
+    const addrinfo* const found = &lookup.first();
     char digits[NI_MAXHOST] = "";
     getnameinfo(found->ai_addr, found->ai_addrlen, digits, sizeof digits, nullptr, 0,
                 NI_NUMERICHOST);

@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/common/descriptor.h"
 #include "apps/run/inheritance.h"
 #include "quorate/id.h"
 #include "quorate/spec.h"
@@ -95,24 +96,6 @@ struct GuardReport {
     } kind = Kind::trouble;
     int number = 0;
     std::array<char, 384> sentence = {};
-};
-
-/// Owns a file descriptor; -1: none.
-class Descriptor {
-public:
-    explicit Descriptor(int number = -1) : number_(number) {}
-    Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-    Descriptor& operator=(Descriptor&& other) noexcept {
-        std::swap(number_, other.number_);
-        return *this;
-    }
-    ~Descriptor() {
-        if (number_ >= 0) close(number_);
-    }
-    int get() const { return number_; }
-
-private:
-    int number_;
 };
 
 /// One end. Both processes are the same executable, so values go as they are in memory.

@@ -1,7 +1,7 @@
-#include <netdb.h>
 
 #include "base/endpoint.h"
 #include "quorate/spec.h"
+#include "support/address_lookup.h"
 
 namespace quorate {
 
@@ -9,16 +9,6 @@ namespace {
 
 /// As the kernel keeps an interface's name (IFNAMSIZ, without the zero).
 constexpr std::size_t longest_interface = 15;
-
-/// An address, no name: a beacon is a hint, for which nobody waits for a name to be resolved.
-bool in_digits(const std::string& host) {
-    addrinfo hints{};
-    hints.ai_flags = AI_NUMERICHOST;
-    addrinfo* found = nullptr;
-    if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return false;
-    freeaddrinfo(found);
-    return true;
-}
 
 std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
     if (!base::parse_endpoint(options.listen)) {
@@ -37,8 +27,10 @@ std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
                      "MemberOptions::seeds (" + seed +
                          ") must be tcp://HOST:PORT, with a port from 1 to 65535"};
     }
+    // A beacon is only a hint, so a member never waits for its name to be resolved.
     const auto beacon = base::parse_host_port(options.beacon);
-    if (!options.beacon.empty() && (!beacon || beacon->port == 0 || !in_digits(beacon->host))) {
+    if (!options.beacon.empty() &&
+        (!beacon || beacon->port == 0 || !support::is_numeric_host(beacon->host))) {
         return Error{
             ErrorCode::bad_argument,
             "MemberOptions::beacon (" + options.beacon +

@@ -9,50 +9,26 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <concepts>
-#include <utility>
 
 #include "io/close_on_fork.h"
 #include "io/standard_descriptors.h"
+#include "support/descriptor.h"
 
 namespace quorate::io {
 
-class Descriptor {
+/// The library's policy for support::BasicDescriptor. The guard delays fork() between opening a
+/// descriptor and registering it. A child that is forked before an already open descriptor is
+/// adopted keeps that descriptor, unless the caller holds a ForkDelay.
+class ClosedOnFork {
 public:
-    Descriptor() = default;
-    /// Calls `open`, which returns a new descriptor or -1, such that no fork() comes between the
-    /// call and the registration. After a failure the object is empty, and errno has the reason.
-    template <std::invocable Open>
-    explicit Descriptor(const Open& open) {
-        const ForkDelay until_registered;
-        fd_ = above_standard(open());
-        if (fd_ >= 0) CloseOnFork::add(fd_);
-    }
-    /// Adopts `fd`. A child that was forked since `fd` was opened keeps it, unless the caller holds
-    /// a ForkDelay.
-    explicit Descriptor(int fd) : Descriptor([fd] { return fd; }) {}
-    ~Descriptor() {
-        if (get() < 0) return;
-        const ForkDelay until_closed;
-        close(release());
-    }
-    Descriptor(Descriptor&& other) noexcept
-        : fd_(std::exchange(other.fd_, -1)), fork_(other.fork_) {}
-    Descriptor& operator=(Descriptor&& other) noexcept {
-        std::swap(fd_, other.fd_);
-        std::swap(fork_, other.fork_);
-        return *this;
-    }
-
-    int get() const { return fork_.in_child() ? -1 : fd_; }
-    /// The caller closes it, and children inherit it.
-    int release() {
-        const int fd = get();
-        if (fd >= 0) CloseOnFork::remove(fd);
-        fd_ = -1;
+    using Guard = ForkDelay;
+    static int adopt(int fd) {
+        fd = above_standard(fd);
+        if (fd >= 0) CloseOnFork::add(fd);
         return fd;
     }
-    explicit operator bool() const { return get() >= 0; }
+    static void forget(int fd) { CloseOnFork::remove(fd); }
+    bool is_stale() const { return fork_.in_child(); }
 
 private:
     static int above_standard(int fd) {
@@ -75,8 +51,9 @@ private:
         return moved;
     }
 
-    int fd_ = -1;
     ForkWatch fork_;
 };
+
+using Descriptor = support::BasicDescriptor<ClosedOnFork>;
 
 }  // namespace quorate::io

@@ -9,6 +9,8 @@ import sys
 
 # module: the project's own modules that it may include (itself and include/quorate always).
 ALLOWED = {
+    # Header-only utilities without global state. Every module and the executable may include them.
+    "support": set(),
     "base": set(),
     "raft": {"base"},
     "registry": {"base"},
@@ -79,7 +81,7 @@ def main(root: pathlib.Path) -> int:
             include = INCLUDE.match(line)
             if include:
                 target = module_of(include.group(1))
-                if target in ALLOWED and target != module and target not in ALLOWED[module]:
+                if target in ALLOWED and target not in (module, "support") and target not in ALLOWED[module]:
                     problems.append(f"{where}: {module} may not include {include.group(1)}")
                 if module == target == "group":
                     room, other = path.parent.name, include.group(1).split("/")[1]
@@ -99,7 +101,8 @@ def main(root: pathlib.Path) -> int:
             seen += 1
             for number, line in enumerate(path.read_text().splitlines(), 1):
                 include = INCLUDE.match(line)
-                if include and module_of(include.group(1)) in ALLOWED:
+                target = module_of(include.group(1)) if include else None
+                if target in ALLOWED and (folder, target) != ("apps", "support"):
                     problems.append(f"{path.relative_to(root)}:{number}: {folder} include only "
                                     f"include/quorate, not {include.group(1)}")
     if seen < 20:

@@ -4,6 +4,8 @@
 
 #include <cstring>
 
+#include "support/address_lookup.h"
+
 namespace quorate::net {
 
 std::string SocketAddress::host() const {
@@ -24,16 +26,12 @@ bool SocketAddress::operator==(const SocketAddress& other) const {
 }
 
 std::optional<SocketAddress> numeric_address(const HostPort& where) {
-    addrinfo hints{};
-    hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
-    const std::string port = std::to_string(where.port);
-    if (getaddrinfo(where.host.c_str(), port.c_str(), &hints, &found) != 0) return std::nullopt;
+    const support::AddressLookup lookup(where.host.c_str(), std::to_string(where.port).c_str(),
+                                        AI_NUMERICHOST | AI_NUMERICSERV);
+    if (!lookup) return std::nullopt;
     SocketAddress result;
-    std::memcpy(&result.storage, found->ai_addr, found->ai_addrlen);
-    result.length = found->ai_addrlen;
-    freeaddrinfo(found);
+    std::memcpy(&result.storage, lookup.first().ai_addr, lookup.first().ai_addrlen);
+    result.length = lookup.first().ai_addrlen;
     return result;
 }
 

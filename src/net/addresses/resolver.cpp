@@ -1,7 +1,6 @@
 #include "net/addresses/resolver.h"
 
 #include <net/if.h>
-#include <netdb.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -18,6 +17,7 @@
 #include "io/mutex.h"
 #include "io/standard_descriptors.h"
 #include "net/addresses/interfaces.h"
+#include "support/address_lookup.h"
 
 namespace quorate::net {
 
@@ -29,20 +29,16 @@ constexpr base::Nanos retry_after = std::chrono::seconds(1);
 /// IPv4 before IPv6. Asked for in one go: a name that the hosts file knows goes to no name server
 /// then, which may take seconds to say that it knows nothing.
 std::vector<SocketAddress> addresses_of(const std::string& host) {
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
     io::hold_standard_descriptors();
-    if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return {};
+    const support::AddressLookup lookup(host.c_str(), nullptr);
     std::vector<SocketAddress> all;
-    for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+    for (const addrinfo* each : lookup.all()) {
         SocketAddress address;
         std::memcpy(&address.storage, each->ai_addr, each->ai_addrlen);
         address.length = each->ai_addrlen;
         // A hosts file that says something twice is told twice.
         if (std::find(all.begin(), all.end(), address) == all.end()) all.push_back(address);
     }
-    freeaddrinfo(found);
     std::stable_partition(all.begin(), all.end(),
                           [](const SocketAddress& address) { return address.family() == AF_INET; });
     return all;

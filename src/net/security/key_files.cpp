@@ -16,6 +16,7 @@
 
 #include "base/file_text.h"
 #include "net/addresses/address.h"
+#include "support/trim.h"
 
 namespace quorate::net {
 
@@ -28,12 +29,7 @@ std::string reason(int error) {
     return std::generic_category().message(error);
 }
 
-std::string_view trimmed(std::string_view text) {
-    constexpr std::string_view blanks = " \t\r";
-    const std::size_t begin = text.find_first_not_of(blanks);
-    if (begin == std::string_view::npos) return {};
-    return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
-}
+using support::trimmed;
 
 /// The next line of `rest`, which is shortened by it.
 std::string_view take_line(std::string_view& rest) {

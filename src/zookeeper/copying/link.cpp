@@ -1,6 +1,5 @@
 #include "zookeeper/copying/link.h"
 
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -10,6 +9,8 @@
 #include <memory>
 #include <system_error>
 #include <utility>
+
+#include "support/address_lookup.h"
 
 namespace quorate::copying {
 
@@ -87,15 +88,9 @@ void Link::dial() {
     const base::HostPort& server = servers_[dialled_ % servers_.size()];
     const std::size_t round = dialled_++ / servers_.size();
     server_ = server.text();
-    addrinfo wanted{};
-    wanted.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
-    const int unknown =
-        getaddrinfo(server.host.c_str(), std::to_string(server.port).c_str(), &wanted, &found);
-    if (unknown != 0) return break_off(gai_strerror(unknown));
-    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, freeaddrinfo);
-    std::vector<const addrinfo*> all;
-    for (const addrinfo* each = found; each != nullptr; each = each->ai_next) all.push_back(each);
+    const support::AddressLookup lookup(server.host.c_str(), std::to_string(server.port).c_str());
+    if (!lookup) return break_off(lookup.error());
+    const auto all = lookup.all();
     const addrinfo& address = *all[round % all.size()];
     socket_ = io::Descriptor(
         [&] { return ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });

@@ -2,7 +2,8 @@
 
 #include <bit>
 #include <cstddef>
-#include <span>
+
+#include "support/base64.h"
 
 namespace quorate::zookeeper {
 
@@ -38,22 +39,6 @@ void add_block(State& state, const std::uint8_t* block) {
     for (std::size_t i = 0; i < state.size(); ++i) state[i] += added[i];
 }
 
-std::string base64(std::span<const std::uint8_t> bytes) {
-    constexpr std::string_view digits =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    std::string text;
-    for (std::size_t i = 0; i < bytes.size(); i += 3) {
-        std::uint32_t three = 0;
-        for (std::size_t j = 0; j < 3; ++j) {
-            three = three << 8 | (i + j < bytes.size() ? bytes[i + j] : 0u);
-        }
-        for (std::size_t j = 0; j < 4; ++j) {
-            text += i + j <= bytes.size() ? digits[three >> (18 - 6 * j) & 63] : '=';
-        }
-    }
-    return text;
-}
-
 }  // namespace
 
 std::array<std::uint8_t, 20> sha1(std::string_view bytes) {
@@ -75,7 +60,8 @@ std::array<std::uint8_t, 20> sha1(std::string_view bytes) {
 
 std::string user_digest(std::string_view user_and_password) {
     const std::string_view user = user_and_password.substr(0, user_and_password.find(':'));
-    return std::string(user) + ':' + base64(sha1(user_and_password));
+    const auto digest = sha1(user_and_password);
+    return std::string(user) + ':' + support::to_base64(std::string(digest.begin(), digest.end()));
 }
 
 }  // namespace quorate::zookeeper

@@ -9,6 +9,7 @@
 
 namespace quorate::zookeeper {
 
+/// Implemented here because OpenSSL is an optional dependency and libsodium has no SHA-1.
 std::array<std::uint8_t, 20> sha1(std::string_view bytes);
 
 /// Of "ann:secret", what stands in access lists: "ann:", and base64 of the whole's SHA-1.

@@ -15,6 +15,8 @@
 #include <memory>
 #include <utility>
 
+#include "support/address_lookup.h"
+
 namespace quorate::zookeeper {
 
 namespace {
@@ -82,16 +84,12 @@ void Sockets::watch(int fd, std::uint64_t id, std::uint32_t events, bool is_new)
 
 Result<std::uint16_t> Sockets::listen(const std::string& host, std::uint16_t port,
                                       std::shared_ptr<const TlsContext> tls) {
-    addrinfo hints{};
-    hints.ai_flags = AI_PASSIVE | AI_NUMERICSERV;
-    hints.ai_socktype = SOCK_STREAM;
-    // All of IPv6 hears IPv4 too; where there is no IPv6, the other is taken.
-    addrinfo* found = nullptr;
-    const char* const name = host.empty() ? nullptr : host.c_str();
-    if (host.empty()) hints.ai_family = AF_INET6;
-    int failed = getaddrinfo(name, std::to_string(port).c_str(), &hints, &found);
-    const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> addresses(found, &freeaddrinfo);
-    if (failed != 0) return cannot_listen(host, port, gai_strerror(failed));
+    // The IPv6 wildcard accepts IPv4 too. A host without IPv6 falls back to IPv4 below.
+    const support::AddressLookup lookup(host.empty() ? nullptr : host.c_str(),
+                                        std::to_string(port).c_str(), AI_PASSIVE | AI_NUMERICSERV,
+                                        host.empty() ? AF_INET6 : AF_UNSPEC);
+    if (!lookup) return cannot_listen(host, port, lookup.error());
+    const addrinfo* const found = &lookup.first();
     Descriptor socket(
         [&] { return ::socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
     sockaddr_storage any_v4{};
