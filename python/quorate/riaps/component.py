@@ -13,7 +13,7 @@ import quorate
 
 from . import settings
 from .errors import BuildError
-from .group import Group
+from .group import Group, GroupHandlers
 from .loop import Loop, endings
 from .ports import Application, Publisher, Subscriber, Timer
 
@@ -111,7 +111,7 @@ class _Life:
         _running.discard(self.loop)
 
 
-class Component(metaclass=_Threaded):
+class Component(GroupHandlers, metaclass=_Threaded):
     """Each component has a thread of its own, which calls its handlers one at a time. It lives until stop().
 
     A handler for a message or a request to vote gets its content by group.recv() or group.recv_pyobj().
@@ -181,36 +181,6 @@ class Component(metaclass=_Threaded):
 
     def handlePeerStateChange(self, state: str, uuid: str) -> None:
         """Another process of the application has come ("on") or gone ("off")."""
-
-    def handleMemberJoined(self, group: Group, memberId: bytes) -> None:
-        """Called for each member, this one first."""
-
-    def handleMemberLeft(self, group: Group, memberId: bytes) -> None:
-        """A member has left, or was lost."""
-
-    def handleLeaderElected(self, group: Group, leaderId: bytes) -> None:
-        """That member leads. It may be this one."""
-
-    def handleLeaderExited(self, group: Group, leaderId: bytes) -> None:
-        """That member leads no more."""
-
-    def handleGroupMessage(self, group: Group) -> None:
-        """A member has sent a message to all."""
-
-    def handleMessageToLeader(self, group: Group) -> None:
-        """The member group.identity has sent a message to this one, the leader."""
-
-    def handleMessageFromLeader(self, group: Group) -> None:
-        """The leader has sent a message to this member."""
-
-    def handleVoteRequest(self, group: Group, rfvId: str) -> None:
-        """A member asks for a vote. Answer by group.sendVote()."""
-
-    def handleActionVoteRequest(self, group: Group, rfvId: str, when: float) -> None:
-        """A member asks whether to act at the time.time() `when`. Answer by group.sendVote()."""
-
-    def handleVoteResult(self, group: Group, rfvId: str, vote: str) -> None:
-        """A vote has ended with "yes", "no" or "timeout"."""
 
 
 def start(component: Component, *, timers: Mapping[str, float | None] | None = None,

@@ -5,16 +5,13 @@ from __future__ import annotations
 import pickle
 import time
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import quorate
 
 from .errors import PortError, as_port_error
 from .loop import Loop
 from .ports import Inbox, checked
-
-if TYPE_CHECKING:
-    from .component import Component
 
 
 class Poll:
@@ -26,13 +23,47 @@ class Poll:
     ACTION: Final = "action"
 
 
+class GroupHandlers:
+    """The handlers that a Group calls. Component inherits them, and a subclass overrides those that it needs."""
+
+    def handleMemberJoined(self, group: Group, memberId: bytes) -> None:
+        """Called for each member, this one first."""
+
+    def handleMemberLeft(self, group: Group, memberId: bytes) -> None:
+        """A member has left, or was lost."""
+
+    def handleLeaderElected(self, group: Group, leaderId: bytes) -> None:
+        """That member leads. It may be this one."""
+
+    def handleLeaderExited(self, group: Group, leaderId: bytes) -> None:
+        """That member leads no more."""
+
+    def handleGroupMessage(self, group: Group) -> None:
+        """A member has sent a message to all."""
+
+    def handleMessageToLeader(self, group: Group) -> None:
+        """The member group.identity has sent a message to this one, the leader."""
+
+    def handleMessageFromLeader(self, group: Group) -> None:
+        """The leader has sent a message to this member."""
+
+    def handleVoteRequest(self, group: Group, rfvId: str) -> None:
+        """A member asks for a vote. Answer by group.sendVote()."""
+
+    def handleActionVoteRequest(self, group: Group, rfvId: str, when: float) -> None:
+        """A member asks whether to act at the time.time() `when`. Answer by group.sendVote()."""
+
+    def handleVoteResult(self, group: Group, rfvId: str, vote: str) -> None:
+        """A vote has ended with "yes", "no" or "timeout"."""
+
+
 class Group(Inbox):
     """Made by Component.joinGroup(). Any thread may send and ask; recv() belongs in the handler.
 
     Members' ids are 16 bytes. `core` is the quorate.Group below, for its requests and queries; its events go here.
     """
 
-    def __init__(self, component: Component, loop: Loop, core: quorate.Group, vote_timeout: float) -> None:
+    def __init__(self, component: GroupHandlers, loop: Loop, core: quorate.Group, vote_timeout: float) -> None:
         super().__init__()
         self.core = core
         self.coordinated = core.spec().kind == "coordinated"
