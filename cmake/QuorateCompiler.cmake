@@ -39,6 +39,11 @@ if(QUORATE_SANITIZE)
     target_compile_options(quorate_flags INTERFACE -fno-sanitize-recover=undefined)
   endif()
   target_link_options(quorate_flags INTERFACE -fsanitize=${QUORATE_SANITIZE})
+  # Instrumented programs are large, and mold links them several times faster than the default linker.
+  find_program(MOLD mold)
+  if(MOLD AND NOT QUORATE_FUZZ AND NOT CMAKE_CROSSCOMPILING)
+    target_link_options(quorate_flags INTERFACE -fuse-ld=mold)
+  endif()
 endif()
 
 # A plugin or a module of another language is a shared object, and takes only code that can be moved.

@@ -1,6 +1,6 @@
 include(GoogleTest)
-# The tests' own code asks and compares, and what drives processes waits: it is their compilation that takes time.
-# What they test is built as the preset says.
+# Test code only compares and waits, so its compile time matters more than its speed. The code under test is built as
+# the preset specifies.
 add_library(test_flags INTERFACE)
 target_compile_options(test_flags INTERFACE -O0)
 target_link_libraries(test_flags INTERFACE quorate_flags)
@@ -9,10 +9,14 @@ target_link_libraries(test_flags INTERFACE quorate_flags)
 add_library(own_network OBJECT EXCLUDE_FROM_ALL own_network.cpp)
 target_link_libraries(own_network PRIVATE GTest::gtest test_flags)
 
-# quorate_test(NAME SOURCES… LINK LIBRARIES… [SERIAL]): one GoogleTest program, each of its tests known to
-# ctest. SERIAL: nothing else runs beside them. script/test leaves out what has a label that ends in .slow.
+# quorate_test(NAME SOURCES… LINK LIBRARIES… [SERIAL] [SLOTS N]): a GoogleTest program whose tests ctest runs one by one.
+# SERIAL: no other test runs at the same time. SLOTS: each test's share of the six slots of script/test: 1 (the default)
+# for a test that mostly waits, 3 for one that occupies a core. Plain script/test skips labels that end in .slow.
 function(quorate_test name)
-  cmake_parse_arguments(arg "SERIAL" "TIMEOUT" "SOURCES;LINK;LABELS" ${ARGN})
+  cmake_parse_arguments(arg "SERIAL" "TIMEOUT;SLOTS" "SOURCES;LINK;LABELS" ${ARGN})
+  if(NOT arg_SLOTS)
+    set(arg_SLOTS 1)
+  endif()
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 300)  # a sanitizer takes four times as long
   endif()
@@ -36,7 +40,7 @@ function(quorate_test name)
   endif()
   # On a busy machine asking for the list may take its time.
   gtest_discover_tests(${name} DISCOVERY_TIMEOUT 300 PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS "${arg_LABELS}"
-                       RUN_SERIAL ${arg_SERIAL}
+                       RUN_SERIAL ${arg_SERIAL} PROCESSORS ${arg_SLOTS}
                        ${environment})
 endfunction()
 

@@ -9,4 +9,4 @@ add_executable(quorate_explore explore_main.cpp)
 target_link_libraries(quorate_explore PRIVATE exploration quorate_flags)
 
 quorate_test(exploration_test SOURCES exploration_test.cpp LINK exploration LABELS exploration
-             TIMEOUT 300)
+             TIMEOUT 300 SLOTS 3)

@@ -12,6 +12,6 @@ foreach(kind IN LISTS kinds)
   add_test(NAME Page.${kind} COMMAND ${QUORATE_SYSTEM_PYTHON} -B -m pytest -q -s -p no:cacheprovider --tb=short test_${kind}.py
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   # 5 is pytest's status where a whole file is skipped.
-  set_tests_properties(Page.${kind} PROPERTIES TIMEOUT 600 LABELS page SKIP_RETURN_CODE 5
+  set_tests_properties(Page.${kind} PROPERTIES TIMEOUT 600 LABELS page PROCESSORS 2 SKIP_RETURN_CODE 5
                        SKIP_REGULAR_EXPRESSION "No module named pytest" ENVIRONMENT QUORATE=$<TARGET_FILE:quorate_cli>)
 endforeach()

@@ -22,7 +22,7 @@ endif()
 
 function(python_test name)
   add_test(NAME Python.${name} COMMAND Python3::Interpreter ${ARGN} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(Python.${name} PROPERTIES TIMEOUT 600 LABELS python SKIP_RETURN_CODE 77
+  set_tests_properties(Python.${name} PROPERTIES TIMEOUT 600 LABELS python PROCESSORS 2 SKIP_RETURN_CODE 77
                        ENVIRONMENT "${environment}")
 endfunction()
 

@@ -2,7 +2,7 @@
 foreach(module base raft registry consensus codec wire storage net group zookeeper serving ensemble observe apps)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/*.cpp)
   if(sources AND TARGET quorate_${module})
-    quorate_test(unit_${module} SOURCES ${sources} LINK quorate_${module} LABELS unit)
+    quorate_test(unit_${module} SOURCES ${sources} LINK quorate_${module} LABELS unit SLOTS 2)
   endif()
 endforeach()
 # It has Cap'n Proto's types in its header.

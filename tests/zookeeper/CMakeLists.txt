@@ -22,7 +22,7 @@ function(zookeeper_test name)
   endif()
   add_test(NAME ZooKeeper.${name} COMMAND ${SYSTEM_PYTHON} ${ARGN} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(ZooKeeper.${name} PROPERTIES
-    TIMEOUT 600 LABELS zookeeper SKIP_RETURN_CODE 77
+    TIMEOUT 600 LABELS zookeeper PROCESSORS 2 SKIP_RETURN_CODE 77
     ENVIRONMENT "LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/leaks.txt:print_suppressions=0;PYTHONDONTWRITEBYTECODE=1;QUORATE=$<TARGET_FILE:quorate_cli>;ZOOKEEPER_MEMORY_SERVER=$<TARGET_FILE:zookeeper_memory_server>")
 endfunction()
 zookeeper_test(answers_as_apaches_server_does differential.py 1 2000)

@@ -7,8 +7,9 @@ quorate_test(integration_host SOURCES host/forked_child_test.cpp host/sandbox_te
              LINK quorate::observe test_process own_network LABELS integration)
 add_dependencies(integration_host quorate_cli)
 
-# What `quorate watch` knows of a registry, asked of a member of the test's own.
-target_link_libraries(integration_group PRIVATE quorate_apps)
+# One test covers how `quorate watch` tracks a registry. Linking quorate_apps would make tsan build the whole executable.
+target_sources(integration_group PRIVATE ${PROJECT_SOURCE_DIR}/apps/query/known_nodes.cpp)
+target_link_libraries(integration_group PRIVATE quorate_reading)
 
 # The README's C++ program, taken from the page, so that the two can't drift apart.
 set(readme ${PROJECT_SOURCE_DIR}/README.md)
