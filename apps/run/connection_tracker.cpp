@@ -14,7 +14,8 @@ namespace quorate::apps {
 namespace {
 
 constexpr Duration scan_interval = std::chrono::milliseconds(20);
-/// The pause is at least this multiple of a scan's CPU time, which bounds the load to 5% of a core.
+/// The pause between scans is at least this multiple of a scan's CPU time, which bounds the load to
+/// 5% of a core.
 constexpr int pause_per_scan_time = 20;
 
 Duration thread_cpu_time() {
@@ -28,8 +29,8 @@ bool is_connected_to_itself(const inet_diag_sockid& id) {
     return id.idiag_sport == id.idiag_dport && std::ranges::equal(id.idiag_src, id.idiag_dst);
 }
 
-/// Requests about the TCP sockets of this network namespace. A socket's id includes its cookie, so
-/// a request never hits a later socket with the same addresses.
+/// Sends sock_diag(7) requests about the TCP sockets of this network namespace. A socket's id
+/// includes its cookie, so a request never hits a later socket with the same addresses.
 class SocketDiagnostics {
 public:
     using Visit = std::function<void(const inet_diag_msg&)>;
@@ -52,7 +53,7 @@ public:
         return found;
     }
 
-    /// Returns 0 or an errno value.
+    /// Aborts the connection with SOCK_DESTROY. Returns 0 or an errno value.
     int destroy(const inet_diag_msg& socket) const {
         return request(SOCK_DESTROY, NLM_F_ACK, socket, [](const inet_diag_msg&) {});
     }
@@ -93,13 +94,13 @@ private:
 }  // namespace
 
 bool ConnectionTracker::is_permitted() {
-    // The kernel checks the permission only after it has found the socket, so this needs a real
-    // one.
+    // The kernel checks the permission only after it has found the socket, so the probe needs a
+    // real socket.
     const Descriptor probe(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
     auto* any = reinterpret_cast<sockaddr*>(&address);
     socklen_t size = sizeof address;
-    (void)bind(probe.get(), any, size);  // without that address, listen() binds the socket
+    (void)bind(probe.get(), any, size);  // if this fails, listen() binds the socket
     std::uint64_t cookie = 0;
     socklen_t cookie_size = sizeof cookie;
     if (listen(probe.get(), 0) != 0 || getsockname(probe.get(), any, &size) != 0 ||
@@ -177,7 +178,8 @@ void ConnectionTracker::run() {
     }
 }
 
-/// Returns the connections that are open, and those of `known` that were closed with data pending.
+/// Returns the open connections of the guard's descendants, and those of `known` that were closed
+/// with unacknowledged data.
 ConnectionTracker::Table ConnectionTracker::scan(pid_t guard, Table known) const {
     std::set<ino_t> open;
     finder_.for_each(guard, Duration::max(),
@@ -187,7 +189,7 @@ ConnectionTracker::Table ConnectionTracker::scan(pid_t guard, Table known) const
     std::erase_if(known, [&](const auto& entry) {
         return !open.contains(entry.first) && !kernel.has_unacknowledged_data(entry.second);
     });
-    // Listing walks the kernel's whole table, so it is done only when a socket is new.
+    // Listing walks the kernel's whole socket table, so it is done only if a socket is new.
     for (const std::uint8_t family : {AF_INET, AF_INET6}) {
         if (std::ranges::all_of(open, [&](ino_t inode) { return known.contains(inode); })) break;
         kernel.list(family, [&](const inet_diag_msg& socket) {

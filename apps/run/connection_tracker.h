@@ -1,7 +1,7 @@
-// Records the program's TCP connections during a turn, so that the member can reset them even after
-// the program has crashed or closed them, or the guard has died. The kernel no longer attributes
-// such a socket to a process. Uses sock_diag(7) and SOCK_DESTROY, which needs CAP_NET_ADMIN;
-// without that, the tracker does nothing.
+// Records the program's TCP connections while it is active, so that the member can reset them even
+// after the program has crashed or closed them, or the guard has died. The kernel no longer
+// attributes such a socket to a process. The tracker uses sock_diag(7) and SOCK_DESTROY, which
+// needs CAP_NET_ADMIN. Without that capability, it does nothing.
 #pragma once
 
 #include <linux/inet_diag.h>
@@ -44,8 +44,9 @@ private:
     std::mutex mutex_;
     std::condition_variable changed_;
     Table table_;
-    pid_t guard_ = 0;          ///< 0: not recording
-    std::uint64_t phase_ = 0;  ///< a scan's result is discarded if this changed meanwhile
+    pid_t guard_ = 0;  ///< the guard's process id; 0 while not recording
+    /// Incremented when recording starts or stops, which invalidates a scan in progress.
+    std::uint64_t phase_ = 0;
     bool ends_ = false;
     std::thread thread_;
 };

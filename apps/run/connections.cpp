@@ -20,7 +20,7 @@ void for_each_tcp_socket(pid_t process, Duration deadline,
     for (std::filesystem::directory_iterator at("/proc/" + std::to_string(process) + "/fd", gone);
          at != std::filesystem::directory_iterator() && boot_time() < deadline;
          at.increment(gone)) {
-        // The link is read first, because following it to a file on a dead server would block.
+        // Read the link first, because following it to a file on a dead file server would block.
         constexpr std::string_view prefix = "socket:[";
         const std::string target = std::filesystem::read_symlink(at->path(), gone);
         if (!target.starts_with(prefix)) continue;
@@ -66,7 +66,8 @@ void Connections::reset_on_close(Duration deadline) {
         linger former{};
         socklen_t size = sizeof former;
         if (getsockopt(socket, SOL_SOCKET, SO_LINGER, &former, &size) != 0) return;
-        former_linger_.emplace(inode, former);  // several processes may share it: the first counts
+        // If several processes share the socket, only the first visit sees the original value.
+        former_linger_.emplace(inode, former);
         const linger reset{1, 0};
         setsockopt(socket, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
     });
@@ -89,7 +90,7 @@ void Connections::for_each(Duration deadline, const std::function<void(int, ino_
     finder_.for_each(getpid(), deadline, [&](const OpenSocket& found) {
         const Descriptor socket = copy_descriptor(found.process, found.number);
         struct stat status {};
-        // The program may have reused the number meanwhile.
+        // The program may have reused the descriptor number since it was listed.
         if (fstat(socket.get(), &status) != 0 || status.st_ino != found.inode) return;
         int listens = 0;
         socklen_t size = sizeof listens;

@@ -1,6 +1,7 @@
-// The program's open TCP connections, as the guard reaches them with pidfd_getfd(2). The kernel
-// keeps retransmitting for a closed socket, so a write could otherwise reach a device long after
-// the lease has passed on. Sockets that the program has already closed are ConnectionTracker's job.
+// Lets the guard reset the program's open TCP connections, using pidfd_getfd(2). The kernel keeps
+// retransmitting for a closed socket, so a write could otherwise reach a device long after another
+// member has taken over the lease. ConnectionTracker handles sockets that the program has already
+// closed.
 #pragma once
 
 #include <functional>
@@ -17,12 +18,13 @@ struct OpenSocket {
     ino_t inode = 0;
 };
 
-/// Lists the TCP sockets of a process's descendants, except those that the constructing process had
-/// open: an inherited socket also belongs to others.
+/// Lists the TCP sockets of a process's descendants. Skips the sockets that this process had open
+/// at construction, because an inherited socket is shared with other processes.
 class SocketFinder {
 public:
     SocketFinder();
-    /// Stops at `deadline` (boot_time()). Skips processes whose descriptors it may not read.
+    /// Calls `visit` for each socket. Stops at `deadline` (a boot_time() value). Skips processes
+    /// whose descriptors it may not read.
     void for_each(pid_t ancestor, Duration deadline,
                   const std::function<void(const OpenSocket&)>& visit) const;
 
@@ -30,17 +32,18 @@ private:
     std::set<ino_t> inherited_;
 };
 
-/// Acts on the descendants of this process, where ptrace(2) access to them is permitted. It keeps
-/// no descriptor, which would delay the program's own close(2).
+/// Resets the TCP connections of this process's descendants, where ptrace(2) access to them is
+/// permitted. It keeps no copy of a descriptor, because a copy would delay the program's own
+/// close(2).
 class Connections {
 public:
     /// Returns false if the kernel or a seccomp filter denies pidfd_getfd(2).
     static bool are_reachable();
 
-    /// Sets SO_LINGER {1, 0} on each connection, so that closing it discards what is unsent.
+    /// Sets SO_LINGER {1, 0} on each connection, so that closing it discards unsent data.
     void reset_on_close(Duration deadline);
-    /// For a program that keeps running: resets the connections that hold unacknowledged data, and
-    /// undoes reset_on_close() for all.
+    /// Resets the connections that hold unacknowledged data, and undoes reset_on_close() on all
+    /// connections. Used for a program that keeps running as a standby.
     void reset_unacknowledged(Duration deadline);
 
 private:

@@ -27,16 +27,19 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// `pkill -9 quorate` must not hit it, too.
+/// The guard's process name. It omits "quorate", so that `pkill -9 quorate` spares the guard.
 constexpr const char* guard_name = "lease-guard";
 constexpr Duration no_deadline = Duration::max();
 constexpr Duration longest_hook = 10s;
-/// A guard that stands still for so long between turns is killed, and the member starts another.
+/// A guard that stalls for this long between activations is killed. The member then starts a new
+/// guard.
 constexpr Duration longest_stall = 1s;
-/// A warm program that has ended leaves the machine to the hand-over before it starts again.
+/// The delay before restarting a --warm program that has exited, so that its startup does not
+/// compete with the leadership transfer for the CPU.
 constexpr Duration before_warm_restart = 50ms;
 
-/// Reads from top to bottom: each step waits by wait(), which keeps all that it knows up to date.
+/// The guard's main loop, written as sequential code. Every step blocks in wait(), which also
+/// processes the member's orders, exited children and watchdog messages.
 class Guard {
 public:
     Guard(GuardLine line, ProgramPlan plan, int priority)
@@ -84,17 +87,17 @@ private:
         trouble(finding.what + ". " + finding.why + ' ' + finding.advice);
     }
 
-    // ---- a turn ----
+    // ---- one activation ----
 
     void take_turn() {
         turn_ = *std::exchange(next_turn_, std::nullopt);
         if (!may_act()) return report(Report::released);
         resets_connections_ = false;
-        kill_timer_.aim_at(0);  // the id of an earlier job may have been reused
+        kill_timer_.aim_at(0);  // the kernel may have reused an earlier job's process group id
         set_in_charge(true);
         const bool prepared = prepare();
         if (prepared && may_act()) act();
-        const bool failed = may_act();  // the lease would have let it go on
+        const bool failed = may_act();  // true if the activation ended although the lease was valid
         if (lease_is_lost() || (failed && !(program_ && program_->status == 0))) reset_on_close();
         if (!prepared || !program_ || program_->status) {
             end_everything();
@@ -102,7 +105,7 @@ private:
             stop_program();
             end_everything();
         }
-        hook_.reset();  // and what it has left running
+        hook_.reset();  // also kills any process that the hook left running
         set_in_charge(false);
         if (program_ && resets_connections_)
             connections_.reset_unacknowledged(boot_time() + longest_stall / 4);
@@ -110,7 +113,8 @@ private:
         stand_by(failed);
     }
 
-    /// Runs --on-active. False: it has failed, or the lease is ending before it.
+    /// Runs the --on-active command, if any. Returns false if the command fails or times out, or if
+    /// the activation ends first.
     bool prepare() {
         if (plan_.on_active.empty()) return true;
         const Duration limit = start_hook(plan_.on_active);
@@ -129,11 +133,13 @@ private:
         while (!program_->status && !hung_ && may_act()) wait(stop_at());
     }
 
-    /// Tells a warm program to stand by. It is believed if it has read that in time.
+    /// Sends "standby" to a --warm program. Returns true if the program read the line in time and
+    /// is still running; otherwise the caller must stop it.
     bool stands_down() {
         tell_program("standby");
         if (exits_ || hung_) return false;
-        // Most of its time is for reading, the rest for its last act or for SIGTERM.
+        // The program gets three quarters of the time to read the line. The last quarter is for
+        // finishing its current work or, if it has not read the line, for handling SIGTERM.
         const Duration end = std::min(kill_at(), boot_time() + plan_.stop_within);
         const Duration read_by = end - (end - boot_time()) / 4;
         while (!program_->status && boot_time() < read_by) wait(read_by);
@@ -147,8 +153,8 @@ private:
         return !program_->status;
     }
 
-    /// Runs --on-standby, and lets the lease go. A slow command holds the successor up only
-    /// briefly.
+    /// Runs the --on-standby command and releases the lease. A slow command delays the release by
+    /// at most grace().
     void stand_by(bool failed) {
         if (!plan_.warm || program_) report(Report::standby);
         if (plan_.on_standby.empty()) return report(Report::released, failed ? 1 : 0);
@@ -166,8 +172,8 @@ private:
         hook_.reset();
     }
 
-    /// Makes sure that what the program has written but not delivered is discarded when it ends.
-    /// The search gets a part of the time that is left, and so never delays SIGKILL beyond
+    /// Ensures that the program's undelivered TCP data is discarded when it exits. The search for
+    /// sockets gets at most a third of the remaining time, so it never delays SIGKILL beyond
     /// kill_at().
     void reset_on_close() {
         if (std::exchange(resets_connections_, true)) return;
@@ -183,8 +189,9 @@ private:
     Duration kill_at() const { return in_charge_ ? until_ - plan_.kill_within : no_deadline; }
     Duration grace() const { return exits_ ? plan_.exit_within : plan_.stop_within; }
 
-    /// Invariant: while anything here may act, the fuse is set to a time before the lease's end.
-    /// So is the kill timer, because a guard that gets no CPU time cannot even die.
+    /// Invariant: while the program or --on-active may act, `fuse_` is set to kill the guard before
+    /// the lease expires. `kill_timer_` has the same deadline and kills the program directly,
+    /// because a guard that gets no CPU time cannot even exit.
     void set_in_charge(bool in_charge) {
         in_charge_ = in_charge;
         set_fuse();
@@ -211,7 +218,8 @@ private:
         return all;
     }
 
-    /// Returns its deadline. What the one before has left running ends here.
+    /// Starts a shell command as a hook, and returns its deadline. Kills any process that the
+    /// previous hook left running.
     Duration start_hook(const std::string& command) {
         hook_.emplace(std::vector<std::string>{"/bin/sh", "-c", command}, variables(in_charge_),
                       plan_.inheritance, kill_timer_);
@@ -234,19 +242,21 @@ private:
         report(Report::standby);
     }
 
-    /// The pipe never fills: a program that doesn't read is ended with its turn.
+    /// Writes a line to a --warm program. The pipe never fills, because a program that does not
+    /// read it is stopped at the end of its activation.
     void tell_program(std::string line) {
         line += '\n';
         if (lines_) (void)!write(lines_->write.get(), line.data(), line.size());
     }
 
-    /// Asks it to end, and waits for its whole group: a shell may end before what it has started.
+    /// Sends SIGTERM to the program, and waits until its process group is empty or the time is up.
+    /// It waits for the whole group because a shell may exit before its children.
     void stop_program() {
         if (watchdog_) watchdog_->begin_stop();
         program_->signal(SIGTERM);
         Duration timeout = boot_time() + grace();
         while (!hung_ && program_->signal(0) && boot_time() < std::min(timeout, kill_at())) {
-            // A planned stop must notice in time that the lease is being lost.
+            // During a planned stop, wake up at stop_at() to check whether the lease was lost.
             const bool watches_lease = in_charge_ && !hands_over_ && !resets_connections_;
             wait(std::min(timeout, watches_lease ? stop_at() : kill_at()));
             if (lease_is_lost()) reset_on_close();
@@ -260,7 +270,7 @@ private:
         if (program_ && !program_->status) program_->signal(SIGKILL);
         const Duration limit = boot_time() + longest_death;
         bool left = descendants_.kill_all();
-        set_in_charge(false);  // the fuse would kill nobody else, and the search has to go on
+        set_in_charge(false);  // killing the guard now would only interrupt the cleanup
         while (left && boot_time() < limit) {
             wait(boot_time() + 1ms);
             left = descendants_.kill_all();
@@ -275,9 +285,10 @@ private:
         restart_at_ = std::max(restart_at_, boot_time() + before_warm_restart);
     }
 
-    // ---- what happens meanwhile ----
+    // ---- event handling ----
 
-    /// Until anything happens, or the deadline.
+    /// Blocks until an event arrives or `deadline` passes, then processes the pending events. May
+    /// return early.
     void wait(Duration deadline) {
         if (watchdog_) deadline = std::min(deadline, watchdog_->deadline());
         const Duration now = boot_time();
@@ -289,8 +300,9 @@ private:
                                    {line_.descriptor(), POLLIN, 0},
                                    {children_.get(), POLLIN, 0},
                                    {watchdog_ ? watchdog_->descriptor() : -1, POLLIN, 0}}};
-        // The timerfd counts suspensions. The timeout is for PREEMPT_RT, where a timerfd expires in
-        // a kernel thread that the program can starve, but a real-time thread's timeout does not.
+        // The timerfd includes time spent in system suspend. The ppoll() timeout is for PREEMPT_RT:
+        // there, a timerfd expires in a kernel thread that the program can starve, but a real-time
+        // thread's timeout does not.
         const timespec timeout = to_timespec(deadline - now);
         ppoll(all.data(), all.size(), &timeout, nullptr);
         while (const auto order = line_.hear<GuardOrder>()) take(*order);
@@ -337,7 +349,9 @@ private:
     }
 
     void watch() {
-        const Duration now = boot_time();  // first: a guard that is held up blames nobody
+        // Read the clock before the messages, so that a stall of the guard is not mistaken for a
+        // hang of the program.
+        const Duration now = boot_time();
         watchdog_->listen();
         if (now < watchdog_->deadline()) return;
         hung_ = true;
@@ -350,7 +364,8 @@ private:
     }
 
     void report(Report kind, int number = 0) { line_.say(GuardReport{kind, number}); }
-    /// By the member: a write to standard error may block.
+    /// Sends a message for the member to print. The guard does not print it, because a write to
+    /// standard error may block.
     void trouble(std::string_view sentence) {
         GuardReport report{Report::trouble};
         sentence.copy(report.sentence.data(), report.sentence.size() - 1);
@@ -359,8 +374,9 @@ private:
 
     GuardLine line_;
     ProgramPlan plan_;
-    const int priority_;  ///< real-time; 0: none
-    /// The signals that end the member stay blocked here, as they were inherited.
+    const int priority_;  ///< the guard's real-time priority; 0 if it has none
+    /// A signalfd for SIGCHLD. The guard inherits the member's termination signals blocked, and
+    /// leaves them blocked.
     Descriptor children_{or_throw(take_over_signals({SIGCHLD}), "signals can't be read")};
     Descriptor timer_{
         or_throw(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC), "no timer can be made")};
@@ -370,7 +386,7 @@ private:
     KillTimer kill_timer_;
     bool warned_of_deadline_ = false;
 
-    // What the member has said:
+    // State set by the member's orders:
     std::optional<GuardOrder> next_turn_;
     GuardOrder turn_;
     Duration until_{};
@@ -379,12 +395,12 @@ private:
     bool exits_ = false;
 
     bool in_charge_ = false;
-    bool resets_connections_ = false;  ///< reset_on_close() was called in this turn
+    bool resets_connections_ = false;  ///< reset_on_close() was called in this activation
     std::optional<Job> hook_;
     std::optional<Job> program_;
-    std::optional<PipeEnds> lines_;     ///< to a warm program
-    std::optional<Watchdog> watchdog_;  ///< while the program runs, and has to show life
-    bool hung_ = false;                 ///< it didn't, and was sent SIGKILL
+    std::optional<PipeEnds> lines_;     ///< the pipe for the lines to a --warm program
+    std::optional<Watchdog> watchdog_;  ///< set while a program with --alive-within runs
+    bool hung_ = false;                 ///< the watchdog expired, and SIGKILL was sent
     Duration restart_at_{};
 };
 
@@ -399,7 +415,7 @@ StartedGuard start_guard(const ProgramPlan& plan, bool quiet) {
     or_throw(line.say_plan(plan) ? 0 : -1, "the program's arguments can't be passed on");
     posix_spawn_file_actions_t actions;
     posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, theirs.get(), theirs.get());  // it stays open
+    posix_spawn_file_actions_adddup2(&actions, theirs.get(), theirs.get());  // clears FD_CLOEXEC
     if (quiet) posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
     std::array<std::string, 4> words{guard_name, "run", guard_option, std::to_string(theirs.get())};
     std::array<char*, 5> argv{words[0].data(), words[1].data(), words[2].data(), words[3].data()};
@@ -431,15 +447,16 @@ int be_guard(GuardLine line) {
     if (!plan) return exit_usage;
     fcntl(line.descriptor(), F_SETFD, FD_CLOEXEC);
     prctl(PR_SET_NAME, guard_name);
-    setsid();  // what a terminal does to the member's job, Ctrl-Z for one, doesn't reach it
+    setsid();  // detach from the terminal, so that signals such as Ctrl-Z do not reach the guard
     const int priority = take_highest_priority();
-    // These were meant for the member.
+    // These variables were set for the member, and must not reach the program.
     for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "QUORATE_FD",
                              "QUORATE_EPOCH", "QUORATE_TERM"}) {
         unsetenv(name);
     }
     Guard(std::move(line), std::move(*plan), priority).run();
-    // What runs at exit must not hold a core: a leak sanitizer spins there for a helper of its own.
+    // Drop the real-time priority before exiting: LeakSanitizer busy-waits at exit for a helper
+    // thread, which it could otherwise starve.
     const sched_param ordinary{};
     sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &ordinary);
     return exit_ok;

@@ -1,12 +1,13 @@
-// The guard's process: it starts the program when the member says so, and ends it before the last
-// lease that it has heard of does. It needs no word from the member for that.
+// The guard process of `quorate run`. It starts the program on the member's order, and stops it
+// before the last lease that the member reported expires, even if the member has hung or died.
 #pragma once
 
 #include "apps/run/guard_line.h"
 
 namespace quorate::apps {
 
-/// Not for people: `quorate run --guard DESCRIPTOR` is the guard of whoever has the other end.
+/// An internal option. `quorate run --guard DESCRIPTOR` runs the guard, where DESCRIPTOR is its
+/// socket to the member.
 inline constexpr const char* guard_option = "--guard";
 
 struct StartedGuard {
@@ -14,14 +15,14 @@ struct StartedGuard {
     GuardLine line;
 };
 
-/// The member's side: starts a guard, and gives it the plan. `quiet`: what the program writes to
-/// standard output goes to standard error. Throws std::system_error.
+/// Starts a guard process and sends it `plan`. Called by the member. If `quiet` is true, the
+/// program's standard output is redirected to standard error. Throws std::system_error.
 StartedGuard start_guard(const ProgramPlan& plan, bool quiet);
 
 /// Runs only the plan's --on-standby, under a guard, and waits for it. Throws std::system_error.
 void clean_up(ProgramPlan plan);
 
-/// The guard's side: all that its process does. Returns the exit code.
+/// The main function of the guard process. Returns the exit status.
 int be_guard(GuardLine line);
 
 }  // namespace quorate::apps

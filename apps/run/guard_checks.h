@@ -1,5 +1,5 @@
-// Checks which guarantees the guard can enforce here, for `quorate doctor` and for the start of
-// `quorate run`.
+// Checks which guarantees the guard can enforce on this host. Used by `quorate doctor` and at the
+// start of `quorate run`.
 #pragma once
 
 #include <vector>
@@ -9,12 +9,12 @@
 
 namespace quorate::apps {
 
-/// Returns whether the program is killed in time even if it busy-polls at a real-time priority.
-/// The priorities are real-time priorities, or 0.
+/// Returns the finding `guard`: whether the program is killed in time even if it busy-polls at a
+/// real-time priority. Each priority is a real-time priority, or 0 for none.
 Finding examine_deadline(int guard_priority, int program_priority, const KillTimer& timer);
 
-/// Returns the findings `guard` and `tcp_reset` for a `quorate run` that is started like this
-/// process.
+/// Returns the findings `guard` and `tcp_reset` for a `quorate run` that has this process's
+/// privileges, limits and priority.
 std::vector<Finding> examine_guard();
 
 }  // namespace quorate::apps

@@ -19,7 +19,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ProgramPlan, command, warm, on_active, on_sta
                                    start_within, stop_within, kill_within, exit_within, group,
                                    member, endpoint, owes_standby, cleans_up, inheritance)
 
-/// As CBOR: a program's arguments need not be UTF-8.
+/// The plan is encoded as CBOR, not JSON, because a program's arguments need not be UTF-8.
 bool GuardLine::say_plan(const ProgramPlan& plan) {
     const std::vector<std::uint8_t> bytes = nlohmann::json::to_cbor(plan);
     return send(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;

@@ -1,9 +1,11 @@
-// The folder `run` has `quorate run`, which is two processes (docs/decisions/013). The *member*
-// takes part in the group (run_session.h). Its *guard* is the parent of the program, and ends it in
-// time whatever becomes of the member (guard.h).
+// The protocol between the two processes of `quorate run` (docs/decisions/013). The *member* takes
+// part in the group (run_session.h). Its *guard* is the parent of the user's program, and stops the
+// program in time even if the member fails (guard.h). An *activation* is one period in which the
+// program may act under the member's lease.
 //
-// This is what the two say to each other, over a socket pair: first the plan, then orders one way
-// and reports the other. Invariant: `ready`, `begin` and `released` take turns, in this order.
+// The processes communicate over a socket pair. The member sends a ProgramPlan and then
+// GuardOrders; the guard sends GuardReports. Invariant: the messages `ready`, `begin` and
+// `released` repeat in this order.
 #pragma once
 
 #include <sys/socket.h>
@@ -26,7 +28,8 @@
 
 namespace quorate::apps {
 
-/// The clock of all deadlines here: it goes on while the machine is suspended.
+/// Returns CLOCK_BOOTTIME, which keeps running during system suspend. All deadlines of `quorate
+/// run` use this clock.
 inline Duration boot_time() {
     timespec time{};
     clock_gettime(CLOCK_BOOTTIME, &time);
@@ -37,83 +40,89 @@ inline timespec to_timespec(Duration time) {
             static_cast<long>(time.count() % 1'000'000'000)};
 }
 
-/// What is run, and how.
+/// The program and hooks that the guard runs, and their time limits.
 struct ProgramPlan {
     std::vector<std::string> command;
     bool warm = false;
     std::string on_active;
     std::string on_standby;
-    Duration alive_within{};  ///< 0: it needn't show life
-    Duration start_within{};  ///< until its first sign of life
-    Duration stop_within{};   ///< SIGTERM, before the lease's end
-    Duration kill_within{};   ///< SIGKILL, likewise
-    Duration exit_within{};   ///< from SIGTERM to SIGKILL when `quorate run` is told to end
+    Duration alive_within{};  ///< the watchdog timeout; 0 disables the watchdog
+    Duration start_within{};  ///< the timeout for the program's first keepalive
+    Duration stop_within{};   ///< how long before the lease expires SIGTERM is sent
+    Duration kill_within{};   ///< how long before the lease expires SIGKILL is sent
+    Duration exit_within{};   ///< the time from SIGTERM to SIGKILL when `quorate run` shuts down
     Inheritance inheritance;
     // The member fills these in for each guard:
     std::string group;
     std::string member;
     std::string endpoint;
-    bool owes_standby = false;  ///< the guard before it died before --on-standby was done
-    /// Run --on-standby first and ignore its exit status: an earlier process may have died active.
+    bool owes_standby = false;  ///< the previous guard died before --on-standby finished
+    /// If true, the guard first runs --on-standby and ignores its exit status, because an earlier
+    /// `quorate run` may have died while active.
     bool cleans_up = true;
 };
 
-/// A program that keeps ending is started no more often at one member.
+/// The minimum interval between two starts of a failing program or guard on one member.
 inline constexpr Duration between_starts = std::chrono::milliseconds(250);
 
-/// How long killed processes are waited for. One that hangs in the kernel runs no code of its own.
+/// How long to wait for killed processes to exit. Giving up after that is safe, because a process
+/// that is stuck in the kernel no longer runs its own code.
 inline constexpr Duration longest_death = std::chrono::seconds(1);
 
 struct GuardOrder {
     enum class Kind : std::uint8_t {
-        begin,      ///< a turn: the program may act
-        renew,      ///< … for longer
-        revoke,     ///< the lease is renewed no more
-        hand_over,  ///< the same, but planned: this member still leads a quorum
-        exit,       ///< stop the program, and end
+        begin,      ///< start an activation: the program may act
+        renew,      ///< extend the activation to the new `until`
+        revoke,     ///< end the activation: the lease is no longer renewed
+        hand_over,  ///< like `revoke`, but planned: this member still leads a quorum
+        exit,       ///< stop the program and exit
     } kind = Kind::exit;
-    Duration until{};  ///< boot_time(): nobody else has the lease before
+    Duration until{};  ///< a boot_time() before which no other member can hold the lease
     std::uint64_t epoch = 0;
     std::uint64_t term = 0;
     MemberId member = {};
-    /// With `until`; they replace those of the plan, as the group may change its timing.
+    /// Sent with `until`. These two replace the plan's values, because the group's timing can
+    /// change.
     Duration stop_within = {};
     Duration kill_within = {};
-    /// With `begin`: the host may have another address by now. Empty: a long name, which stays.
+    /// The member's current endpoint, sent with `begin` because the host's address can change.
+    /// Empty if it does not fit (a long host name); the guard then keeps the previous endpoint.
     std::array<char, 64> endpoint = {};
 };
 
 struct GuardReport {
     enum class Kind : std::uint8_t {
-        started,  ///< `number`: its process id
+        started,  ///< the program was started; `number` is its process id
         active,
         standby,
-        ended,     ///< `number`: as waitpid(2) tells it
-        stopped,   ///< the program acts no more in this turn
-        released,  ///< the turn is over; `number`: 1 if the program has failed
-        ready,     ///< for a turn: --on-standby is done
-        trouble,   ///< see `sentence`
+        ended,     ///< the program exited; `number` is its waitpid(2) status
+        stopped,   ///< the program has stopped acting in this activation
+        released,  ///< the activation is over; `number` is 1 if it failed
+        ready,     ///< --on-standby has finished, so the next activation can begin
+        trouble,   ///< `sentence` holds a message for the member to print
     } kind = Kind::trouble;
     int number = 0;
     std::array<char, 384> sentence = {};
 };
 
-/// One end. Both processes are the same executable, so values go as they are in memory.
+/// One end of the socket pair between the member and the guard. Both run the same executable, so
+/// orders and reports are sent as raw structs.
 class GuardLine {
 public:
     explicit GuardLine(Descriptor socket = Descriptor()) : socket_(std::move(socket)) {}
 
-    /// To poll; -1: the other side has gone, and all that it said was heard.
+    /// Returns the descriptor to poll, or -1 once the peer has closed the socket and all of its
+    /// messages have been read.
     int descriptor() const { return socket_.get(); }
     bool is_open() const { return socket_.get() >= 0; }
 
-    /// False: it is too long.
+    /// Sends the plan. Returns false if that fails, for example because the plan is too large.
     bool say_plan(const ProgramPlan& plan);
-    /// Nothing: no member is at the other end.
+    /// Receives the plan. Returns std::nullopt if no member has sent a plan on this socket.
     std::optional<ProgramPlan> hear_plan();
 
-    /// Never waits. A side that has left hundreds of words unread is hung up on: none gets lost
-    /// unnoticed.
+    /// Sends an order or a report without blocking. If the socket is full (hundreds of unread
+    /// messages), shuts the connection down, so that no message is lost silently.
     template <class Word>
     void say(const Word& word) {
         static_assert(std::is_trivially_copyable_v<Word>);
@@ -121,12 +130,15 @@ public:
             shutdown(socket_.get(), SHUT_RDWR);
         }
     }
-    /// Never waits.
+    /// Returns the next message without blocking, or std::nullopt if there is none. Closes this end
+    /// if the peer has closed the connection.
     template <class Word>
     std::optional<Word> hear() {
         Word word;
         ssize_t size = 0;
-        do {  // a side that ends with words unread resets the line, ahead of what it has said
+        // If the peer exits with unread messages, recv() first fails with ECONNRESET. The messages
+        // that the peer sent can still be read after that.
+        do {
             size = recv(socket_.get(), &word, sizeof word, MSG_DONTWAIT);
         } while (size < 0 && errno == ECONNRESET);
         if (size == sizeof word) return word;

@@ -28,8 +28,9 @@ struct SchedulingAttributes {
     std::array<std::uint64_t, 3> reservation{};
 };
 
-/// The kernel's struct sigaction, which begins with the handler. glibc's sigaction() hides its two
-/// internal signals, and its posix_spawn() leaves those ignored.
+/// The kernel's struct sigaction, which begins with the handler. The raw system call is needed
+/// because glibc's sigaction() hides glibc's two internal signals, which posix_spawn() leaves
+/// ignored.
 struct KernelSignalAction {
     void (*handler)(int) = SIG_DFL;
     std::array<unsigned long, 6> rest{};
@@ -78,8 +79,8 @@ Inheritance Inheritance::capture() {
 }
 
 void Inheritance::restore() const {
-    // A seccomp filter may kill on any scheduling call but sched_setscheduler(), which every member
-    // needs. So the others are made only where they change something.
+    // A seccomp filter may kill the process on any scheduling call except sched_setscheduler(),
+    // which every member needs. So make the other calls only if they change something.
     if (getpriority(PRIO_PROCESS, 0) != nice) setpriority(PRIO_PROCESS, 0, nice);
     const SchedulingAttributes deadline{
         .policy = policy, .flags = scheduling_flags, .nice = nice, .reservation = reservation};
@@ -92,10 +93,10 @@ void Inheritance::restore() const {
         // A child must never keep the guard's priority.
         sched_setscheduler(0, priority > 0 ? static_cast<int>(policy) : SCHED_OTHER, &parameters);
     }
-    // After the policy, because a change of policy resets the slack.
+    // Restore the timer slack after the policy, because changing the policy resets the slack.
     prctl(PR_SET_TIMERSLACK, static_cast<unsigned long>(timer_slack), 0, 0, 0);
 
-    // After the scheduling, which the raised limits may be needed for.
+    // Restore the limits after the scheduling, because the calls above may need the raised limits.
     for (std::size_t i = 0; i < changed_limits.size(); ++i) {
         rlimit limit{};
         getrlimit(changed_limits[i], &limit);
@@ -123,7 +124,7 @@ bool raise_priority_to(int priority) {
 }
 
 int take_highest_priority() {
-    // The program could raise its own soft limits just as far.
+    // Raise the soft limits to the hard limits, because the program could do the same.
     for (const auto resource : {RLIMIT_RTPRIO, RLIMIT_NICE}) {
         rlimit limit{};
         getrlimit(resource, &limit);

@@ -14,8 +14,8 @@ inline constexpr int top_priority = 99;
 struct Inheritance {
     /// Returns the attributes of the calling thread.
     static Inheritance capture();
-    /// Applies them to the calling thread, as far as the kernel permits. SIGTERM always gets its
-    /// default action and is unblocked, because the guard stops the program with it.
+    /// Applies the attributes to the calling thread, as far as the kernel permits. SIGTERM always
+    /// gets its default action and is unblocked, because the guard stops the program with it.
     void restore() const;
 
     std::uint32_t policy = 0;
@@ -27,7 +27,7 @@ struct Inheritance {
     std::uint64_t blocked_signals = 0;  ///< bit N-1 stands for signal N
     std::uint64_t ignored_signals = 0;
     std::array<std::uint64_t, 3> soft_limits{};  ///< RLIMIT_NOFILE, RLIMIT_RTPRIO, RLIMIT_NICE
-    bool socket_activated = false;               ///< LISTEN_PID named this process
+    bool socket_activated = false;               ///< true if LISTEN_PID named this process
 };
 
 /// Raises the calling thread to SCHED_FIFO at `priority`, unless it is already as high. Returns

@@ -27,7 +27,7 @@ constexpr int longest_padding = 20'000;
 /// sysctl can lower that to 1 s, which TCP_RTO_MAX_MS (Linux 6.15) overrides for one socket.
 constexpr int tcp_rto_max_ms = 44;
 constexpr int default_rto_max_ms = 120'000;
-/// A later deadline takes several restarts.
+/// The longest delay of one timer. For a later deadline, the timer is restarted as needed.
 constexpr Duration longest_delay = std::chrono::seconds(100);
 /// A shorter delay, or a smaller change of the deadline, is not worth a restart.
 constexpr Duration shortest_delay = std::chrono::milliseconds(2);
@@ -40,8 +40,8 @@ bool set_tcp_option(int socket, int level, int name, int value) {
     return setsockopt(socket, level, name, &value, sizeof value) == 0;
 }
 
-/// Returns until when to wait for loopback traffic. A firewall may drop it, and must not make the
-/// guard miss `deadline`.
+/// Returns the time at which to stop waiting for loopback traffic. A firewall may drop that
+/// traffic, and the wait must not make the guard miss `deadline`.
 Duration loopback_limit(Duration deadline) {
     const Duration now = boot_time();
     return now + std::min<Duration>(std::chrono::milliseconds(5), (deadline - now) / 16);
@@ -53,7 +53,8 @@ bool await_socket(int socket, short events, Duration limit) {
     return ppoll(&one, 1, &timeout, nullptr) == 1 && one.revents == events;
 }
 
-/// Not const, so that it takes no space in the executable. Its contents are never used.
+/// The padding bytes, whose values are irrelevant. The array is not const, so that it takes no
+/// space in the executable.
 std::array<char, longest_padding> timer_padding;
 
 bool send_segment(int socket, ssize_t size) {
@@ -72,7 +73,8 @@ bool receive_segments(int socket, ssize_t size, Duration limit) {
     return set_tcp_option(socket, IPPROTO_TCP, TCP_QUICKACK, 1);
 }
 
-/// Older kernels run TCP's probe timer regardless of pacing, and would send the byte after 200 ms.
+/// Returns true on Linux 5 or later. Older kernels run TCP's probe timer regardless of pacing, and
+/// would send the delayed byte after 200 ms.
 bool kernel_holds_paced_data() {
     utsname kernel{};
     uname(&kernel);
@@ -83,7 +85,7 @@ bool set_pacing_rate(int socket, int bytes_per_second) {
     return set_tcp_option(socket, SOL_SOCKET, SO_MAX_PACING_RATE, bytes_per_second);
 }
 
-/// Returns a paced socket that is connected to itself, or none.
+/// Returns a paced socket that is connected to itself, or an invalid descriptor on failure.
 Descriptor open_timer_socket(Duration limit) {
     if (!kernel_holds_paced_data()) return Descriptor();
     Descriptor owner(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
@@ -93,7 +95,7 @@ Descriptor open_timer_socket(Duration limit) {
     socklen_t size = sizeof address;
     const linger reset_on_close{1, 0};
     set_tcp_option(socket, IPPROTO_TCP, tcp_rto_max_ms, default_rto_max_ms);
-    // Reno is always permitted, and unlike BBR it never paces slower than the limit.
+    // Use Reno: it is always permitted, and unlike BBR it never paces slower than the limit.
     constexpr std::string_view reno = "reno";
     bool ok = setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, reno.data(), reno.size()) == 0 &&
               setsockopt(socket, SOL_SOCKET, SO_LINGER, &reset_on_close, sizeof(linger)) == 0 &&
@@ -137,7 +139,8 @@ void KillTimer::aim_at(pid_t group) {
 }
 
 void KillTimer::set(Duration deadline) {
-    // Restarting only when a quarter of the time would be missing bounds the pending sockets to 5.
+    // Restart the timer only once it would expire early by a quarter of the remaining time. This
+    // limits the sockets with a pending byte to 5.
     const auto due = [&] {
         const Duration missing = deadline - armed_->expiry;
         if (missing < Duration::zero()) return Duration::zero();
@@ -158,7 +161,8 @@ void KillTimer::set(Duration deadline) {
                 slot = Slot();
             }
         }
-        // Also after a failure: the old expiry would kill a program whose lease was renewed.
+        // Cancel the old timer even if the new one failed to start: it would otherwise kill a
+        // program whose lease was renewed.
         cancel();
         armed_ = next;
         works_ = next != nullptr;
@@ -173,7 +177,8 @@ void KillTimer::cancel() {
     refresh_at_ = Duration::max();
 }
 
-/// Returns the unarmed slot that expires first, with a new socket if its own is still in use.
+/// Returns the unarmed slot that expires first. Replaces the slot's socket if it is missing or its
+/// delayed byte has not arrived yet.
 KillTimer::Slot& KillTimer::free_slot(Duration deadline) {
     Slot& slot = *std::ranges::min_element(slots_, {}, [&](const Slot& each) {
         return &each == armed_ ? Duration::max() : each.expiry;
@@ -186,8 +191,9 @@ KillTimer::Slot& KillTimer::free_slot(Duration deadline) {
     return slot;
 }
 
-/// Sends three segments. The first restarts the pacing clock, the second is padding whose length
-/// sets the delay, and the third is the byte that is held back.
+/// Arms `slot` by sending three segments. The first restarts the pacing clock, the second is
+/// padding whose length sets the delay, and the third is the delayed byte. Returns false on
+/// failure.
 bool KillTimer::start(Slot& slot, Duration deadline) {
     const int socket = slot.socket.get();
     const Duration began = boot_time();
@@ -200,10 +206,11 @@ bool KillTimer::start(Slot& slot, Duration deadline) {
     if (padding <= 0 || !set_pacing_rate(socket, rate) || !send_segment(socket, padding))
         return false;
     if (!receive_segments(socket, 1 + padding, loopback_limit(deadline))) return false;
-    if (!set_pacing_rate(socket, usual_pacing_rate)) return false;  // the delay is fixed by now
-    // Pacing makes up for a late segment by at most half of the delay.
+    if (!set_pacing_rate(socket, usual_pacing_rate)) return false;  // does not change the delay
+    // If a segment is sent late, pacing compensates for at most half of the delay.
     if (boot_time() - began > delay / 2) return false;
-    // Without working pacing the byte leaves at once, and must not kill the program.
+    // Check that the byte is held back. If pacing does not work, the byte is sent at once, and
+    // enabling the signal could kill the program early.
     int unsent = 0;
     if (!send_segment(socket, 1) || ioctl(socket, SIOCOUTQNSD, &unsent) != 0 || unsent != 1)
         return false;

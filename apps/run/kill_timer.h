@@ -1,9 +1,9 @@
-// A kernel timer that sends SIGKILL to a process group, and needs no CPU time from any process to
-// do so. It holds the deadline when a real-time program starves the guard.
+// A kernel timer that sends SIGKILL to a process group without needing CPU time from any process.
+// It enforces the lease deadline even if a real-time program starves the guard.
 //
-// Linux has no such timer by name, so this one is a TCP socket that is connected to itself on the
-// loopback interface. TCP pacing holds one byte back until the deadline, and its arrival raises the
-// socket's O_ASYNC signal (docs/decisions/018).
+// Linux has no API for such a timer, so it is built from a TCP socket that is connected to itself
+// on the loopback interface. TCP pacing holds one byte back until the deadline, and the byte's
+// arrival raises the socket's O_ASYNC signal (docs/decisions/018).
 #pragma once
 
 #include <sys/types.h>
@@ -25,12 +25,12 @@ public:
     /// program can then delay this timer, too.
     static bool can_be_starved();
 
-    /// Chooses the process group to kill; 0: none. A forked child can call it before exec(2), which
-    /// closes the window in which it could starve its parent first.
+    /// Sets the process group to kill, or none if `group` is 0. A forked child can call this before
+    /// exec(2), so that it cannot starve its parent before the timer targets it.
     void aim_at(pid_t group);
-    /// Sets the deadline, as boot_time(). The caller must call it again by refresh_at(), or the
-    /// timer may expire up to a quarter of the remaining time early. Blocks for about 0.1 ms when
-    /// it restarts the timer.
+    /// Sets the deadline, a boot_time() value. The caller must call set() again by refresh_at(), or
+    /// the timer may expire early by up to a quarter of the remaining time. Blocks for about 0.1 ms
+    /// when it restarts the timer.
     void set(Duration deadline);
     Duration refresh_at() const { return refresh_at_; }
     void cancel();
@@ -45,8 +45,9 @@ private:
     Slot& free_slot(Duration deadline);
     static bool start(Slot& slot, Duration deadline);
 
-    /// A delayed byte cannot be withdrawn, so each restart takes another socket. Invariant: the new
-    /// one is armed before the old one is disarmed, since the guard may lose the CPU at any point.
+    /// A delayed byte cannot be withdrawn, so each restart uses another socket. Invariant: the new
+    /// socket is armed before the old socket is disarmed, since the guard may lose the CPU at any
+    /// point.
     std::array<Slot, 6> slots_;
     Slot* armed_ = nullptr;
     pid_t group_ = 0;

@@ -17,9 +17,10 @@ namespace quorate::apps {
 
 namespace {
 
-constexpr int exit_cannot_run = 127;  // as a shell's
+constexpr int exit_cannot_run = 127;  // the status that a shell uses for "command not found"
 
-/// The lowest number that hides nothing which a program inherits: sh(1) takes none above 9.
+/// Duplicates `descriptor` to the lowest number that the program does not already inherit, and
+/// returns that number. It has to be low because sh(1) cannot redirect descriptors above 9.
 int pass_on(int descriptor) {
     int number = STDERR_FILENO + 1;
     while (fcntl(number, F_GETFD) == 0) ++number;
@@ -28,7 +29,8 @@ int pass_on(int descriptor) {
     return number;
 }
 
-/// Processes come and go meanwhile: what can't be read is left out.
+/// Returns the entries of a directory in /proc. Ignores errors, because processes can exit during
+/// the listing.
 std::vector<std::filesystem::path> entries_of(const std::string& folder) {
     std::vector<std::filesystem::path> entries;
     std::error_code gone;
@@ -38,7 +40,8 @@ std::vector<std::filesystem::path> entries_of(const std::string& folder) {
     return entries;
 }
 
-/// The slow way, for a kernel without CONFIG_PROC_CHILDREN.
+/// Returns the children of `parent` by scanning all of /proc. This is the slow fallback for kernels
+/// without CONFIG_PROC_CHILDREN.
 std::vector<pid_t> search_children(pid_t parent) {
     std::vector<pid_t> children;
     for (const auto& process : entries_of("/proc")) {
@@ -61,7 +64,7 @@ bool has_own_proc() {
 
 std::optional<ProcessStatus> status_of(pid_t process) {
     if (!has_own_proc()) return std::nullopt;
-    std::string stat;  // "PID (NAME) STATE PARENT …", and a name may hold anything
+    std::string stat;  // "PID (NAME) STATE PARENT …"; NAME may contain any character
     std::getline(std::ifstream("/proc/" + std::to_string(process) + "/stat"), stat, '\0');
     const std::size_t name_end = stat.rfind(')');
     if (name_end == std::string::npos) return std::nullopt;
@@ -104,17 +107,17 @@ PipeEnds::PipeEnds() {
 Job::Job(std::vector<std::string> command, const Variables& variables,
          const Inheritance& inheritance, KillTimer& timer, int lines)
     : pid_(or_throw(fork(), "no process can be started")) {
-    setpgid(pid_, 0);  // by both, as either may go on first
+    setpgid(pid_, 0);  // called in both parent and child, because either may run first
     timer.aim_at(pid_ != 0 ? pid_ : getpid());
     if (pid_ != 0) return;
-    // When one end of a pipe closes, the kernel signals the owner of the other. After exec(2) the
-    // parent alone holds both.
+    // When one end of a pipe closes, the kernel signals the owner of the other end. After exec(2)
+    // only the parent holds the pipe, so the parent's death sends SIGKILL to the child's group.
     for (const int end : {tether_.read.get(), tether_.write.get()}) {
         fcntl(end, F_SETOWN, -getpid());
         fcntl(end, F_SETSIG, SIGKILL);
         fcntl(end, F_SETFL, O_ASYNC);
     }
-    prctl(PR_SET_PDEATHSIG, SIGKILL);  // should it move to another group
+    prctl(PR_SET_PDEATHSIG, SIGKILL);  // in case the child moves to another process group
     for (const auto& [name, value] : variables) setenv(name.c_str(), value.c_str(), 1);
     if (lines >= 0) setenv("QUORATE_FD", std::to_string(pass_on(lines)).c_str(), 1);
     if (inheritance.socket_activated) {  // sd_listen_fds(3)
@@ -154,8 +157,8 @@ Descendants::Descendants() : unrelated_(children_of(getpid())) {
     or_throw(prctl(PR_SET_CHILD_SUBREAPER, 1), "orphans can't be adopted");
 }
 
-/// One that is missed, because its parent ends meanwhile, is a child of this process at the next
-/// call.
+/// A process can be missed if its parent exits during the scan. This process then adopts it, and
+/// the next call finds it.
 bool Descendants::kill_all() const {
     std::vector<pid_t> all = children_of(getpid());
     for (const pid_t other : unrelated_) std::erase(all, other);

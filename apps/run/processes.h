@@ -1,5 +1,5 @@
-// Processes that must not outlive their time: starting them, and ending them with all that they
-// have started. What the machine refuses throws std::system_error.
+// Starts child processes and kills them together with their descendants. A system call that fails
+// throws std::system_error.
 #pragma once
 
 #include <sys/types.h>
@@ -14,7 +14,8 @@
 
 namespace quorate::apps {
 
-/// The result of a system call, unless it has failed.
+/// Returns `result`, the return value of a system call. If it is negative, throws std::system_error
+/// with errno and the message `what`.
 int or_throw(int result, const char* what);
 
 struct PipeEnds {
@@ -23,21 +24,23 @@ struct PipeEnds {
     Descriptor write;
 };
 
-/// A child in a process group of its own. The kernel kills that group when the Job is destroyed, or
-/// when this process dies in any way. For a process with one thread.
+/// A child process in its own process group. The kernel kills that group when the Job is destroyed
+/// or this process dies for any reason. Only a single-threaded process may create a Job.
 class Job {
 public:
     using Variables = std::map<std::string, std::string>;
-    /// `variables`: added to its environment. `lines`: a descriptor that it gets as QUORATE_FD. A
-    /// command that can't be run ends with status 127. `timer` is aimed at the new group.
+    /// Starts `command` with `variables` added to its environment, and makes `timer` target the new
+    /// process group. Unless `lines` is -1, the child gets that descriptor as QUORATE_FD. If the
+    /// command cannot be executed, the child exits with status 127.
     Job(std::vector<std::string> command, const Variables& variables,
         const Inheritance& inheritance, KillTimer& timer, int lines = -1);
 
     pid_t pid() const { return pid_; }
-    /// To the whole group. False: nobody is left in it.
+    /// Sends a signal to the whole process group. Returns false if the group has no process left
+    /// that can be signalled.
     bool signal(int number) const;
 
-    /// How its first process has ended, as waitpid(2) tells it; whoever reaps that sets it.
+    /// The child's waitpid(2) status, or std::nullopt while it runs. Set by the code that reaps it.
     std::optional<int> status;
 
 private:
@@ -45,8 +48,8 @@ private:
     pid_t pid_;
 };
 
-/// Has the kernel kill this process at a deadline, and so its Jobs. It works while the process is
-/// stopped, too.
+/// A kernel timer that sends SIGKILL to this process at a deadline, which also kills its Jobs. It
+/// fires even while the process is stopped.
 class Fuse {
 public:
     Fuse();
@@ -54,19 +57,19 @@ public:
     Fuse(const Fuse&) = delete;
     Fuse& operator=(const Fuse&) = delete;
 
-    /// `deadline`: boot_time().
+    /// Sets the deadline, a boot_time() value.
     void set(Duration deadline);
 
 private:
     timer_t timer_{};
 };
 
-/// All that this process starts from now on, and what those start. An orphan among them becomes a
-/// child of this process, so none gets out of sight.
+/// All processes that this process starts after construction, and their descendants. This process
+/// becomes a subreaper, so it adopts their orphans and can still find them.
 class Descendants {
 public:
     Descendants();
-    /// Sends SIGKILL to all. False: there is none, not even one that is still to be reaped.
+    /// Sends SIGKILL to every descendant. Returns false if there is none, not even a zombie.
     bool kill_all() const;
 
     /// Returns true if orphans of unrelated processes can become children of this process: it is
@@ -84,13 +87,14 @@ struct ProcessStatus {
     pid_t parent = 0;
     Duration started_by{};  ///< boot_time(), rounded up to the kernel's clock tick
 };
-/// Returns nothing if the process is gone.
+/// Returns the process's status from /proc, or std::nullopt if the process does not exist.
 std::optional<ProcessStatus> status_of(pid_t process);
 std::vector<pid_t> children_of(pid_t parent);
-/// Returns false if /proc shows another PID namespace. The two functions above then find nothing.
+/// Returns false if /proc belongs to another PID namespace. status_of() and children_of() then find
+/// no processes.
 bool has_own_proc();
 
-/// Whether execvp(3) would find it.
+/// Returns true if execvp(3) would find an executable file for `program`.
 bool is_runnable(const std::string& program);
 
 }  // namespace quorate::apps

@@ -25,8 +25,9 @@ OptionGroups run_options() {
     return all;
 }
 
-/// Takes the command out of the arguments, and leaves the option: Boost must see no %word%
-/// (command_line.h), and a shell command may well have one.
+/// Returns the shell command given to `option`, or std::nullopt if there is none, and replaces it
+/// by ":" in `arguments`. A shell command may contain %word%, which must not reach Boost (see
+/// command_line.h).
 std::optional<std::string> take_command(Arguments& arguments, const std::string& option) {
     for (std::size_t i = 0; i < arguments.size(); ++i) {
         if (arguments[i] == option && i + 1 < arguments.size() &&
@@ -79,8 +80,8 @@ void fit_member(const Values& values, GroupOptions& group) {
     }
     member.keeps_lease = true;
     if (!values.has("priority")) member.priority = priority_of_run;
-    // Its component is the session. Should that hang, the program is ended, and another has to
-    // lead.
+    // The member's component is the RunSession. If the session hangs, the guard stops the program,
+    // so another member must take over leadership.
     if (member.component_timeout == Duration::zero())
         member.component_timeout = group.spec.timing.election_max;
 }
@@ -88,8 +89,8 @@ void fit_member(const Values& values, GroupOptions& group) {
 }  // namespace
 
 StopTimes stop_times_by(const Timing& timing, std::optional<Duration> asked_for) {
-    // So much of a lease is left when a heartbeat renews it. What the program doesn't get of that
-    // is for a renewal that is late.
+    // `spare` is the time left on a lease when a heartbeat renews it. The program gets part of that
+    // time to stop; the rest is a margin for late renewals.
     const Duration spare = timing.election_min - timing.heartbeat;
     const Duration stop_within = asked_for ? std::min(*asked_for, spare * 6 / 10) : spare / 3;
     return {stop_within, std::min(spare / 10, stop_within / 3)};

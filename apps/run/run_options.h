@@ -1,4 +1,4 @@
-// The options of `quorate run`: those of a member, and what it runs.
+// Parses the options of `quorate run`: those of `quorate member`, plus the program and its hooks.
 #pragma once
 
 #include "apps/member/member_options.h"
@@ -6,10 +6,11 @@
 
 namespace quorate::apps {
 
-/// Without --priority. It is above that of `quorate member`, which runs no program.
+/// The default of --priority. It is higher than the default of `quorate member`, so that members
+/// with a program are preferred as leader.
 inline constexpr std::uint8_t priority_of_run = 1;
 
-/// ProgramPlan's, as far as a timing leaves room for them.
+/// The values of ProgramPlan::stop_within and ProgramPlan::kill_within that fit a group's timing.
 struct StopTimes {
     Duration stop_within{};
     Duration kill_within{};
@@ -17,11 +18,11 @@ struct StopTimes {
 StopTimes stop_times_by(const Timing& timing, std::optional<Duration> asked_for);
 
 struct RunCommandOptions {
-    MemberCommandOptions member;  ///< with one group
+    MemberCommandOptions member;  ///< contains exactly one group
     ProgramPlan program;
-    std::string warning;                  ///< what is not as it was asked for
-    std::optional<Duration> stop_within;  ///< as it was asked for
-    bool only_cleans_up = false;          ///< --clean-up: there may be no program
+    std::string warning;                  ///< printed at startup if an option was adjusted
+    std::optional<Duration> stop_within;  ///< --stop-within as given, before any shortening
+    bool only_cleans_up = false;          ///< --clean-up was given; PROGRAM is optional
 };
 std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(const Arguments& arguments);
 

@@ -13,11 +13,12 @@ namespace quorate::apps {
 
 namespace {
 
-/// A member whose program has failed takes the lease from none that works, for so long. It doubles
-/// with each failure in a row, as each try ends the program that works.
+/// After its program fails, a member lowers its priority for this long, so that it does not take
+/// the lease from a healthy member. The time doubles with each consecutive failure, because each
+/// retry stops the healthy member's program.
 constexpr Duration shortest_demotion = std::chrono::seconds(10);
 constexpr Duration longest_demotion = std::chrono::hours(1);
-/// A turn so long ends a row of failures.
+/// An activation that lasts this long resets the count of consecutive failures.
 constexpr Duration sound_turn = std::chrono::minutes(1);
 constexpr Duration between_child_lists = std::chrono::milliseconds(100);
 
@@ -36,14 +37,14 @@ RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinato
 }
 
 int RunSession::run() {
-    // Renewals pass through this thread: it must be no later than the group's own.
+    // This thread forwards lease renewals, so it needs at least the group thread's priority.
     raise_priority_to(session().options().member.real_time.group.priority);
     decline();
     while (guard_ || plan_.owes_standby || !groups_.gone()) {
         wait();
         groups_.show_life();
         take_events();
-        if (groups_.leaving()) exit();  // it was refused, or its disk has failed
+        if (groups_.leaving()) exit();  // the group refused this member, or its disk failed
         reap_orphans();
         look_after_guard();
         follow_lease();
@@ -65,12 +66,12 @@ void RunSession::wait() {
                                {output_.events().waits_for(), POLLOUT, 0},
                                {output_.errors().waits_for(), POLLOUT, 0},
                                {manager_.waits_for(), POLLOUT, 0}}};
-    // No event tells of a renewal.
+    // Lease renewals produce no event, so poll the status at short intervals.
     const GroupOptions& options = session().options();
     Duration pause =
         std::min(timing_.heartbeat / (may_act() ? 5 : 1), options.member.component_timeout / 2);
     if (turn_ == Turn::granted) {
-        // After a change of the timing, the guard may have less time left than a heartbeat.
+        // After a timing change, the guard's deadline may be less than a heartbeat away.
         const Duration until_stopped = granted_.until - granted_.stop_within - boot_time();
         pause =
             std::min(pause, std::max<Duration>(until_stopped / 3, std::chrono::milliseconds(1)));
@@ -87,7 +88,7 @@ void RunSession::wait() {
 
 void RunSession::take_events() {
     session().vote();
-    // A flood of them must not hold up the renewals.
+    // Limit the time spent here, so that a flood of events cannot delay lease renewals.
     const Duration limit = boot_time() + plan_.kill_within;
     while (const std::optional<Event> event = session().next_event()) {
         manager_.notice(session().group(), *event);
@@ -121,13 +122,14 @@ void RunSession::look_after_guard() {
     guard_ = std::move(started.line);
     guard_pid_ = started.pid;
     next_guard_at_ = boot_time() + between_starts;
-    // Should this guard die before it is ready, the next one runs --on-standby again.
+    // If this guard dies before it reports `ready`, the next guard runs --on-standby again.
     plan_.cleans_up |= std::exchange(plan_.owes_standby, false);
     if (exits_) guard_->say(GuardOrder{GuardOrder::Kind::exit});
 }
 
-/// Its end has killed the program's group. Those who had left that are children of this process
-/// now. False: some are still there.
+/// Kills the processes that a dead guard left behind. The guard's death killed the program's
+/// process group; processes that had left that group are now children of this process. Returns
+/// false while it is still waiting for some of them to exit.
 bool RunSession::clear_up_after_guard() {
     const bool some_are_left = descendants_.kill_all();
     if (may_act()) connections_.reset();
@@ -149,17 +151,18 @@ void RunSession::reap_orphans() {
     if (!guard_ || !guard_->is_open() || boot_time() < list_children_at_) return;
     if (!descendants_.adopts_unrelated()) return;
     list_children_at_ = boot_time() + between_child_lists;
-    // While the guard lives, it adopts the program's orphans, so all other children are unrelated
-    // and must survive its death. A dying guard closes its socket before it loses its children.
+    // While the guard lives, it adopts the program's orphans. So all other children of this process
+    // are unrelated, and must be spared when the guard dies. A dying guard closes its socket before
+    // its children are reparented, so the list is valid if the socket is still open afterwards.
     std::vector<pid_t> children = children_of(getpid());
     std::erase(children, guard_pid_);
     pollfd hung_up{guard_->descriptor(), 0, 0};
     if (poll(&hung_up, 1, 0) == 0) descendants_.set_unrelated(std::move(children));
 }
 
-/// Decides about data that the stopped program has written and its peers have not acknowledged.
-/// After a failure it is discarded at once. After a planned stop it is left to the kernel, unless
-/// this host turns out to be cut off.
+/// Handles TCP data that the stopped program sent and its peers have not acknowledged. After a
+/// failure, the data is discarded at once. After a planned stop, the kernel may keep sending it,
+/// unless this host turns out to be partitioned.
 void RunSession::begin_draining() {
     if (hands_over_ || exits_ || program_succeeded_) {
         draining_ = granted_.until;
@@ -168,8 +171,9 @@ void RunSession::begin_draining() {
     }
 }
 
-/// Returns false while the data is neither acknowledged, nor have two renewals shown that this host
-/// is connected. Discards the data when the lease runs out.
+/// Returns true once draining is over: the data is acknowledged, or a planned transfer or two lease
+/// renewals show that this host is connected. If the lease is about to expire first, discards the
+/// data and returns true.
 bool RunSession::finish_draining() {
     if (!draining_) return true;
     const bool connected = hands_over_ || granted_.until > *draining_ + timing_.heartbeat * 3 / 2;
@@ -221,7 +225,7 @@ void RunSession::tell_program(const char* state, const Json& more) {
 void RunSession::follow_lease() {
     if (!guard_) return;
     Group& group = session().group();
-    // In this order, a suspension or any other delay makes the lease seem shorter.
+    // Read boot_time() first, so that a suspend or other delay here can only shorten the lease.
     const Duration now = boot_time();
     const GroupStatus status = group.status();
     const Duration left = status.lease_until - std::chrono::steady_clock::now();
@@ -236,7 +240,8 @@ void RunSession::follow_lease() {
         granted_.kind = goes_on       ? GuardOrder::Kind::renew
                         : hands_over_ ? GuardOrder::Kind::hand_over
                                       : GuardOrder::Kind::revoke;
-        // A faster timing shortens the lease that is shown, not the one that is kept.
+        // After a change to a faster timing, the status may show an earlier expiry. The member
+        // still keeps the lease until the expiry that it reported before.
         if (goes_on) granted_.until = std::max(granted_.until, now + left);
         guard_->say(granted_);
         if (!goes_on) turn_ = Turn::revoked;
@@ -258,8 +263,9 @@ void RunSession::follow_lease() {
     }
 }
 
-/// A program that acts gets more time to stop only once the lease has grown to leave room for that,
-/// and for a renewal that is late: else it would be stopped at once.
+/// Adapts the stop times to a new group timing. For an active program, a longer stop time takes
+/// effect only once the remaining lease covers it plus a late renewal. Otherwise the guard would
+/// stop the program at once.
 void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
     const StopTimes times = stop_times_by(timing, stop_within_);
     const bool needs_room = turn_ == Turn::granted && times.stop_within > plan_.stop_within;
@@ -275,7 +281,8 @@ void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
     plan_.kill_within = times.kill_within;
 }
 
-/// Requests are refused only where the member has left.
+/// Gives up the lease and declines it until apply_for_lease(). The result is ignored, because the
+/// request fails only if the member has left the group.
 void RunSession::decline() {
     (void)session().group().resign(std::chrono::hours(24));
 }
@@ -283,7 +290,8 @@ void RunSession::decline() {
 void RunSession::apply_for_lease() {
     turn_ = Turn::applying;
     if (exits_) return;
-    // This pause replaces that of decline(). Once it is done, each lease that is shown is kept.
+    // This pause replaces the 24 h pause of decline(). Once the request completes, the member keeps
+    // every lease that its status shows.
     const Duration pause = std::max(rests_until_ - boot_time(), Duration::zero());
     (void)session().group().resign(pause, [this, number = ++applications_](const RequestDone&) {
         if (turn_ == Turn::applying && number == applications_) turn_ = Turn::ready;

@@ -1,8 +1,8 @@
-// The member's process of `quorate run`: it passes its lease on to the guard, and gives it back to
-// the group when the guard has released it. One thread, which waits in one place.
+// The member process of `quorate run`. It forwards the member's lease to the guard, and returns the
+// lease to the group once the guard has released it. The session is a single-threaded event loop.
 //
-// The member keeps its lease (MemberOptions::keeps_lease). So each end of it that the guard was
-// told holds, until this session resigns.
+// The member sets MemberOptions::keeps_lease. So no other member gets the lease before an expiry
+// time that was sent to the guard, unless this session resigns.
 #pragma once
 
 #include "apps/member/member_groups.h"
@@ -15,27 +15,28 @@ namespace quorate::apps {
 
 class RunSession {
 public:
-    /// `signals`: a signalfd; each but SIGUSR1 ends the session.
+    /// `signals` is a signalfd. Every signal on it except SIGUSR1 ends the session.
     RunSession(const RunCommandOptions& options, Coordinator& coordinator, int signals);
 
-    /// After an exception: the program is killed before the Coordinator gives the lease up.
+    /// Kills the program before the Coordinator gives up the lease, in case run() threw.
     ~RunSession() { descendants_.kill_all(); }
 
-    /// Error: why not.
+    /// Joins the group. Returns the error on failure, or std::nullopt.
     std::optional<Error> join() { return groups_.join_all(); }
-    /// Until the program is gone and the member has left. Returns the exit code. Throws
-    /// std::system_error.
+    /// Runs until the program has exited and the member has left the group. Returns the exit
+    /// status. Throws std::system_error.
     int run();
 
 private:
-    /// In this order, round and round; from any of them to `no_guard`.
+    /// The states cycle from `applying` to `released`. Any state changes to `no_guard` if the guard
+    /// dies.
     enum class Turn : std::uint8_t {
-        no_guard,  ///< none is ready yet: the member declines to lead
-        applying,  ///< one is; the status may still show a lease that is kept no longer
-        ready,
-        granted,   ///< the guard is told each renewal
-        revoked,   ///< … no more; the program may still act
-        released,  ///< it doesn't; the member declines while --on-standby runs
+        no_guard,  ///< no guard is ready yet, so the member declines to lead
+        applying,  ///< the guard is ready, but the status may show a lease that was resigned
+        ready,     ///< the next lease starts an activation
+        granted,   ///< the program may act, and each renewal is sent to the guard
+        revoked,   ///< renewals have stopped, but the program may still be acting
+        released,  ///< the program has stopped; the member declines to lead during --on-standby
     };
     bool may_act() const { return turn_ == Turn::granted || turn_ == Turn::revoked; }
 
@@ -57,34 +58,36 @@ private:
     void exit();
 
     ProgramPlan plan_;
-    const std::optional<Duration> stop_within_;  ///< as it was asked for
-    Timing timing_;                              ///< that the plan is made for
+    const std::optional<Duration> stop_within_;  ///< --stop-within as given by the user
+    Timing timing_;                              ///< the timing that `plan_` was computed for
     const int signals_;
-    ConnectionTracker connections_;  ///< before the member opens sockets of its own
+    ConnectionTracker connections_;  ///< Constructed before the member opens its own sockets.
     MemberOutput output_;
     MemberGroups groups_;
     ServiceManager manager_;
     Descendants descendants_;
 
-    std::optional<GuardLine> guard_;  ///< closed: it is gone, and what it has left is being killed
+    /// The connection to the guard. If it is closed, the guard has exited and its remaining
+    /// descendants are being killed.
+    std::optional<GuardLine> guard_;
     pid_t guard_pid_ = 0;
     Duration guard_seen_at_{};
     Duration list_children_at_{};
     Duration next_guard_at_{};
-    pid_t program_ = 0;  ///< 0: none runs
+    pid_t program_ = 0;  ///< the program's process id; 0 if it is not running
     Turn turn_ = Turn::no_guard;
     std::uint64_t applications_ = 0;
     GuardOrder granted_;
     Duration granted_at_{};
-    std::optional<Duration> preferred_again_at_;  ///< its priority is lowered until then
+    std::optional<Duration> preferred_again_at_;  ///< when to restore the member's priority
     Duration not_preferred_for_{};
-    Duration rests_until_{};  ///< after a failure
+    Duration rests_until_{};  ///< after a failure, the member declines the lease until this time
     bool exits_ = false;
-    bool hands_over_ = false;         ///< this turn ends by a planned transfer of leadership
-    bool program_succeeded_ = false;  ///< it has exited with status 0 in this turn
+    bool hands_over_ = false;         ///< this activation ends by a planned leadership transfer
+    bool program_succeeded_ = false;  ///< the program exited with status 0 in this activation
 
-    /// Set after a planned stop until the program's data is acknowledged: the lease's end at that
-    /// stop. The guard's reports stay unread meanwhile, so the member keeps the lease.
+    /// The lease expiry at the time of a planned stop. Set until finish_draining() succeeds. The
+    /// guard's reports stay unread in the meantime, so the member keeps the lease.
     std::optional<Duration> draining_;
 };
 

@@ -16,15 +16,18 @@ namespace quorate::apps {
 
 namespace {
 
-/// A flood must not keep the guard from its deadlines.
+/// The most datagrams that one call reads, so that a flood cannot make the guard miss a deadline.
 constexpr int datagrams_at_once = 16;
 constexpr std::size_t deepest_sender = 32;
-/// A script may start a new process for each keep-alive.
+/// The number of recorded senders at which exited processes are removed. A script may start a new
+/// process for each keep-alive.
 constexpr std::size_t senders_before_pruning = 256;
-/// Longer times are cut to this, so that adding them to boot_time() cannot overflow.
+/// Longer timeouts are clamped to this, so that adding them to boot_time() cannot overflow.
 constexpr std::chrono::microseconds longest_timeout = std::chrono::years(100);
 
-/// Anybody on this machine can reach the socket. The program may have become another user.
+/// Returns the sender's process id if it has the guard's user id or is in the guard's session, or
+/// std::nullopt otherwise. Any local process can reach the socket, and the program may have changed
+/// its user id.
 std::optional<pid_t> sender_in_program(msghdr& message) {
     const cmsghdr* header = CMSG_FIRSTHDR(&message);
     if (header == nullptr || header->cmsg_type != SCM_CREDENTIALS) return std::nullopt;
@@ -35,7 +38,8 @@ std::optional<pid_t> sender_in_program(msghdr& message) {
     return std::nullopt;
 }
 
-/// Returns the value of the first line that starts with `key`, or nothing if it is not a number.
+/// Returns the number after `key` in the first line that starts with `key`, or std::nullopt if
+/// there is no such line or its value is not a number.
 std::optional<std::uint64_t> number_after_key(const std::vector<std::string>& lines,
                                               std::string_view key) {
     for (const std::string& line : lines) {
@@ -65,7 +69,7 @@ Watchdog::Watchdog(Duration start_within, Duration alive_within)
       deadline_(boot_time() + start_within) {
     const int on = 1;
     setsockopt(socket_.get(), SOL_SOCKET, SO_PASSCRED, &on, sizeof on);
-    // The kernel picks an abstract name: that needs no disk, and leaves no file behind.
+    // Let the kernel pick an abstract socket name, which needs no disk and leaves no file behind.
     sockaddr_un name{AF_UNIX, {}};
     auto* any = reinterpret_cast<sockaddr*>(&name);
     or_throw(bind(socket_.get(), any, sizeof name.sun_family), "a socket can't be named");
@@ -84,7 +88,8 @@ void Watchdog::listen() {
     for (int i = 0; i < datagrams_at_once; ++i) {
         std::array<char, 4096> text{};
         iovec room{text.data(), text.size() - 1};
-        // No room for descriptors: the kernel closes them, which is all that BARRIER=1 asks for.
+        // The buffer has no space for passed descriptors, so the kernel closes them. That is all
+        // that BARRIER=1 requires.
         alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(ucred))> control{};
         msghdr message{};
         message.msg_iov = &room;
@@ -113,7 +118,8 @@ void Watchdog::begin_stop() {
     extended_until_ = {};
 }
 
-/// A sender that has already exited has no known ancestors, and so is never a helper.
+/// Sets `sender_` to the process `pid` and its ancestors. A sender that has already exited has no
+/// known ancestors, and so is never a helper.
 void Watchdog::identify(pid_t pid) {
     if (pid == sender_.sent_by) return;
     sender_ = {pid, pid, boot_time(), {}};
@@ -129,8 +135,9 @@ void Watchdog::identify(pid_t pid) {
     }
 }
 
-/// A wrapper that sent keep-alives only before it started its child has handed the watchdog over.
-/// A Quorate member also yields to processes beside it, as in `controller | quorate member`.
+/// Returns true if the sender is a helper, whose keep-alives are ignored. A child is not a helper
+/// if its wrapper sent keep-alives only before starting it. A Quorate member is also a helper if a
+/// sibling process sends keep-alives, as in `controller | quorate member`.
 bool Watchdog::is_helper(bool is_member) const {
     if (is_member && !sender_.ancestors.empty() && own_keep_alive_at_ > sender_.started)
         return true;
@@ -147,7 +154,8 @@ void Watchdog::take(const std::string& message) {
     const auto has = [&](std::string_view line) { return std::ranges::count(lines, line) > 0; };
 
     triggered_ |= has("WATCHDOG=trigger");
-    // Also from a helper: `systemd-notify --pid=N` sends in the name of N if it is privileged.
+    // Accept MAINPID= even from a helper: a privileged `systemd-notify --pid=N` sends it with the
+    // credentials of process N.
     const auto main_process = number_after_key(lines, "MAINPID=");
     if (main_process) hand_over();
     const bool is_member = has(member_keep_alive_tag);
@@ -165,7 +173,8 @@ void Watchdog::take(const std::string& message) {
     }
 }
 
-/// Forgets the keep-alives of the sender and its ancestors, so that their descendants count again.
+/// Forgets the keep-alives of the sender and its ancestors, so that their descendants are no longer
+/// treated as helpers.
 void Watchdog::hand_over() {
     keep_alive_at_.erase(sender_.process);
     for (const pid_t ancestor : sender_.ancestors) keep_alive_at_.erase(ancestor);
@@ -178,8 +187,9 @@ void Watchdog::note_keep_alive(bool is_member) {
             return kill(entry.first, 0) != 0 && errno == ESRCH;
         });
     }
-    // The earliest time at which it can have been sent. If the guard reads a wrapper's last
-    // keep-alive late, the child that was started meanwhile must not become a helper.
+    // Record the earliest time at which the keep-alive can have been sent. If the guard reads a
+    // wrapper's last keep-alive late, a child that started in the meantime must not become a
+    // helper.
     keep_alive_at_[sender_.process] = empty_at_;
     if (!is_member) own_keep_alive_at_ = empty_at_;
 }

@@ -1,5 +1,5 @@
-// A program's signs of life, heard as a service manager hears them: sd_notify(3). One for each
-// start of the program, so that no word of a former one counts.
+// Receives the program's sd_notify(3) keep-alives, as a service manager does. Each start of the
+// program gets a new Watchdog, so that messages from an earlier run do not count.
 //
 // WATCHDOG_PID is not exported, because the process that sends the keep-alives may be the child of
 // a wrapper. The watchdog instead ignores helpers, which could otherwise hide a hung program: a
@@ -16,12 +16,12 @@ class Watchdog {
 public:
     Watchdog(Duration start_within, Duration alive_within);
 
-    /// What tells the program where to show life, and how often.
+    /// Returns the environment variables NOTIFY_SOCKET and WATCHDOG_USEC for the program.
     Job::Variables variables() const;
     int descriptor() const { return socket_.get(); }
-    /// Takes what has come. Never waits.
+    /// Processes a batch of pending messages without blocking.
     void listen();
-    /// boot_time(): from then on the program counts as hung.
+    /// Returns the boot_time() from which the program counts as hung.
     Duration deadline() const;
 
     /// Ends the supervision, because the program is being stopped.
@@ -31,10 +31,11 @@ public:
 
 private:
     struct Sender {
-        pid_t sent_by = -1;  ///< as in the message's credentials
-        pid_t process = 0;   ///< the same, but the caller in the case of systemd-notify(1)
+        pid_t sent_by = -1;  ///< the process id in the message's credentials
+        pid_t process = 0;   ///< `sent_by`, or its parent if it is systemd-notify(1)
         Duration started{};
-        std::vector<pid_t> ancestors;  ///< below the guard
+        /// The ancestors of `process`, up to but excluding the guard
+        std::vector<pid_t> ancestors;
     };
 
     void identify(pid_t pid);
@@ -46,16 +47,17 @@ private:
 
     Descriptor socket_;
     std::string address_;
-    Duration alive_within_;  ///< zero: the program has disabled the watchdog
+    Duration alive_within_;  ///< the timeout; zero if the program has disabled the watchdog
     Duration deadline_;
     Duration extended_until_{};
     Duration empty_at_{};  ///< when the socket last had no message
     bool triggered_ = false;
     bool stopping_ = false;
 
-    Sender sender_;                            ///< of the latest message
+    Sender sender_;                            ///< the sender of the latest message
     std::map<pid_t, Duration> keep_alive_at_;  ///< when each process last sent WATCHDOG=1
-    Duration own_keep_alive_at_{};             ///< the latest of those, without Quorate's members
+    /// The latest keep-alive from any process other than a Quorate member.
+    Duration own_keep_alive_at_{};
 };
 
 }  // namespace quorate::apps
