@@ -13,9 +13,10 @@
 namespace quorate::net {
 
 namespace {
-/// An address and its routes come one after the other, and a router's routes change all the time.
+/// The delay that batches changes: routes follow their address, and a router's routes change often.
 constexpr int changes_settle_ms = 20;
-/// Where the kernel tells of no changes, or could not be asked.
+/// The polling interval when change notifications are unavailable or the last refresh must be
+/// repeated.
 constexpr int look_anyway_after_ms = 1000;
 }  // namespace
 
@@ -34,7 +35,7 @@ void AddressWatch::add(const std::shared_ptr<OwnEndpoint>& endpoint) {
     const std::lock_guard lock(mutex_);
     std::erase_if(all_, [](const auto& each) { return each.expired(); });
     all_.push_back(endpoint);
-    ring();  // something may have changed since it was chosen
+    ring();  // the addresses may have changed since the endpoint was chosen
 }
 
 void AddressWatch::ring() {
@@ -55,8 +56,8 @@ void AddressWatch::run() {
     }
 }
 
-/// Returns false if it must be repeated soon: the kernel could not be queried, or a delay is
-/// running.
+/// Refreshes all endpoints. Returns false if the refresh must be repeated soon, because the kernel
+/// could not be queried or an address is waiting to replace its base (floating_addresses.h).
 bool AddressWatch::look() {
     const std::vector<Interface> present = interfaces();
     if (present.empty()) return false;

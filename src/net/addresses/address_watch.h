@@ -1,7 +1,8 @@
-// Looks anew at what wildcards stand for when the host's addresses or routes change, on a thread
-// that nobody waits for and that sleeps otherwise. The transports of a coordinator share it.
+// Runs a background thread that re-resolves wildcard endpoints when the host's addresses or routes
+// change. The thread sleeps between changes, and no worker waits for it. All transports of a
+// Coordinator share the thread.
 //
-//   auto watch = shared.watch(own_endpoint);   // it is looked after while both are held
+//   auto watch = shared.watch(own_endpoint);   // monitored while the caller holds both pointers
 #pragma once
 
 #include <atomic>
@@ -19,13 +20,13 @@ namespace quorate::net {
 
 class AddressWatch {
 public:
-    /// `bell`: an eventfd. Throws std::system_error where there is no thread to be had.
+    /// `bell` must be an eventfd. Throws std::system_error if the thread cannot be started.
     explicit AddressWatch(Fd bell);
     ~AddressWatch();
     AddressWatch(const AddressWatch&) = delete;
     AddressWatch& operator=(const AddressWatch&) = delete;
 
-    /// Any thread.
+    /// Starts monitoring `endpoint`. Thread-safe.
     void add(const std::shared_ptr<OwnEndpoint>& endpoint);
 
 private:
@@ -33,7 +34,7 @@ private:
     void run();
     bool look();
 
-    Fd bell_;  ///< readable when there is one more to look after, or the thread is to end
+    Fd bell_;  ///< wakes the thread when an endpoint is added or the thread must exit
     std::atomic<bool> ends_{false};
     NetworkChanges changes_;
     io::Mutex mutex_;
@@ -41,11 +42,13 @@ private:
     std::thread thread_;
 };
 
-/// One watch for all groups of a coordinator that listen on a wildcard. One thread, the
-/// component's.
+/// Shares one AddressWatch among all groups of a Coordinator that listen on a wildcard address.
+/// Only the component's thread may use it.
 class SharedAddressWatch {
 public:
-    /// It lasts as long as somebody holds it. Errors: not_permitted: no descriptors or threads.
+    /// Adds `endpoint` to the shared watch, starting the watch if necessary. The watch runs until
+    /// the last returned pointer is released. Fails with not_permitted if descriptors or threads
+    /// run out.
     Result<std::shared_ptr<AddressWatch>> watch(const std::shared_ptr<OwnEndpoint>& endpoint);
 
 private:

@@ -9,12 +9,13 @@ namespace quorate::net {
 
 namespace {
 
-/// Of use to other hosts.
+/// Returns true if other hosts can use the address: it is not loopback, wildcard or link-local.
 bool is_of_a_network(const SocketAddress& address) {
     return !is_loopback(address.host()) && !is_wildcard(address.host()) && !is_link_local(address);
 }
 
-/// This host's address on the way to the first of the places that lies on a network.
+/// Returns the source address of the route to the first of `places` that is reached over a network,
+/// or nullopt if there is no such route.
 std::optional<std::string> find_on_the_way(const Surroundings& surroundings, bool v6) {
     for (const std::string& place : surroundings.places) {
         const auto where = base::parse_host_port(place);
@@ -51,7 +52,7 @@ SelectedAddress choose_own_address(const Surroundings& surroundings, bool v6) {
         if (const auto usual = find_either(name)) return {*usual};
     }
     if (const auto any = find_either("")) return {*any};
-    return {v6 ? "::1" : "127.0.0.1"};  // a group on this host works without a network
+    return {v6 ? "::1" : "127.0.0.1"};  // a single-host group works without a network
 }
 
 FloatingAddresses present_floating_addresses() {

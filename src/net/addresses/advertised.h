@@ -1,4 +1,4 @@
-// The endpoint that a member tells the others to connect to.
+// Chooses the endpoint that a member advertises, which is where other members connect to it.
 #pragma once
 
 #include <string>
@@ -10,28 +10,31 @@
 
 namespace quorate::net {
 
-/// Where a member is to meet the others: of a host's several addresses, they see the one on the way
-/// there.
+/// Hints about where a member's peers are. On a host with several addresses, the member advertises
+/// the address that faces the peers.
 struct Surroundings {
-    std::string interface = {};            ///< of the beacon, if it was named
-    std::vector<std::string> places = {};  ///< HOST:PORT; names are not looked up
+    std::string interface = {};  ///< the beacon's interface; empty if not configured
+    /// The seeds and then the beacon, as HOST:PORT. Host names are not resolved.
+    std::vector<std::string> places = {};
 };
 Surroundings surroundings_of(const MemberOptions& member);
 
 struct SelectedAddress {
-    std::string host;  ///< in digits
+    std::string host;  ///< a numeric IP address
     SelectedBy by = SelectedBy::interface;
 };
-/// Returns the address that interfaces and routes select for a wildcard. It may be a floating
-/// address. `v6`: the wildcard accepts IPv6 as well as IPv4.
+/// Returns the address that interfaces and routes select for a wildcard. The result may be a
+/// floating address. `v6` is true if the wildcard accepts IPv6 as well as IPv4.
 SelectedAddress choose_own_address(const Surroundings& surroundings, bool v6);
 
-/// Classifies the addresses that the host has now, without a history.
+/// Classifies the host's current addresses as own or floating, without knowledge of earlier
+/// changes.
 FloatingAddresses present_floating_addresses();
 
-/// `bound`: what the member listens on, with digits and a port; `advertise`: what the user wants
-/// the others to be told instead, or empty. A wildcard becomes an address of this host, and a
-/// link-local address loses its interface, whose name is this host's alone. Errors: bad_argument.
+/// Returns the endpoint to advertise: `advertise` if the user has set it, otherwise `bound`, the
+/// numeric endpoint on which the member listens. Replaces a wildcard with an address of this host,
+/// and strips the interface from a link-local address, since interface names differ between hosts.
+/// Fails with bad_argument if `advertise` is not an endpoint that can be dialled.
 Result<std::string> choose_advertised(const std::string& bound, const std::string& advertise,
                                       const Surroundings& surroundings);
 

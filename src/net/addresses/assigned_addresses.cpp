@@ -12,7 +12,7 @@ namespace quorate::net {
 
 namespace {
 
-/// Returns the structure at the start of `bytes`, padded with zeros if they are too few.
+/// Returns the structure at the start of `bytes`, padded with zeros if `bytes` is too short.
 template <class Structure>
 Structure netlink_structure(std::string_view bytes) {
     Structure structure{};
@@ -20,8 +20,8 @@ Structure netlink_structure(std::string_view bytes) {
     return structure;
 }
 
-/// Removes the first record from `bytes` and returns what follows its header. Returns nullopt if
-/// `length`, which includes the header, is invalid.
+/// Removes the first record from `bytes` and returns its payload. Returns nullopt if `length`,
+/// which includes the header, is invalid.
 std::optional<std::string_view> take_netlink_record(std::string_view& bytes, std::size_t header,
                                                     std::size_t length) {
     if (length < header || length > bytes.size()) return std::nullopt;
@@ -132,7 +132,7 @@ void bind_source(int socket, const AssignedAddress& own, const SocketAddress& to
     if (to.family() != own.address.family()) return;
     const auto source = own_address_towards(to);
     if (!source || same_host(*source, own.address) || !own.covers(*source)) return;
-    const int on = 1;  // connect() chooses the port, as it does for an unbound socket
+    const int on = 1;  // let connect() choose the port, as it does for an unbound socket
     setsockopt(socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
     (void)bind(socket, own.address.get(), own.address.length);
 }

@@ -1,4 +1,4 @@
-// The addresses assigned to this host's interfaces, with the properties that getifaddrs(3) omits.
+// Lists the addresses of this host's interfaces, with the properties that getifaddrs(3) omits.
 #pragma once
 
 #include <cstdint>
@@ -10,17 +10,17 @@
 namespace quorate::net {
 
 struct AssignedAddress {
-    SocketAddress address;  ///< with port 0
+    SocketAddress address;  ///< the port is always 0
     unsigned interface = 0;
     unsigned prefix_length = 0;
-    bool secondary = false;     ///< IPv4: the kernel uses it as a source only if a route names it
-    bool deprecated = false;    ///< its preferred lifetime is over
-    bool dynamic = false;       ///< it has a finite lifetime, as from DHCP or SLAAC
-    std::uint32_t created = 0;  ///< in hundredths of a second since boot
+    bool secondary = false;     ///< an IPv4 secondary: used as a source only if a route names it
+    bool deprecated = false;    ///< the address's preferred lifetime has expired
+    bool dynamic = false;       ///< the address has a finite lifetime, as with DHCP or SLAAC
+    std::uint32_t created = 0;  ///< the time of assignment, in hundredths of a second since boot
 
     /// Returns whether `other` is in this address's subnet.
     bool covers(const SocketAddress& other) const;
-    /// Returns whether it is a /32 or a /128.
+    /// Returns whether the address is a /32 or a /128.
     bool is_host_only() const;
 };
 
@@ -28,9 +28,9 @@ struct AssignedAddress {
 /// be queried. Allocates.
 std::optional<std::vector<AssignedAddress>> assigned_addresses();
 
-/// Binds `socket` to `own` if the kernel would otherwise connect it to `to` from another address of
-/// the same subnet. That may be a floating address, whose removal would cut the connection. Does
-/// nothing while the host does not have `own`.
+/// Binds `socket` to `own` if the kernel would otherwise connect to `to` from another address in
+/// the same subnet. That other address may be floating, and its removal would break the connection.
+/// Does nothing while the host does not have `own`.
 void bind_source(int socket, const AssignedAddress& own, const SocketAddress& to);
 
 }  // namespace quorate::net

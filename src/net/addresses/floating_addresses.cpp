@@ -43,8 +43,9 @@ void FloatingAddresses::update(std::vector<AssignedAddress> present, base::Nanos
     });
     removed_.resize(std::min(removed_.size(), max_removed_addresses));
 
-    // Only new addresses remain; bases go first. The kernel lists IPv6 addresses newest first,
-    // which orders those that have the same timestamp.
+    // `present` now holds only new addresses. Sort them so that potential bases come first. The
+    // kernel lists IPv6 addresses newest first, so reversing the list breaks ties between equal
+    // timestamps.
     std::reverse(present.begin(), present.end());
     std::stable_sort(present.begin(), present.end(), [](const auto& one, const auto& other) {
         return std::tuple(is_static_host_only(one), one.secondary, one.created) <
@@ -82,7 +83,8 @@ FloatingAddresses::Entry FloatingAddresses::classify(const AssignedAddress& adde
     if (returns) return {added};
     for (const Entry& each : entries_) {
         if (has_base(each) || is_waiting(each) || !can_be_base(each.assigned, added)) continue;
-        // A new lease outranks a static address that only replaces a missing one.
+        // A new dynamic address takes precedence over a static one that stands in for a missing
+        // base.
         if (each.base && added.dynamic && !each.assigned.dynamic) continue;
         return {added, each.assigned.address};
     }
@@ -103,8 +105,9 @@ std::optional<SocketAddress> FloatingAddresses::own_for(const SocketAddress& cho
                                                         SelectedBy by) const {
     const Entry* entry = find(chosen);
     if (entry == nullptr) return chosen;
-    // The kernel selects a secondary only if the administrator has named it in a route, and avoids
-    // a deprecated base on purpose. The count bounds the walk whatever the history was.
+    // Follow the chain of bases, but stop at a secondary, which the kernel selects only if a route
+    // names it, and before a deprecated base, which the kernel avoids on purpose. `steps` guards
+    // against cycles.
     for (std::size_t steps = entries_.size(); steps > 0 && entry->base; --steps) {
         const Entry* const base = find(*entry->base);
         if (base == nullptr || entry->assigned.secondary || base->assigned.deprecated) break;

@@ -9,7 +9,7 @@
 // address that has lost its base takes the base's place: at once if it is dynamic, otherwise after
 // a delay. Any replacement gives way if the base returns.
 //
-// A value: no system calls.
+// The class makes no system calls: the caller passes in the addresses and the time.
 #pragma once
 
 #include <chrono>
@@ -21,33 +21,38 @@
 
 namespace quorate::net {
 
-/// Whether an address is the source of a route to the group, or only the first of an interface.
+/// How an address was selected: as the first address of an interface, or as the source address of a
+/// route to the group.
 enum class SelectedBy { interface, route };
 
 class FloatingAddresses {
 public:
-    /// Outlasts a short gap, and the lease of a member that the gap has cut off, at whose end the
-    /// floating address is removed.
+    /// How long a static address waits before it replaces its missing base. The delay outlasts a
+    /// brief loss of the base. It also outlasts the lease of a member that the loss has
+    /// disconnected; when that lease ends, the floating address is removed.
     static constexpr base::Nanos replacement_delay = std::chrono::seconds(3);
 
-    /// `present`: all addresses that the host has at `now`.
+    /// Updates the classification. `present` must list all addresses that the host has at time
+    /// `now`.
     void update(std::vector<AssignedAddress> present, base::Nanos now);
 
-    /// Returns the address to advertise in place of `chosen`: its base if it floats,
-    /// otherwise `chosen`. Returns nullopt while it waits to replace a missing base.
+    /// Returns the address to advertise in place of `chosen`: its base if `chosen` is floating,
+    /// otherwise `chosen`. Returns nullopt while that address is waiting to replace a missing base.
     std::optional<SocketAddress> own_for(const SocketAddress& chosen,
                                          SelectedBy by = SelectedBy::interface) const;
     /// Returns whether a later update() may change own_for() even if no address changes.
     bool waits() const;
-    /// Returns null if the host does not have `address`.
+    /// Returns the properties of `address`, or null if the host does not have it.
     const AssignedAddress* assigned(const SocketAddress& address) const;
 
 private:
     struct Entry {
         AssignedAddress assigned;
-        std::optional<SocketAddress> base = {};  ///< kept while the base is missing: it may return
+        /// Set if the address is floating; kept while the base is missing, in case the base returns
+        std::optional<SocketAddress> base = {};
         base::Nanos base_lost_at = base::never;
-        bool follows_base = false;  ///< it was added after its base was removed, so it never waits
+        /// Added after its base was removed, so replacement_delay does not apply
+        bool follows_base = false;
     };
     const Entry* find(const SocketAddress& address) const;
     bool has_base(const Entry& entry) const { return entry.base && find(*entry.base) != nullptr; }
@@ -55,7 +60,8 @@ private:
     Entry classify(const AssignedAddress& added);
 
     std::vector<Entry> entries_;
-    std::vector<AssignedAddress> removed_;  ///< recent own addresses, newest first
+    /// Recently removed non-floating addresses, newest first
+    std::vector<AssignedAddress> removed_;
     base::Nanos now_{};
 };
 

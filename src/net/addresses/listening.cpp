@@ -15,7 +15,7 @@ namespace {
 
 constexpr int waiting_connections = 1024;
 
-/// Of an interface, its IPv4 address.
+/// Returns the IPv4 address of the interface named `where.host`, or nullopt if there is none.
 std::optional<SocketAddress> address_of_interface(const HostPort& where) {
     for (const Interface& each : interfaces()) {
         if (each.name != where.host) continue;
@@ -69,7 +69,7 @@ Result<Fd> listen_on(const HostPort& where, const Given& given) {
     const int on = 1;
     const int off = 0;
     setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    // Whoever listens on all of IPv6 hears IPv4 too.
+    // Let a socket on the IPv6 wildcard accept IPv4 connections too.
     if (address->family() == AF_INET6) {
         setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
     }

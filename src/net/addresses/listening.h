@@ -1,4 +1,4 @@
-// Where to listen, and why that can't be had. Any thread.
+// Opens listening TCP sockets and builds the error messages for failures. Thread-safe.
 #pragma once
 
 #include <optional>
@@ -9,20 +9,23 @@
 
 namespace quorate::net {
 
-/// An address as it was given, and by which option: for the sentence.
+/// An address as the user wrote it, and the option that set it. Used in error messages.
 struct Given {
     std::string address;
     const char* option = "MemberOptions::listen";
 };
-/// Errors: cannot_bind; not_permitted: no descriptors are left.
+/// Returns a cannot_bind error for `given`, with a reason or an errno value. If errno shows that
+/// file descriptors have run out, the code is not_permitted instead.
 Error cannot_bind(const Given& given, const char* why);
 Error cannot_bind(const Given& given, int error);
 
-/// The host: digits, a name (which is looked up, and blocks), an interface by its name, or * for
-/// all of IPv4. Error: cannot_bind.
+/// Resolves `where` to an address to bind. The host may be a numeric address, a host name (the
+/// lookup blocks), an interface name, or * for all IPv4 addresses. Fails with cannot_bind.
 Result<SocketAddress> find_own_address(const HostPort& where, const Given& given);
 
-/// Listens on tcp://HOST:PORT, with such a host. Errors: as above, and bad_argument.
+/// Returns a non-blocking socket that listens on tcp://HOST:PORT, with HOST as in
+/// find_own_address(). Fails with bad_argument if `listen` is malformed, otherwise as cannot_bind()
+/// describes.
 Result<Fd> listen_on(const std::string& listen);
 Result<Fd> listen_on(const HostPort& where, const Given& given);
 

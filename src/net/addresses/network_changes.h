@@ -1,10 +1,10 @@
-// Tells when this host's interfaces, addresses or routes have changed, and costs nothing while they
-// don't (rtnetlink(7)). It doesn't tell what has changed: interfaces.h says how things are.
+// Detects changes to this host's interfaces, addresses and routes without polling (rtnetlink(7)).
+// It does not report what has changed; use interfaces.h to read the current state.
 //
 //   NetworkChanges changes;
-//   … when changes.fd() is readable:  if (changes.take()) look_again();
+//   … when changes.fd() is readable:  if (changes.take()) refresh();
 //
-// One thread; no call blocks.
+// Not thread-safe. No call blocks.
 #pragma once
 
 #include "net/addresses/address.h"
@@ -15,9 +15,10 @@ class NetworkChanges {
 public:
     NetworkChanges();
 
-    /// -1: the machine refuses such a socket, and nothing is ever told.
+    /// Returns the descriptor to poll, or -1 if the netlink socket could not be opened. In that
+    /// case no change is ever reported.
     int fd() const { return socket_.get(); }
-    /// Whether anything has changed since the last call.
+    /// Consumes pending notifications. Returns true if anything has changed since the last call.
     bool take();
 
 private:

@@ -9,7 +9,7 @@ namespace quorate::net {
 
 namespace {
 
-/// While the others keep a member at an address that it would not choose.
+/// How often to reconsider a move that was postponed because peers still use the current address.
 constexpr base::Nanos decide_again_after = std::chrono::seconds(1);
 
 SocketAddress address_in(const std::string& endpoint) {
@@ -35,7 +35,7 @@ bool OwnEndpoint::look(const std::vector<Interface>& all) {
     floating_.update(std::move(*present), io::read_monotonic());
     Seen seen;
     seen.floating = floating_;
-    // No choice if the address is gone already, or is the loopback, or waits to replace its base.
+    // Make no choice if the address is gone, is the loopback, or is waiting to replace its base.
     const auto own =
         floating_.assigned(*routed) ? floating_.own_for(*routed, selected.by) : std::nullopt;
     const std::string host = own ? own->host() : "";
@@ -56,7 +56,7 @@ bool OwnEndpoint::look(const std::vector<Interface>& all) {
 }
 
 void OwnEndpoint::hear_at(const std::string& host) {
-    const bool has_seeds = surroundings_.places.size() > 1;  // the last one is the beacon
+    const bool has_seeds = surroundings_.places.size() > 1;  // the last entry is always the beacon
     if (has_seeds || host == heard_at_) return;
     heard_at_ = host;
     decide_at_ = base::long_ago;
@@ -67,8 +67,8 @@ bool OwnEndpoint::has(const SocketAddress& address) const {
                        [&](const SocketAddress& each) { return same_host(each, address); });
 }
 
-/// Returns the endpoint that a start would choose now, or an empty string if there is none to move
-/// to.
+/// Returns the endpoint that a newly started member would choose, or an empty string if there is no
+/// endpoint to move to.
 std::string OwnEndpoint::choose() const {
     const auto heard = heard_at_.empty() ? std::nullopt : numeric_address({heard_at_, port_});
     if (!heard || !has(*heard)) return seen_.choice;
@@ -117,7 +117,7 @@ std::optional<OwnEndpoint::Change> OwnEndpoint::follow(base::Nanos now,
     }
     if (const AssignedAddress* const own = seen_.floating.assigned(address_)) {
         change.source = *own;
-        // During the gap, connections may have been dialled from a floating address.
+        // While the address was missing, connections may have been dialled from a floating address.
         for (const SocketAddress& each : seen_.addresses) {
             if (own->covers(each) && !same_host(each, address_)) change.abandoned.push_back(each);
         }

@@ -1,17 +1,19 @@
-// The endpoint of a member that listens on a wildcard, while the addresses of its host change.
+// Tracks the advertised endpoint of a member that listens on a wildcard address, as the host's
+// addresses change.
 //
-// It is what a start would choose now (advertised.h), with two exceptions. An address stays while
-// the host has it and another host is connected to it. And between two leases it stays, too, where
-// the choice would fall on the loopback, or leave the interface that was named.
+// The endpoint is the one that a newly started member would choose (advertised.h), with two
+// exceptions. The member keeps its address while the host has that address and a peer on another
+// host is connected to it. The member also keeps its address if the new choice would be the
+// loopback or would leave the configured interface, as happens between two DHCP leases.
 //
-// A floating address is not chosen (floating_addresses.h). An address that the member had to leave
-// because the host lost it is taken again when it returns, even if the replacement is in use.
+// A floating address is not chosen (floating_addresses.h). If the member had to move because the
+// host lost its address, it moves back when that address returns, even if peers use the new one.
 //
-// Where neither a seed nor a route says on which of several networks the others are, the beacon is
-// on all of them, and the choice is the one on which the group is heard.
+// If neither a seed nor a route shows which of several networks the peers are on, the beacon runs
+// on all of them, and the member chooses the network on which it hears the group.
 //
 //   own.look(interfaces());                                     // on the AddressWatch's thread
-//   if (const auto change = own.follow(now, is_reached_at)) …   // on the worker's, in each turn
+//   if (const auto change = own.follow(now, is_reached_at)) …   // in each worker iteration
 #pragma once
 
 #include <atomic>
@@ -30,30 +32,34 @@ namespace quorate::net {
 
 class OwnEndpoint {
 public:
-    /// `wildcard`: as it was bound; `chosen`: what it stands for at the start.
+    /// `wildcard` is the bound endpoint. `chosen` is the endpoint that is advertised at first.
     OwnEndpoint(const std::string& wildcard, Surroundings surroundings, std::string chosen);
 
-    /// One thread, any; asks the kernel, and allocates. `all`: what the host has now. Returns
-    /// false if the caller must call again soon, even if nothing changes.
+    /// Queries the kernel and stores the result for follow(). `all` lists the host's current
+    /// interfaces. Returns false if the caller must call again soon, even if nothing changes.
+    /// Allocates; only one thread may call it.
     bool look(const std::vector<Interface>& all);
 
-    // ---- the worker's ----
+    // ---- called on the worker thread ----
     const std::string& get() const { return endpoint_; }
-    /// `host`: BeaconLine::heard_at(). Only a hint: it counts if this host has that address.
+    /// Records the local address at which the group was heard (BeaconLine::heard_at()). This is
+    /// only a hint, and is ignored unless the host has that address.
     void hear_at(const std::string& host);
-    /// Whether another host is connected to that address of this one.
+    /// A callback that returns whether another host is connected to the given local address.
     using IsReachedAt = std::function<bool(const SocketAddress&)>;
     struct Change {
-        std::optional<AssignedAddress> source;  ///< get()'s address, unless it is the loopback
-        std::vector<SocketAddress> abandoned;   ///< connections from these must be dialled again
+        std::optional<AssignedAddress> source;  ///< the address of get(); unset for the loopback
+        /// Local addresses whose connections must be redialled
+        std::vector<SocketAddress> abandoned;
     };
-    /// Returns a Change if get() has just changed, or if its address has returned after a gap.
-    /// Never waits; allocates only for a change.
+    /// Returns a Change if get() has just changed, or if the host has regained that address after
+    /// losing it. Otherwise returns nullopt. Never blocks, and allocates only when there is a
+    /// change.
     std::optional<Change> follow(base::Nanos now, const IsReachedAt& is_reached_at);
 
 private:
     struct Seen {
-        std::string choice;  ///< empty: nothing to move to
+        std::string choice;  ///< the preferred endpoint; empty if there is none to move to
         std::vector<SocketAddress> addresses;
         FloatingAddresses floating;
     };
@@ -65,16 +71,17 @@ private:
     const std::uint16_t port_;
     const Surroundings surroundings_;
     FloatingAddresses floating_;  ///< only look() uses it
-    bool was_on_named_ = false;   ///< look()'s: the choice was once on the interface that was named
+    /// A past choice was on the configured interface; only look() uses it
+    bool was_on_named_ = false;
     io::Mutex mutex_;
-    Seen news_;  ///< under the mutex
+    Seen news_;  ///< the latest result of look(); guarded by mutex_
     std::atomic<bool> has_news_{false};
     Seen seen_;
     std::string heard_at_;
     std::string endpoint_;
-    SocketAddress address_;  ///< of the endpoint
+    SocketAddress address_;  ///< the address of endpoint_
     bool in_gap_ = false;    ///< the host does not have address_
-    /// The last address that was left because the host lost it.
+    /// The last address that the member abandoned because the host lost it.
     std::optional<SocketAddress> lost_;
     base::Nanos decide_at_ = base::never;
 };

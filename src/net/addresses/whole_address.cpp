@@ -9,7 +9,7 @@ namespace quorate {
 
 namespace {
 
-/// HOST:PORT, with * and 0 for what is missing.
+/// Completes `part` to HOST:PORT, using * for a missing host and 0 for a missing port.
 std::string filled_up(const std::string& part) {
     const bool is_port = part.find_first_not_of("0123456789") == part.npos;
     if (part.empty()) return "*:0";
@@ -20,14 +20,14 @@ std::string filled_up(const std::string& part) {
     return (lacks_brackets ? "[" + part + "]" : part) + ":0";
 }
 
-/// As members are told of one that listens on all addresses.
+/// Returns the address that a member listening on all addresses would advertise.
 std::string usual_own_host() {
     for (const char* all : {"tcp://0.0.0.0:1", "tcp://[::]:1"}) {
         const auto chosen = net::choose_advertised(all, "", {});
         const auto where = chosen ? base::parse_endpoint(*chosen) : std::nullopt;
         if (where && !net::is_loopback(where->host)) return where->host;
     }
-    return "127.0.0.1";  // without a network, others on this machine find it
+    return "127.0.0.1";  // without a network, only local processes can connect
 }
 
 Result<std::string> find_host(const std::string& given) {
