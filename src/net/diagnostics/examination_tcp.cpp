@@ -1,4 +1,5 @@
-// What the trials of TCP have found, in words. Endpoints that fared alike share a finding.
+// Turns the results of the TCP connectivity checks into findings. Endpoints with the same result
+// share one finding.
 #include <algorithm>
 #include <cerrno>
 #include <functional>
@@ -79,7 +80,9 @@ Finding judge_seed(const Trial& trial) {
             "Try to ping the host. " + open_it_there({&trial})};
 }
 
-/// `heard`: those that are known to be there.
+/// Adds findings for endpoints that refuse connections or lead back to this host. `heard` holds the
+/// checks of peers that have announced themselves; `one_host` is true if the beacon is on the
+/// loopback.
 void judge_refusals(const Trials& heard, bool one_host, std::vector<Finding>& findings) {
     Trials elsewhere;
     Trials rejected;
@@ -115,10 +118,10 @@ void judge_refusals(const Trials& heard, bool one_host, std::vector<Finding>& fi
 }
 
 void judge_way_out(const Trials& others, std::vector<Finding>& findings) {
-    std::map<std::string, Trials> blocked;  // by how that shows
+    std::map<std::string, Trials> blocked;  // keyed by the description of the failure
     Trials untried;
     for (const Trial* each : others) {
-        if (!each->heard_at) continue;  // a seed has a finding of its own
+        if (!each->heard_at) continue;  // judge_seed() reports on seeds
         const Called answer = answer_to(*each);
         const int error = each->call ? each->call->error() : 0;
         if (answer == Called::none_yet || error == EMFILE || error == ENFILE) {
@@ -246,7 +249,7 @@ void judge_trials(const TcpTrials& trials, const ExaminationOptions& options,
     }
     const Trials others = those(all, [](const Trial& each) { return !each.itself; });
     const std::size_t before = findings.size();
-    // With a beacon, it is there that the others are expected.
+    // If the beacon is on, judge_beacon() checks the expected number of peers instead.
     if (member.beacon.empty() && trials.met() < options.expect_others) {
         findings.push_back(
             {"tcp_out", Verdict::failed,

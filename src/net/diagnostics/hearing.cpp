@@ -13,7 +13,7 @@ namespace {
 
 constexpr base::Nanos say_every = std::chrono::milliseconds(100);
 constexpr std::size_t heard_at_once = 256;
-/// What an examination tells that doesn't listen: a frame needs an endpoint.
+/// The placeholder that is announced while no endpoint is known. A Beacon frame must contain one.
 constexpr const char* no_endpoint = "tcp://127.0.0.1:1";
 
 std::string host_name() {

@@ -1,5 +1,7 @@
-// An examination's two sockets on the beacon: one says that it is there, and the other hears that,
-// and everybody else. One thread; no call blocks.
+// Tests the beacon for `quorate doctor` with two sockets. The first socket sends announcements. The
+// second receives them, along with those of members and of other doctor runs.
+//
+// Not thread-safe. No call blocks.
 #pragma once
 
 #include <set>
@@ -16,19 +18,21 @@ class Hearing {
 public:
     Hearing(const BeaconPlace& place, MemberId id);
 
-    /// From now on it tells other examinations how to get to this one.
+    /// Sets the endpoint and key in later announcements, so that other doctor runs can connect.
     void tell(const std::string& endpoint, const base::PublicKey& key);
 
-    /// Speaks if it is time, and returns who was heard since the last call and can be dialled.
+    /// Sends an announcement if one is due. Returns the peers that have announced an endpoint since
+    /// the last call.
     std::vector<Heard> go_on(base::Nanos now);
 
     bool heard_itself() const { return heard_itself_; }
-    /// In words.
+    /// Returns a description of each peer heard so far, for use in findings.
     const std::set<std::string>& others() const { return names_; }
     std::size_t count() const { return others_.size(); }
     std::string interface() const { return mouth_.interface(); }
     bool spans_networks() const { return ear_.spans_networks(); }
-    /// If so, this host's address where another host was heard first; empty: none was.
+    /// If the beacon spans several networks, returns this host's address on the network where
+    /// another host was first heard. Returns an empty string if no other host was heard.
     const std::string& heard_at() const { return heard_at_; }
     bool lacks_network() const { return mouth_.lacks_network(); }
     const std::string& problem() const {

@@ -15,23 +15,26 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr base::Nanos trial_step = 10ms;
-/// A member may wait a second before it dials an endpoint that did not answer before.
+/// How long a peer has to connect back. A member may wait a second before it redials an endpoint
+/// that did not respond.
 constexpr base::Nanos dials_back_within = 3s;
 constexpr base::Nanos trial_again_after = 400ms;
-/// A member of a large group announces itself every 3 s.
+/// How long to wait for a peer's next announcement. Members of large groups announce every 3 s.
 constexpr base::Nanos heard_again_within = 3300ms;
-/// What was on its way before a member ended has come by then.
+/// The time allowed for packets in flight to arrive, such as those of a member that has just
+/// exited.
 constexpr base::Nanos last_words_within = 200ms;
 
-/// Questions of an examination name this node, which no registry is likely to have. So the answer
-/// to a question for the registry is short. That to one for the status is long.
+/// The registry path in the doctor's queries. It is unlikely to exist, so a registry query gets a
+/// short response. A status query is used to get a long response.
 constexpr const char* doctors_path = "/quorate.doctor";
-/// More than this fills a packet on Ethernet.
+/// The number of bytes that fills an Ethernet packet.
 constexpr std::size_t full_packet = 1500;
-/// A member answers so many in one turn.
+/// The number of queries that a member answers in one loop iteration.
 constexpr std::size_t most_questions_at_once = 8;
 
-/// A nonce tells the trial, the kind of question, and which of those that were asked at once.
+/// A query's nonce holds the index of the check (from bit 8), a flag for a long response (bit 7),
+/// and the query's position in its batch.
 constexpr unsigned trial_shift = 8;
 constexpr std::uint64_t long_question = 0x80;
 
@@ -80,7 +83,7 @@ std::size_t TcpTrials::met() const {
     const auto was_met = [](const Trial& each) {
         const bool answered = each.short_in == Passage::arrived;
         const bool greeted = has_answered(each, TrialCall::Answer::greeted);
-        // While its answer is under way, it may still turn out to be this examination.
+        // While the response is pending, the endpoint may still turn out to be this process.
         return !each.itself && (answered || (greeted && each.short_in != Passage::under_way));
     };
     return static_cast<std::size_t>(std::count_if(trials_.begin(), trials_.end(), was_met));
@@ -116,9 +119,11 @@ bool TcpTrials::are_over(base::Nanos now) const {
     });
 }
 
-// ---- the way out ----
+// ---- outbound connections ----
 
-/// A refusal is a firewall's only if the member lives: if it is heard afterwards.
+/// Starts or advances the outbound connection attempt. A refusal is attributed to a firewall only
+/// if the peer announces itself afterwards, which shows that it is still running, and refuses
+/// again.
 void TcpTrials::try_out(Trial& trial, bool seeds_may_come, base::Nanos now) {
     const bool refused = has_answered(trial, TrialCall::Answer::refused);
     const bool lives =
@@ -137,13 +142,14 @@ void TcpTrials::try_out(Trial& trial, bool seeds_may_come, base::Nanos now) {
     if (has_answered(trial, TrialCall::Answer::refused)) trial.refused_at = now;
 }
 
-// ---- the way in ----
+// ---- inbound connections ----
 
-/// A question that can't be answered would only leave a notice at the member.
+/// Returns the reason why the peer could not respond to a query, or an empty string if none is
+/// known. Sending such a query would only add a security notice to the member's log.
 std::string TcpTrials::find_obstacle(const Trial& trial) const {
     const bool own_keys = static_cast<bool>(transport_->key());
     const base::PublicKey& key = trial.who.key;
-    const bool named = !trial.who.name.empty();  // on the beacon, which tells its key
+    const bool named = !trial.who.name.empty();  // a named peer has announced its key on the beacon
     const auto told = trial.call ? trial.call->has_keys() : std::nullopt;
     if (told.value_or(named ? static_cast<bool>(key) : own_keys) != own_keys) {
         return own_keys ? "it speaks in clear, and this member has keys"
@@ -162,7 +168,8 @@ std::string TcpTrials::find_obstacle(const Trial& trial) const {
 void TcpTrials::try_in(Trial& trial, std::size_t number, base::Nanos now) {
     if (!trial.call || trial.itself || !trial.not_asked.empty()) return;
     const bool greeted = has_answered(trial, TrialCall::Answer::greeted);
-    // Another examination dials unasked, once it has heard this one.
+    // Another doctor run connects without being queried, as soon as it hears this run on the
+    // beacon.
     const bool may_have_ended =
         has_answered(trial, TrialCall::Answer::refused) && !trial.refused_alive;
     const bool expected =
@@ -236,7 +243,8 @@ void TcpTrials::take(const io::TransportEvent& event, base::Nanos now) {
                 (said->nonce & long_question) != 0, arrived->bytes.size(), now);
 }
 
-/// The status of a small group is no full packet. Several that are asked for at once come together.
+/// Records a response. The status of a small group does not fill a packet, so in that case the
+/// status is requested several times at once, and the responses arrive together.
 void TcpTrials::take_answer(std::size_t number, bool is_long, std::size_t bytes, base::Nanos now) {
     Trial& trial = trials_[number];
     trial.short_in = Passage::arrived;
@@ -249,7 +257,8 @@ void TcpTrials::take_answer(std::size_t number, bool is_long, std::size_t bytes,
     } else if (trial.call->long_packet() == Passage::arrived) {
         ask(trial, number, std::min(most_questions_at_once, 2 * full_packet / bytes), now);
     } else {
-        trial.long_in = Passage::untried;  // so many questions are a long packet themselves
+        // The batch of queries would need a full-size outbound packet
+        trial.long_in = Passage::untried;
     }
 }
 
@@ -282,8 +291,9 @@ void TcpTrials::answer(MemberId asker, const wire::Inspect& question, base::Nano
     }
 }
 
-/// It goes last: where it is dropped, nothing gets through behind it, and the wrong direction would
-/// be blamed.
+/// Sends the pending long response to another doctor run, after this run's own queries. If the
+/// network drops the long packet, everything behind it stalls and the wrong direction would be
+/// blamed.
 void TcpTrials::send_long_answer(Trial& trial, base::Nanos now) {
     const bool will_ask = !trial.long_asked && trial.call && !trial.call->is_over();
     if (!trial.long_answer || will_ask || now < trial.asked_at + last_words_within) return;

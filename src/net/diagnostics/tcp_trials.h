@@ -1,9 +1,11 @@
-// Tries TCP between this host and others, for an examination: both directions, with short packets
-// and with long ones. Each endpoint is tried once, however many groups listen there.
+// Checks TCP connectivity between this host and its peers for `quorate doctor`, in both directions
+// and with both short and full-size packets. Each endpoint is checked once, even if several groups
+// share it.
 //
-// The way out is tried by a TrialCall. The way in needs somebody who dials: so the trials listen
-// where the member would, and ask what `quorate status` asks. A member answers over a connection of
-// its own, first with something short, then with something long. Other examinations answer alike.
+// A TrialCall tests the outbound direction. To test the inbound direction, this class listens on
+// the member's address and sends each peer an Inspect query, as `quorate status` does. The peer
+// responds over a connection that it dials itself. The first query gets a short response and the
+// second a long one. Other doctor runs respond in the same way as members.
 //
 //   TcpTrials trials(transport.get(), id);
 //   trials.tell(transport->endpoint());
@@ -11,7 +13,7 @@
 //   while (!trials.are_over(now)) trials.go_on(false);
 //   judge_trials(trials, options, findings);
 //
-// One thread.
+// Not thread-safe.
 #pragma once
 
 #include <deque>
@@ -25,69 +27,74 @@
 
 namespace quorate::net {
 
-/// No group is called so by anybody else; members hand it on to nobody.
+/// The group name in the doctor's announcements. No real group uses it, so members ignore them.
 inline constexpr const char* doctors_group = "quorate.doctor";
 
-/// Somebody who is there now.
+/// A peer to check: a member or another doctor run.
 struct Heard {
-    std::string name;  ///< for people; empty: not known
+    std::string name;  ///< shown in findings; empty if unknown
     std::string endpoint;
     base::PublicKey key = {};
-    bool examination = false;
+    bool examination = false;  ///< the peer is another doctor run
 };
 
-/// What is known of the ways to one endpoint and back.
+/// The state and results of the connectivity check for one endpoint, in both directions.
 struct Trial {
     Heard who;
     bool seed = false;
-    bool itself = false;  ///< the endpoint leads to this very examination
+    bool itself = false;  ///< the endpoint leads back to this process
     base::Nanos begun{};
-    std::optional<base::Nanos> heard_at = {};  ///< last; nothing: a seed, which need not be up
+    /// The time when the peer was last heard. Unset for a seed that was never heard and may be
+    /// down.
+    std::optional<base::Nanos> heard_at = {};
 
-    std::optional<TrialCall> call = {};  ///< none: its name has not been resolved
+    std::optional<TrialCall> call = {};  ///< unset until the host name has been resolved
     base::Nanos refused_at = base::never;
-    bool refused_alive = false;  ///< it was heard after a refusal, and has refused again
+    bool refused_alive = false;  ///< the peer was heard after a refusal, and then redialled
 
     Passage short_in = Passage::untried;
     Passage long_in = Passage::untried;
-    std::string not_asked = {};  ///< why it can't be asked to dial; a clause
+    std::string not_asked = {};  ///< why the inbound test was skipped; empty if it was not
 
     bool long_asked = false;
-    // while a question is under way:
+    // Used while a query is pending:
     base::Nanos asked_at{};
     base::Nanos due{};
     std::size_t answers_wanted = 0;
     std::size_t bytes_answered = 0;
-    // of another examination, which needs this one for its own trial:
+    // Used if the peer is another doctor run, which needs this run to stay and respond:
     base::Nanos needed_until = base::long_ago;
-    std::optional<wire::Frame> long_answer = {};  ///< that is still to be sent
+    std::optional<wire::Frame> long_answer = {};  ///< a long response that has yet to be sent
 };
 
 class TcpTrials {
 public:
-    /// Each takes up to three file descriptors, and all are tried at once.
+    /// The maximum number of endpoints. All are checked at once, and each uses up to three
+    /// descriptors.
     static constexpr std::size_t most = 200;
 
-    /// `transport` listens where the member would; null: that can't be had, so only the way out is
-    /// tried. `id`: this examination's.
+    /// `transport` listens on the member's address. It is null if listening failed; then only
+    /// outbound connections are tested. `id` identifies this doctor run.
     TcpTrials(TcpTransport* transport, MemberId id) : transport_(transport), id_(id) {}
 
-    /// Where the others are asked to connect to; to be called before the first go_on() that has
-    /// anybody to ask.
+    /// Sets the endpoint that peers are asked to connect back to. Must be called before the first
+    /// go_on() that has a peer to query.
     void tell(const std::string& endpoint) { endpoint_ = endpoint; }
     const std::string& endpoint() const { return endpoint_; }
 
     void add_seed(const std::string& endpoint, base::Nanos now);
-    /// `is_wanted`: false if only what is being tried already is of interest.
+    /// Records that a peer was heard. Starts a check for a new endpoint only if `is_wanted` is
+    /// true.
     void hear(const Heard& who, bool is_wanted, base::Nanos now);
-    /// Blocks for up to 10 ms. `seeds_may_come`: those that refuse are dialled again.
+    /// Advances all checks, blocking for up to 10 ms. If `seeds_may_come` is true, redials seeds
+    /// that refused the connection, since they may still be starting.
     void go_on(bool seeds_may_come);
     bool are_over(base::Nanos now) const;
 
     const std::deque<Trial>& all() const { return trials_; }
-    /// How many others have greeted, or have dialled.
+    /// Returns the number of peers that have sent a ZMTP greeting or connected to this host.
     std::size_t met() const;
-    /// There were more endpoints than `most`.
+    /// Returns true if some endpoints were not checked because the limit was reached.
     bool left_some_out() const { return left_some_out_; }
 
 private:

@@ -13,10 +13,12 @@ namespace quorate::net {
 
 namespace {
 
-/// Of ZMTP's greeting: 0xff, eight bytes, 0x7f; then the version in two bytes, and the mechanism.
+/// A ZMTP greeting starts with a signature (0xff, eight bytes, 0x7f), followed by two version bytes
+/// and the mechanism's name.
 constexpr std::size_t signature_bytes = 10;
 constexpr std::size_t named_mechanism_at = 12;
-/// Longer than any datagram of the beacon; and than a jumbo frame, where the loopback takes more.
+/// Bounds on the size of the test packet. The minimum exceeds any beacon datagram. The maximum
+/// exceeds a jumbo frame, and caps the much larger segments of the loopback interface.
 constexpr int shortest_long_packet = 1401;
 constexpr int longest_long_packet = 16'000;
 
@@ -55,7 +57,7 @@ void TrialCall::await_connection(base::Nanos now) {
         int error = 0;
         socklen_t size = sizeof error;
         getsockopt(dial.get(), SOL_SOCKET, SO_ERROR, &error, &size);
-        // Where nobody listens, TCP may connect to itself.
+        // If the port has no listener, a TCP socket can connect to itself. Treat that as a refusal.
         if (error == 0 && local_address(dial.get()) != remote_address(dial.get())) {
             socket_ = std::move(dial);
         } else if (error_ != ECONNREFUSED) {
@@ -106,8 +108,9 @@ void TrialCall::send_long_packet(base::Nanos now) {
     due_ = now + patience;
 }
 
-/// TCP acknowledges in order: any byte that has left the queue shows that the first segment came.
-/// Where a router says that it is too long, the kernel sends it again in parts, as for a member.
+/// Checks whether the test packet has arrived. TCP acknowledges in order, so any acknowledged byte
+/// shows that the first segment got through. If a router reports that the segment is too large, the
+/// kernel resends it in smaller pieces, as it would for a member.
 void TrialCall::await_acknowledgement(base::Nanos now) {
     int unacknowledged = sent_;
     ioctl(socket_.get(), SIOCOUTQ, &unacknowledged);

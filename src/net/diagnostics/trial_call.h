@@ -1,15 +1,15 @@
-// One TCP connection to a member, which shows whether TCP gets there, and whether a packet of full
-// size does.
+// Opens one TCP connection to a member to test whether the member is reachable and whether a
+// full-size packet gets through.
 //
 //   TrialCall call(addresses, now);
 //   while (!call.is_over()) { … some ms later:  call.go_on(now); }
 //
-// Whoever listens greets first (zmtp.h). The call answers with one segment of full size: a greeting
-// that names no mechanism that a member has. The other host's kernel acknowledges it, and the
-// member hangs up without a notice or a count, whatever its keys and its level. Nothing is sent to
-// a program that doesn't greet.
+// The listening side sends its ZMTP greeting first (zmtp.h). TrialCall replies with one full-size
+// segment: a greeting that names a mechanism that no member supports. The remote kernel
+// acknowledges the segment, and the member closes the connection without logging or counting it,
+// regardless of its keys and protocol level. No data is sent to a program that sends no greeting.
 //
-// One thread; no call blocks.
+// Not thread-safe. No call blocks.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@
 
 namespace quorate::net {
 
-/// What became of something that was sent.
+/// The outcome of sending a test packet or query.
 enum class Passage : std::uint8_t { untried, under_way, arrived, lost };
 
 class TrialCall {
@@ -31,23 +31,24 @@ public:
         none_yet,
         silence,
         refused,
-        unreachable,  ///< error() says why
-        no_greeting,  ///< somebody's kernel took the call, and no member did
+        unreachable,  ///< error() returns the reason
+        no_greeting,  ///< the connection was accepted, but no ZMTP greeting arrived
         greeted,
     };
-    /// For each step. Lost packets are sent again within it.
+    /// The timeout of each step. It is long enough for TCP to retransmit lost packets.
     static constexpr base::Nanos patience = std::chrono::seconds(2);
 
-    /// Dials all addresses, and goes on with the first that takes the call.
+    /// Dials all addresses at once, and keeps the first connection that succeeds.
     TrialCall(const std::vector<SocketAddress>& addresses, base::Nanos now);
 
     void go_on(base::Nanos now);
     bool is_over() const { return answer_ != Answer::none_yet && packet_ != Passage::under_way; }
     Answer answer() const { return answer_; }
-    /// As errno has it.
+    /// Returns the errno value of the failed connection attempt, or 0 if none has failed.
     int error() const { return error_; }
     Passage long_packet() const { return packet_; }
-    /// Whether the member speaks CURVE; nothing: its greeting has not said.
+    /// Returns whether the member uses CURVE, or nullopt if that part of its greeting was not
+    /// received.
     std::optional<bool> has_keys() const;
 
 private:
@@ -57,13 +58,13 @@ private:
     void await_acknowledgement(base::Nanos now);
 
     std::vector<Fd> dials_;
-    Fd socket_;  ///< the one that was taken
+    Fd socket_;  ///< the established connection
     base::Nanos due_;
     Answer answer_ = Answer::none_yet;
     int error_ = 0;
     std::string greeting_;
     Passage packet_ = Passage::untried;
-    int sent_ = 0;  ///< bytes
+    int sent_ = 0;  ///< the size of the test packet, in bytes
 };
 
 }  // namespace quorate::net
