@@ -46,7 +46,7 @@ void BoxStream::apply_key_stream(std::span<char> piece) {
         const std::uint64_t block = (mac_key_bytes + done_) / salsa_block_bytes;
         crypto_stream_xsalsa20_xor_ic(text, text, bytes, nonce_.data(), block, key_.bytes.data());
     };
-    // libsodium starts only at a block boundary, so a block that was begun is completed separately.
+    // libsodium can only start at a block boundary, so finish a partly used block separately.
     const std::size_t used = (mac_key_bytes + done_) % salsa_block_bytes;
     if (used > 0 && !piece.empty()) {
         const std::size_t bytes = std::min(salsa_block_bytes - used, piece.size());

@@ -1,8 +1,8 @@
-// One CURVE box (XSalsa20-Poly1305), encrypted or decrypted in pieces. libsodium's crypto_box
+// Encrypts or decrypts one CURVE box (XSalsa20-Poly1305) in pieces. libsodium's crypto_box
 // functions take a whole message, which for a long frame would block the worker; this class
 // produces the same bytes from libsodium's incremental primitives.
 //
-// One box in one direction; one thread.
+// An instance handles one box in one direction, and is not thread-safe.
 #pragma once
 
 #include <sodium.h>
@@ -27,7 +27,8 @@ public:
 
     /// Encrypts the next piece in place.
     void encrypt(std::span<char> piece);
-    /// Decrypts the next piece in place. It is unauthenticated until the MAC has been compared.
+    /// Decrypts the next piece in place. The plaintext is unauthenticated until the caller has
+    /// verified the MAC.
     void decrypt(std::span<char> piece);
     /// Returns the number of bytes processed so far.
     std::size_t done() const { return done_; }

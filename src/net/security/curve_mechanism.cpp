@@ -16,7 +16,7 @@ using Nonce = BoxStream::Nonce;
 
 constexpr std::size_t key_bytes = 32;
 constexpr std::size_t number_bytes = 8;
-constexpr std::size_t drawn_bytes = 16;  ///< of a nonce that isn't counted
+constexpr std::size_t drawn_bytes = 16;  ///< the random part of a nonce that has no counter
 constexpr std::size_t cookie_bytes = 96;
 constexpr std::size_t mac_bytes = crypto_box_MACBYTES;
 
@@ -34,24 +34,26 @@ constexpr std::string_view not_let_in = "\5ERROR\003400"sv;
 /// The bytes of a frame that precede its ciphertext.
 constexpr std::size_t frame_head_bytes = message_command.size() + number_bytes + mac_bytes;
 
-// ---- what each nonce begins with ----
+// ---- nonce prefixes ----
 constexpr std::string_view hello_purpose = "CurveZMQHELLO---";
 constexpr std::string_view initiate_purpose = "CurveZMQINITIATE";
 constexpr std::string_view ready_purpose = "CurveZMQREADY---";
-constexpr std::string_view frame_purpose = "CurveZMQMESSAGEC";  // from whoever dialled
+// C: sent by the client (the dialler)
+constexpr std::string_view frame_purpose = "CurveZMQMESSAGEC";
 constexpr std::string_view welcome_purpose = "WELCOME-";
 constexpr std::string_view vouch_purpose = "VOUCH---";
 
-/// The ciphers that the side that dials has for frames, or the one that the other has chosen. Who
-/// doesn't know this property passes over it, and doesn't answer with it. A name stands for all
-/// that frame_cipher.cpp does by it: whatever is done otherwise needs another name.
+/// The handshake property in which the dialler lists its frame ciphers and the listener returns its
+/// choice. A peer that does not know the property ignores it and does not return it. A cipher's
+/// name identifies the entire frame format in frame_cipher.cpp, so any change to that format needs
+/// a new name.
 constexpr std::string_view cipher_property = "X-Frame-Cipher";
 
 const unsigned char* bytes_of(std::string_view text) {
     return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-/// `rest`: a number, or what was drawn.
+/// Returns the nonce made of the prefix `purpose` and `rest`, which is a counter or random bytes.
 Nonce nonce_of(std::string_view purpose, std::string_view rest) {
     Nonce nonce{};
     purpose.copy(reinterpret_cast<char*>(nonce.data()), purpose.size());
@@ -89,8 +91,8 @@ std::string_view text_of(const PublicKey& key) {
     return {reinterpret_cast<const char*>(key.bytes.data()), key.bytes.size()};
 }
 
-/// Sealed by the sender's secret key, for the holder of the receiver's. Empty: there is no such
-/// key.
+/// Encrypts and authenticates `text` from `sender` to `receiver`. Returns an empty string if
+/// `receiver` is not a valid public key.
 std::string box(std::string_view text, const Nonce& nonce, const PublicKey& receiver,
                 const SecretKey& sender) {
     std::string sealed(text.size() + mac_bytes, '\0');
@@ -117,8 +119,8 @@ struct ConnectionKey::LongFrame {
     LongFrame(std::string_view number, const SecretKey& key)
         : box(nonce_of(frame_purpose, number), key) {}
     BoxStream box;
-    std::size_t text_at = 0;  ///< sealing: where the ciphertext starts in the caller's buffer
-    std::string head;         ///< unsealing: a copy, because the plaintext overwrites its end
+    std::size_t text_at = 0;  ///< when encrypting: the ciphertext's offset in the caller's buffer
+    std::string head;  ///< when decrypting: a copy of the head, whose end the plaintext overwrites
 };
 
 ConnectionKey::~ConnectionKey() = default;
@@ -128,7 +130,8 @@ ConnectionKey::ConnectionKey() {
 }
 
 void ConnectionKey::agree(const PublicKey& their_half) {
-    // A half that is none makes a key that nobody else has.
+    // If the peer's ephemeral key is invalid, use a random shared key so that all later messages
+    // fail.
     if (crypto_box_beforenm(shared_.bytes.data(), their_half.bytes.data(), secret_.bytes.data()) !=
         0) {
         randombytes_buf(shared_.bytes.data(), shared_.bytes.size());
@@ -164,8 +167,8 @@ std::optional<std::string> ConnectionKey::unseal(std::string_view purpose,
     return text;
 }
 
-/// Appends the header, the frame's number, room for the MAC, and the flags, which are the first of
-/// the `text_bytes`. Returns the number.
+/// Appends the ZMTP header, the frame's sequence number, space for the MAC, and the flags byte,
+/// which counts as the first of the `text_bytes`. Returns the encoded sequence number.
 std::string ConnectionKey::append_frame_head(std::size_t text_bytes, std::string& into) {
     char header[zmtp::longest_header];
     into.append(header, zmtp::write_header(header, frame_head_bytes + text_bytes));
@@ -176,9 +179,9 @@ std::string ConnectionKey::append_frame_head(std::size_t text_bytes, std::string
     return number;
 }
 
-/// In place, so that a long frame is copied once.
+/// Encrypts in place in `into`, so that the frame is copied only once.
 void ConnectionKey::seal_frame(std::string_view frame, std::string_view proof, std::string& into) {
-    const std::size_t text_bytes = 1 + frame.size() + proof.size();  // behind flags: none are set
+    const std::size_t text_bytes = 1 + frame.size() + proof.size();  // 1 is for the flags byte
     const std::string number = append_frame_head(text_bytes, into);
     const std::size_t at = into.size() - mac_bytes - 1;
     into += frame;
@@ -215,7 +218,8 @@ void ConnectionKey::unseal_arrived(std::span<char> arrived) {
     }
     const std::span<char> piece = arrived.subspan(frame_head_bytes + long_frame_->box.done());
     long_frame_->box.decrypt(piece);
-    // Moved back by the flags byte, the frame starts on a word boundary and is read without a copy.
+    // Shift the plaintext back by the size of the flags byte, so that the frame starts on a word
+    // boundary and can be parsed without a copy.
     std::memmove(piece.data() - 1, piece.data(), piece.size());
 }
 
@@ -243,8 +247,9 @@ std::optional<std::span<char>> ConnectionKey::unseal_frame(std::span<char> seale
     const Nonce nonce = nonce_of(frame_purpose, number);
     const std::uint64_t place = number_in(number);
     const std::string_view box = text.substr(message_command.size() + number_bytes);
-    // Behind the flags the frame begins with whole words, as those do that came in clear. It begins
-    // before its box does; libsodium allows for that, and writes nothing that isn't genuine.
+    // Place the plaintext so that the frame after the flags byte is word-aligned, as unencrypted
+    // frames are. The output then overlaps the box; libsodium allows that, and writes only after
+    // verifying the MAC.
     constexpr std::uintptr_t word = 8;
     const auto begin = reinterpret_cast<std::uintptr_t>(sealed.data());
     char* const flags = sealed.data() + (word - begin % word) % word + word - 1;
@@ -267,7 +272,7 @@ std::string CurveDialler::begin() {
 }
 
 zmtp::Mechanism::Step CurveDialler::take(std::string_view command, std::string& answer) {
-    // Before it has welcomed this side, it has proven nothing.
+    // Believe an ERROR only after WELCOME: until then, the listener has not proven its identity.
     if (welcome_ && command.starts_with(error_command)) return Step::refused;
     if (!welcome_) {
         welcome_ = take_welcome(command, answer);
@@ -290,8 +295,8 @@ bool CurveDialler::take_welcome(std::string_view command, std::string& answer) {
     if (!text) return false;
     const PublicKey their_half = key_in(*text);
     key_->agree(their_half);
-    // What this side says of itself, so that only the holder of its key can have said it, to this
-    // server and on this connection.
+    // Build the vouch, which proves that the holder of this side's long-term key is the sender, and
+    // binds that proof to this server and this connection.
     const std::string vouch_drawn = draw(drawn_bytes);
     std::string vouched(text_of(key_->own_half()));
     vouched += text_of(server_);

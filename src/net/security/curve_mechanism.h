@@ -1,10 +1,10 @@
-// CURVE (CurveZMQ, https://rfc.zeromq.org/spec/26/), as libzmq speaks it: both sides of a
-// connection prove that they hold their keys, and agree on one for this connection alone, by which
-// every frame is sealed. Whoever dials knows the key of the other side beforehand. Two members tell
-// each other in their boxes which faster ciphers they have (frame_cipher.h), and use one that both
-// have.
+// Implements the CURVE security mechanism (CurveZMQ, https://rfc.zeromq.org/spec/26/), compatible
+// with libzmq. In the handshake, both sides prove that they hold their long-term keys and agree on
+// a session key, which encrypts every frame of that connection. The dialler must know the
+// listener's public key in advance. Two members also negotiate a faster cipher for frames inside
+// the encrypted handshake (frame_cipher.h), and use it if both support it.
 //
-// One connection each; one thread.
+// Each object serves one connection and is not thread-safe.
 #pragma once
 
 #include <functional>
@@ -16,8 +16,8 @@
 
 namespace quorate::net {
 
-/// Agreed on for one connection. Frames are numbered in each direction: none can be left out,
-/// repeated or sent back without being noticed.
+/// The session key of one connection. Messages are numbered in each direction, so the receiver
+/// detects any that are dropped, replayed or reflected.
 class ConnectionKey {
 public:
     ConnectionKey();
@@ -25,28 +25,30 @@ public:
     ConnectionKey(const ConnectionKey&) = delete;
     ConnectionKey& operator=(const ConnectionKey&) = delete;
 
-    /// This side's half, drawn for this connection.
+    /// Returns this side's ephemeral public key, which is generated for this connection.
     const PublicKey& own_half() const { return public_key_; }
     const SecretKey& secret_half() const { return secret_; }
     void agree(const PublicKey& their_half);
     const SecretKey& shared() const { return shared_; }
 
-    /// Appends the number and the sealed text.
+    /// Appends the next sequence number and the encrypted `text` to `into`. `purpose` is the nonce
+    /// prefix.
     void seal(std::string_view purpose, std::string_view text, std::string& into);
-    /// Of what seal() has appended. Nothing: it is forged, or out of its order.
+    /// Decrypts the output of seal(). Returns nullopt if it is forged or out of order.
     std::optional<std::string> unseal(std::string_view purpose, std::string_view sealed);
 
     void seal_frame(std::string_view frame, std::string_view proof, std::string& into);
     std::optional<std::span<char>> unseal_frame(std::span<char> sealed);
-    /// The same in steps, as FrameCipher has them.
+    /// Incremental versions of seal_frame() and unseal_frame(), with the same contract as in
+    /// FrameCipher.
     void begin_seal(std::size_t text_bytes, std::string& into);
     void seal_appended(std::string& into);
     void end_seal(std::string& into);
     void unseal_arrived(std::span<char> arrived);
 
-    /// A number for what this side says by another key.
+    /// Returns the next outgoing sequence number, for a message that is encrypted with another key.
     std::uint64_t count() { return ++said_; }
-    /// Whether the other side's number is the next one.
+    /// Returns true, and records `number`, if it is the peer's next sequence number.
     bool follows(std::uint64_t number);
 
 private:
@@ -64,10 +66,12 @@ private:
 
 class CurveDialler final : public zmtp::Mechanism {
 public:
-    /// What one key may seal: AES-GCM's is to be another one before 2^38 bytes.
+    /// The number of bytes that one session key may encrypt. An AES-GCM key must be replaced before
+    /// 2^38 bytes.
     static constexpr std::uint64_t most_sealed = std::uint64_t{1} << 37;
 
-    /// Talks to nobody but the holder of `server`. `own` must outlive it.
+    /// The handshake succeeds only with the holder of the key `server`. `own` must outlive this
+    /// object.
     CurveDialler(const Curve& own, const PublicKey& server,
                  FrameCipher::Names ciphers = FrameCipher::names(),
                  std::uint64_t most_bytes = most_sealed)
@@ -91,16 +95,17 @@ private:
     const FrameCipher::Names ciphers_;
     const std::uint64_t most_bytes_;
     std::uint64_t sealed_bytes_ = 0;
-    std::size_t begun_at_ = 0;             ///< where begin_seal() started in the caller's buffer
-    std::optional<ConnectionKey> key_;     ///< drawn for whoever answers
-    std::unique_ptr<FrameCipher> cipher_;  ///< one that both sides have
+    std::size_t begun_at_ = 0;          ///< where begin_seal() started in the caller's buffer
+    std::optional<ConnectionKey> key_;  ///< generated once the peer's greeting has arrived
+    /// The negotiated cipher; null if frames use CURVE boxes
+    std::unique_ptr<FrameCipher> cipher_;
     bool welcome_ = false;
 };
 
 class CurveListener final : public zmtp::Mechanism {
 public:
     using LetsIn = std::function<bool(const PublicKey&)>;
-    /// `own` and `lets_in` are used until both sides have come to terms, and no longer.
+    /// `own` and `lets_in` are used only until the handshake is complete.
     CurveListener(const Curve& own, LetsIn lets_in,
                   FrameCipher::Names ciphers = FrameCipher::names())
         : own_(own), lets_in_(std::move(lets_in)), ciphers_(ciphers) {}
@@ -115,7 +120,8 @@ public:
     void unseal_arrived(std::span<char> arrived) override {
         cipher_ ? cipher_->unseal_arrived(arrived) : key_->unseal_arrived(arrived);
     }
-    /// Who dialled, once it has proven that.
+    /// Returns the dialler's long-term public key. Valid once the dialler has proven that it holds
+    /// the key.
     const PublicKey& sender() const { return sender_; }
 
 private:
@@ -125,10 +131,11 @@ private:
     const Curve& own_;
     const LetsIn lets_in_;
     const FrameCipher::Names ciphers_;
-    std::optional<ConnectionKey> key_;     ///< drawn for whoever says something
-    std::unique_ptr<FrameCipher> cipher_;  ///< one that both sides have
+    std::optional<ConnectionKey> key_;  ///< generated once a valid HELLO has arrived
+    /// The negotiated cipher; null if frames use CURVE boxes
+    std::unique_ptr<FrameCipher> cipher_;
     PublicKey their_half_;
-    std::string cookie_;  ///< what the other side has to bring back
+    std::string cookie_;  ///< random bytes that the dialler must echo in INITIATE
     PublicKey sender_;
 };
 

@@ -16,7 +16,7 @@ namespace quorate::net {
 
 namespace {
 
-/// Whether it is a whole word of `words`.
+/// Returns whether `name` is an item of the space-separated list `words`.
 bool is_among(std::string_view words, std::string_view name) {
     while (!words.empty()) {
         const std::string_view word = words.substr(0, words.find(' '));
@@ -59,10 +59,10 @@ constexpr std::string_view chacha = "ChaCha20-Poly1305";
 
 struct Cipher {
     std::string_view name;
-    const EVP_CIPHER* found;  ///< null: the system's OpenSSL doesn't allow it
+    const EVP_CIPHER* found;  ///< null if the system's OpenSSL does not allow the cipher
 };
-/// Looked up once, and never given back: a component may exit while its groups go on, and their
-/// threads connect to others while OpenSSL is being cleaned up.
+/// Returns the ciphers, which are fetched once and never freed. A process may exit while its groups
+/// are running, and their threads may still open connections while OpenSSL is being cleaned up.
 const std::array<Cipher, 2>& ciphers() {
     static const std::array<Cipher, 2> all = [] {
         OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
@@ -77,7 +77,8 @@ const std::array<Cipher, 2>& ciphers() {
 }  // namespace
 
 FrameCipher::Names FrameCipher::names() {
-    // Without a destructor, for the same reason.
+    // This type has no destructor, so the names remain valid while the process exits (see
+    // ciphers()).
     struct Fast {
         std::array<std::string_view, 2> names;
         std::size_t count = 0;
@@ -97,7 +98,8 @@ std::unique_ptr<FrameCipher> FrameCipher::make(std::string_view name,
                                                const SecretKey& connection_key, bool seals) {
     const auto cipher = std::ranges::find(ciphers(), name, &Cipher::name);
     if (cipher == ciphers().end() || cipher->found == nullptr) return nullptr;
-    // For this cipher and this direction alone: places are counted from one in each.
+    // Derive a key for this cipher and direction only, because every frame counter starts at 1 and
+    // a nonce must never repeat under one key.
     const std::string use = "quorate: frames of the side that dialled, " + std::string(name);
     SecretKey key;
     crypto_generichash(key.bytes.data(), key.bytes.size(),
@@ -111,7 +113,8 @@ std::unique_ptr<FrameCipher> FrameCipher::make(std::string_view name,
     return std::unique_ptr<FrameCipher>(new FrameCipher(std::move(context)));
 }
 
-/// With the frame's place as what OpenSSL calls its IV: no two have the same one.
+/// Starts the next frame, using its sequence number as the unique IV. Returns false if OpenSSL
+/// fails.
 bool FrameCipher::begin_next() {
     std::array<unsigned char, 12> nonce{};
     std::uint64_t place = count_ + 1;

@@ -1,5 +1,5 @@
-// Reads directories of keys again, once a second, on a thread that nobody waits for. The transports
-// of a coordinator share it.
+// Rereads the directories of authorized keys once a second on a background thread, so that no
+// worker waits for file I/O. All transports of a Coordinator share the thread.
 //
 //   auto watch = KeyWatch::open();
 //   std::shared_ptr<WatchedKeys> keys = (*watch)->add(ring);
@@ -20,15 +20,16 @@
 
 namespace quorate::net {
 
-/// Those of one transport. Any thread, but for refresh(): the watch's.
+/// The authorized keys of one transport. Thread-safe, but only the KeyWatch thread may call
+/// refresh().
 class WatchedKeys {
 public:
     explicit WatchedKeys(std::shared_ptr<KeyRing> ring) : ring_(std::move(ring)) {}
 
-    /// Reads the directory.
+    /// Rereads the directory, and queues any problems for take_problems().
     void refresh();
-    /// What whoever runs the member should know: which files hold no key. Nearly free while there
-    /// is nothing.
+    /// Returns and clears the pending warnings for the operator, such as files that contain no key.
+    /// Takes no lock if there are none.
     std::vector<std::string> take_problems();
 
 private:
@@ -40,20 +41,20 @@ private:
 
 class KeyWatch {
 public:
-    /// Error: not_permitted: no descriptors are left.
+    /// Starts the thread. Fails with not_permitted if descriptors or threads have run out.
     static Result<std::shared_ptr<KeyWatch>> open();
     ~KeyWatch();
     KeyWatch(const KeyWatch&) = delete;
     KeyWatch& operator=(const KeyWatch&) = delete;
 
-    /// Any thread. Watched for as long as whoever asked for it holds it.
+    /// Watches `ring` for as long as the caller holds the returned pointer. Thread-safe.
     std::shared_ptr<WatchedKeys> add(std::shared_ptr<KeyRing> ring);
 
 private:
     explicit KeyWatch(Fd stop);
     void run();
 
-    Fd stop_;  ///< an eventfd: readable when the thread is to end
+    Fd stop_;  ///< an eventfd that becomes readable when the thread must exit
     io::Mutex mutex_;
     std::vector<std::weak_ptr<WatchedKeys>> all_;
     std::thread thread_;

@@ -1,4 +1,4 @@
-// In clear: each side says at once that it is ready.
+// Implements ZMTP's NULL mechanism: no authentication or encryption. Each side sends READY at once.
 #pragma once
 
 #include "net/transport/zmtp.h"
@@ -13,7 +13,7 @@ public:
     std::string begin() override { return std::string(ready) + zmtp::properties_of(dials_); }
     Step take(std::string_view command, std::string& /*answer*/) override {
         if (command.starts_with("\5ERROR")) return Step::refused;
-        if (!command.starts_with(ready)) return Step::incomplete;  // it may say more before
+        if (!command.starts_with(ready)) return Step::incomplete;  // skip other commands
         command.remove_prefix(ready.size());
         return zmtp::are_properties_of(command, !dials_) ? Step::whole : Step::broken;
     }

@@ -1,4 +1,4 @@
-// 32 bytes that nobody else may know: wiped at their end. A value; any thread.
+// Holds a 32-byte secret key, and wipes it from memory on destruction.
 #pragma once
 
 #include <sodium.h>
