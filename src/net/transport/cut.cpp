@@ -10,9 +10,9 @@ namespace quorate::net {
 
 namespace {
 
-/// Tried for so long in vain, a connection is cut.
+/// A connection counts as dead after TCP has retransmitted for this long without an ACK.
 constexpr unsigned tried_for_ms = 2000;
-/// An answer takes so long at most, or two round trips.
+/// How long to wait for the ACK of the last retransmission, unless two round trips take longer.
 constexpr unsigned answer_ms = 200;
 constexpr unsigned unanswered_probes = 3;
 
@@ -23,14 +23,14 @@ bool is_cut(int socket) {
     socklen_t size = sizeof info;
     if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return false;
     if (info.tcpi_state != TCP_ESTABLISHED) return false;
-    // A reader that is stopped has closed its window; its kernel answers each question whether it
-    // is open again.
+    // A stopped reader closes its receive window, but its kernel still answers window probes.
+    // Unanswered probes therefore mean that the path is dead.
     if (info.tcpi_probes >= unanswered_probes) return true;
     if (info.tcpi_unacked == 0 || info.tcpi_retransmits == 0) return false;
     const bool answered = info.tcpi_last_ack_recv <= info.tcpi_last_data_sent;
     const unsigned answer_takes = std::max(answer_ms, 2 * info.tcpi_rtt / 1000);
-    // The pause has doubled with each try, so all of them together took as long as the next one
-    // will, less the first.
+    // The retransmission timeout doubles with each attempt, so the earlier timeouts add up to the
+    // current timeout minus the first.
     const unsigned pause = info.tcpi_rto / 1000;
     const unsigned tried_for = pause - (pause >> info.tcpi_backoff) + info.tcpi_last_data_sent;
     return !answered && info.tcpi_last_data_sent >= answer_takes && tried_for >= tried_for_ms;

@@ -1,16 +1,17 @@
-// Whether a TCP connection is cut: nothing gets through, and nobody answers. TCP itself would wait
-// twice as long before each new try, for minutes.
+// Detects dead TCP connections, on which the remote host no longer acknowledges anything. TCP alone
+// would keep retransmitting with exponential backoff for minutes.
 //
-// One whose other side is stopped, or reads slowly, is not: its kernel answers, and what is on it
-// will be read. Any thread; never blocks.
+// A connection to a stopped or slow process is not dead: the remote kernel still responds, and the
+// data will eventually be read. These functions are thread-safe and never block.
 #pragma once
 
 namespace quorate::net {
 
+/// Returns true if the connection is established but its retransmissions or probes go unanswered.
 bool is_cut(int socket);
 
-/// Closes it for both sides, without what waits in it: that would otherwise come much later, behind
-/// what the next connection brings.
+/// Shuts the connection down, and makes closing it discard unsent data. That data could otherwise
+/// arrive much later, after frames that were sent over the next connection.
 void break_off(int socket);
 
 }  // namespace quorate::net

@@ -6,7 +6,7 @@
 // the connection is no longer busy: Linux does that itself only after a pause of about 40 ms, which
 // the heartbeats of the profile `rt` never leave.
 //
-// One thread; never blocks.
+// Not thread-safe. Never blocks.
 #pragma once
 
 #include <netinet/in.h>
@@ -24,11 +24,12 @@ namespace quorate::net {
 class DelayedAcks {
 public:
     /// A connection is busy if it is read `busy_reads` times within `busy_within`. Heartbeats alone
-    /// never are: delayed ACKs would inflate the sender's estimate of the round-trip time.
+    /// never reach that rate. Delaying their ACKs would inflate the sender's estimate of the
+    /// round-trip time.
     static constexpr int busy_reads = 64;
     static constexpr base::Nanos busy_within = std::chrono::milliseconds(16);
 
-    /// Call it after each successful recv().
+    /// Counts a read and switches TCP_QUICKACK if needed. Call this after each successful recv().
     void note_read(int socket) {
         if (++reads_ < busy_reads) return;
         reads_ = 0;

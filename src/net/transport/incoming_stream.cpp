@@ -13,15 +13,17 @@ namespace quorate::net {
 
 namespace {
 
-/// So many times what has come of a frame there is room for.
+/// A frame's buffer grows to at most this multiple of the bytes received so far.
 constexpr std::size_t growth = 4;
-/// A longer frame is decrypted as it arrives, and ends the reading for its turn.
+/// A longer frame is decrypted as it arrives, and completing it ends the reads of that loop
+/// iteration.
 constexpr std::size_t longest_short_frame = 256 * 1024;
-/// Where memory is short, a frame has to come faster.
+/// A frame that arrives at fewer bytes per second may be disconnected when memory is scarce.
 constexpr std::size_t least_a_second = 16 * 1024;
 constexpr int most_silent_seconds = 30;
 
-/// A new connection has room for it.
+/// Sends handshake bytes. Ignores the result, since a new connection's send buffer has space for
+/// them.
 void say(const Fd& socket, const std::string& words) {
     if (!words.empty()) {
         (void)::send(socket.get(), words.data(), words.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -40,7 +42,7 @@ IncomingStream::IncomingStream(Fd socket, std::unique_ptr<zmtp::Mechanism> mecha
     if (greeted_) say(socket_, opening_.first_words());
 }
 
-/// False: it came to nothing.
+/// Feeds `bytes` to the handshake and sends the reply. Returns false if the handshake has failed.
 bool IncomingStream::open(std::string_view& bytes) {
     std::string answer = std::exchange(greeted_, true) ? std::string() : opening_.first_words();
     state_ = opening_.take(bytes, answer);
@@ -55,7 +57,7 @@ bool IncomingStream::read(std::span<char> scratch, Allowance& allowance,
         if (!take(rest, allowance, out)) return false;
     }
     while (!allowance.used_up() && !has_more()) {
-        // What is long is read to where it belongs.
+        // Read the body of a long frame directly into the frame's buffer, to avoid a copy.
         const bool straight = in_frame_ && frame_.room - frame_.filled >= scratch.size() / 2;
         char* const into = straight ? frame_.bytes.get() + frame_.filled : scratch.data();
         const std::size_t room = straight ? std::min(frame_.room - frame_.filled,
@@ -77,7 +79,7 @@ bool IncomingStream::read(std::span<char> scratch, Allowance& allowance,
         if (frame_.size > longest_short_frame) {
             opening_.mechanism().unseal_arrived({frame_.bytes.get(), frame_.filled});
         }
-        if (bytes < room) return true;  // that was all
+        if (bytes < room) return true;  // a short read: the socket is drained
     }
     return true;
 }
@@ -107,11 +109,13 @@ bool IncomingStream::take(std::string_view bytes, Allowance& allowance,
     return true;
 }
 
-/// A length alone may be forged, and takes none.
+/// Grows the buffer to fit `coming` more bytes. Memory is allocated in proportion to the bytes
+/// received, because the length in the header may be forged.
 void IncomingStream::Frame::make_room(std::size_t coming) {
     if (filled + coming <= room) return;
     room = std::min(size, growth * (filled + coming));
-    // So that the last step copies no more than a quarter of the frame.
+    // Cap the intermediate sizes, so that the last reallocation copies at most a quarter of the
+    // frame.
     if (room < size) room = std::min(room, size / growth);
     const auto former = std::exchange(
         bytes, std::allocate_shared_for_overwrite<char[]>(base::RecyclingAllocator<char>{}, room));
@@ -126,17 +130,18 @@ bool IncomingStream::keeps_up() {
     if (!in_frame_) return true;
     const auto before = std::exchange(frame_.filled_before, frame_.filled);
     if (!before) return true;
-    // What this side has not read yet is not the other one's fault.
+    // Count unread bytes in the socket too: the sender is not to blame if this side reads slowly.
     int unread = 0;
     if (ioctl(socket_.get(), FIONREAD, &unread) != 0) unread = 0;
     const std::size_t came = frame_.filled - *before + static_cast<std::size_t>(unread);
     frame_.lags = came < least_a_second;
-    // However slow a link is: whoever is cut off sends the frame again from its start.
+    // Tolerate any rate above zero, because a disconnected sender must resend the whole frame.
     frame_.silent_seconds = came == 0 ? frame_.silent_seconds + 1 : 0;
     return frame_.silent_seconds < most_silent_seconds;
 }
 
-/// False: it is too long. The header may not be whole yet.
+/// Parses the next frame's header, buffering it if it is incomplete. Returns false if the frame
+/// exceeds the size limit.
 bool IncomingStream::begin_frame(std::string_view& bytes, const Allowance& allowance) {
     auto header = header_.empty() ? zmtp::read_header(bytes) : std::nullopt;
     if (header) {
@@ -163,9 +168,9 @@ bool IncomingStream::end_frame(Allowance& allowance, std::vector<io::TransportEv
     in_frame_ = false;
     --allowance.frames;
     Frame frame = std::exchange(frame_, {});
-    // Handling it may take a copy of it, so no second long frame is completed in this turn.
+    // Handling the frame may copy it, so complete at most one long frame per loop iteration.
     if (frame.size > longest_short_frame) allowance.bytes = 0;
-    // Sealed, such a thing stands inside.
+    // On an encrypted connection these flags belong inside the ciphertext, not in the header.
     if (opening_.mechanism().seals() && (frame.command || frame.more)) return false;
     if (frame.command) return true;
     if (frame.more || inside_parts_) {

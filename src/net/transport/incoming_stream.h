@@ -1,10 +1,10 @@
-// One incoming connection: both sides come to terms (zmtp.h), then the other one's frames come,
-// each in a block of its own.
+// Reads one incoming connection: performs the ZMTP handshake (zmtp.h), then receives the peer's
+// frames, each into its own buffer.
 //
 //   IncomingStream stream(std::move(accepted), std::make_unique<NullMechanism>(false), id, now);
-//   if (!stream.read(scratch, allowance, events)) …      // it is over
+//   if (!stream.read(scratch, allowance, events)) …      // close the connection
 //
-// One thread; no call blocks.
+// Not thread-safe. No call blocks.
 #pragma once
 
 #include <memory>
@@ -22,43 +22,49 @@ namespace quorate::net {
 
 class IncomingStream {
 public:
-    /// What may still be taken in this turn; and what is dropped is counted.
+    /// The remaining read budget of the current loop iteration, and the counters for dropped
+    /// frames.
     struct Allowance {
         std::size_t frames = 0;
         std::size_t bytes = 0;
-        std::size_t frame_bytes = 0;  ///< who sends a longer one, as it comes, is disconnected
+        /// The maximum frame size on the wire; a longer frame ends the connection
+        std::size_t frame_bytes = 0;
         io::UnseenDrops& dropped;
         bool used_up() const { return frames == 0 || bytes == 0; }
     };
 
-    /// Greets at once; on a way back (way_back.h) only when the other side has.
+    /// Sends the ZMTP greeting at once. On a reverse connection (way_back.h), waits for the peer to
+    /// send its greeting first.
     IncomingStream(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, io::ConnectionId id,
                    base::Nanos now, bool way_back = false);
 
-    /// False: it has closed, or broken the protocol. `scratch`: room to read into.
+    /// Reads within `allowance`, using `scratch` as the receive buffer, and appends complete frames
+    /// to `out`. Returns false if the connection has closed or the peer has violated the protocol.
     bool read(std::span<char> scratch, Allowance& allowance, std::vector<io::TransportEvent>& out);
-    /// Frames that were read wait, though the socket may have nothing.
+    /// Returns true if received bytes still await parsing, even though the socket may not be
+    /// readable.
     bool has_more() const { return !rest_.empty(); }
-    /// Memory that is taken for a frame that isn't whole yet.
+    /// Returns the number of bytes allocated for the partly received frame.
     std::size_t held() const;
-    /// More memory that this frame will take.
+    /// Returns the number of bytes that must still be allocated to complete that frame.
     std::size_t needs() const { return frame_.size - frame_.room; }
-    /// Bytes that are still to come.
+    /// Returns the number of bytes of the current frame that have not arrived yet.
     std::size_t missing() const { return frame_.missing(); }
-    /// So much more of it can come before it takes more memory.
+    /// Returns how many more bytes of the current frame fit into its buffer without reallocation.
     std::size_t has_room_for() const { return frame_.room - frame_.filled; }
-    /// To be called once a second. False: nothing has come of a frame's rest for long.
+    /// Measures the current frame's progress; must be called once a second. Returns false if the
+    /// frame is incomplete and no byte of it has arrived for 30 s.
     bool keeps_up();
-    /// Hardly anything of that frame came in the last second, or waits to be read.
+    /// Returns true if less than 16 KiB arrived in the last second while a frame was incomplete.
     bool lags() const { return frame_.lags; }
     bool opened() const { return state_ == zmtp::Opening::State::whole; }
-    /// How far both have come; where that is the end, why.
+    /// Returns the state of the handshake, including the reason if it has failed.
     zmtp::Opening::State state() const { return state_; }
     int socket() const { return socket_.get(); }
-    /// It is over for this stream then.
+    /// Transfers the socket to the caller. The stream must not be read afterwards.
     Fd release_socket() { return std::move(socket_); }
     io::ConnectionId id() const { return id_; }
-    /// For another inbox, which numbers its connections itself.
+    /// Changes the id when the stream moves to another inbox, since each inbox assigns its own ids.
     void set_id(io::ConnectionId id) { id_ = id; }
     base::Nanos since() const { return since_; }
 
@@ -66,20 +72,21 @@ private:
     struct Frame {
         std::shared_ptr<char[]> bytes;
         std::size_t size = 0;
-        std::size_t room = 0;  ///< in `bytes`
+        std::size_t room = 0;  ///< the capacity of `bytes`
         std::size_t filled = 0;
         bool more = false;
         bool command = false;
-        std::optional<std::size_t> filled_before;  ///< a second ago
+        std::optional<std::size_t> filled_before;  ///< `filled` at the previous keeps_up() call
         bool lags = false;
-        int silent_seconds = 0;  ///< in a row
+        int silent_seconds = 0;  ///< consecutive seconds in which no bytes arrived
         std::size_t missing() const { return size - filled; }
         void make_room(std::size_t coming);
     };
     bool take(std::string_view bytes, Allowance& allowance, std::vector<io::TransportEvent>& out);
     bool begin_frame(std::string_view& bytes, const Allowance& allowance);
     bool open(std::string_view& bytes);
-    /// False: it is forged.
+    /// Decrypts the completed frame and appends it to `out`; drops commands and multipart messages.
+    /// Returns false if the frame fails authentication.
     bool end_frame(Allowance& allowance, std::vector<io::TransportEvent>& out);
 
     Fd socket_;
@@ -89,11 +96,12 @@ private:
     zmtp::Opening::State state_ = zmtp::Opening::State::incomplete;
     bool greeted_;
     DelayedAcks acks_;
-    std::string header_;  ///< what is there of the next frame's
-    Frame frame_;         ///< being read, if it has bytes
+    std::string header_;  ///< the bytes received so far of the next frame's header
+    Frame frame_;         ///< the frame being received, if in_frame_ is true
     bool in_frame_ = false;
-    bool inside_parts_ = false;  ///< the next one belongs to a frame that is being dropped
-    std::string rest_;           ///< read, and not yet taken
+    /// The next frame continues a multipart message that is being dropped
+    bool inside_parts_ = false;
+    std::string rest_;  ///< bytes received but not yet parsed, because the budget ran out
 };
 
 }  // namespace quorate::net

@@ -1,4 +1,4 @@
-// How much may wait for other members. Plain values.
+// Defines the limits on outgoing links and their send queues.
 #pragma once
 
 #include <chrono>
@@ -7,17 +7,18 @@
 namespace quorate::net {
 
 struct LinkLimits {
-    /// Above the largest group (1000 members) and its observers; endpoints come from the network,
-    /// so their number has to end somewhere.
+    /// The maximum number of links. Endpoints are learned from the network, so their number must be
+    /// bounded. The default exceeds the largest group (1000 members) plus its observers.
     std::size_t links = 2048;
-    std::size_t link_messages = 16384;   ///< frames waiting on one link
-    std::size_t link_bytes = 256 << 20;  ///< their bytes; one frame may always wait
-    std::size_t frame_bytes = 64 << 20;  ///< longer ones are refused
-    /// How long most dials wait for a host that has been silent.
+    std::size_t link_messages = 16384;  ///< the maximum number of frames queued on one link
+    /// The maximum bytes queued on one link; an empty queue always accepts one frame
+    std::size_t link_bytes = 256 << 20;
+    std::size_t frame_bytes = 64 << 20;  ///< the maximum frame size; longer frames are rejected
+    /// The minimum timeout for redialling a host that was connected before and no longer responds.
     std::chrono::nanoseconds redial_after = std::chrono::seconds(1);
 };
 
-/// Knocks at forged endpoints cost a connection each.
+/// The rate limit for one-shot dials. Beacons can be forged, and each dial costs a connection.
 inline constexpr std::size_t knocks_a_second = 64;
 
 }  // namespace quorate::net

@@ -20,10 +20,11 @@ constexpr base::Nanos open_within = std::chrono::seconds(5);
 constexpr int most_unsent = 128 * 1024;
 constexpr std::size_t frames_at_once = 128;
 constexpr std::size_t sealed_at_once = 64 * 1024;
-/// Each link keeps that: enough for short frames that are sealed together, as a string grows.
+/// The capacity that the encryption buffer keeps between writes. It fits one batch of short frames,
+/// allowing for std::string's growth.
 constexpr std::size_t most_kept = 2 * sealed_at_once + 16 * 1024;
 constexpr std::size_t longest_sealed_whole = 256 * 1024;
-/// More than a mechanism adds to a frame: header, tag and proof.
+/// An upper bound on the bytes that encryption adds to a frame: header, tag and proof.
 constexpr std::size_t sealing_overhead = 256;
 
 std::size_t length_of(const io::OutgoingFrame& frame) {
@@ -41,7 +42,7 @@ bool OutgoingStream::dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechani
     if (!socket) return false;
     if (source) bind_source(socket.get(), *source, to);
     take_over(std::move(socket), std::move(mechanism), now, patience);
-    // Whatever comes of it, poll() tells.
+    // poll() reports the outcome, whether the connection succeeds or fails.
     (void)connect(socket_.get(), to.get(), to.length);
     return true;
 }
@@ -52,7 +53,8 @@ void OutgoingStream::take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mecha
     socket_ = std::move(socket);
     const int on = 1;
     setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    // What the system holds back counts as sent here, and would keep signs of life waiting.
+    // Limit the unsent bytes in the kernel. This class counts them as sent, but they delay
+    // heartbeats.
     setsockopt(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &most_unsent, sizeof most_unsent);
     opening_.emplace(std::move(mechanism), zmtp::Opening::Part::dials);
     state_ = State::dialling;
@@ -65,7 +67,8 @@ Fd OutgoingStream::release_socket() {
     return socket;
 }
 
-/// A frame that was begun goes once more over the next connection, as a whole.
+/// Closes the connection but keeps the queue. A partly sent frame is resent in full over the next
+/// connection.
 void OutgoingStream::hang_up() {
     socket_ = Fd();
     state_ = State::resting;
@@ -95,7 +98,8 @@ OutgoingStream::News OutgoingStream::go_on(short revents, base::Nanos now) {
     if (revents == 0) return News::none;
     if (state_ == State::opening) return read_opening();
     if ((revents & ~POLLOUT) != 0) {
-        // A member says nothing here: it has gone, or somebody else's program keeps in touch.
+        // A member sends nothing after the handshake. So the peer has either closed the connection,
+        // or is another program that sends keepalives, which are discarded.
         std::array<char, 256> said;
         const ssize_t got = recv(socket_.get(), said.data(), said.size(), MSG_DONTWAIT);
         const bool alive = got > 0 || (got < 0 && (errno == EAGAIN || errno == EINTR));
@@ -110,8 +114,8 @@ OutgoingStream::News OutgoingStream::connected(base::Nanos now) {
     socklen_t size = sizeof error;
     getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
     if (error != 0) return give_up(News::unanswered);
-    // Where no way leads there, nothing else says so; where nobody listens, TCP may connect to
-    // itself.
+    // A missing peer address is the only sign that connect() found no route. Also, if the port has
+    // no listener, a TCP socket can connect to itself.
     const auto other = remote_address(socket_.get());
     if (!other || other == local_address(socket_.get())) return give_up(News::unanswered);
     say(opening_->first_words());
@@ -120,7 +124,8 @@ OutgoingStream::News OutgoingStream::connected(base::Nanos now) {
     return News::none;
 }
 
-/// A new connection has room for it.
+/// Sends handshake bytes. Ignores the result, since a new connection's send buffer has space for
+/// them.
 void OutgoingStream::say(std::string_view words) const {
     if (!words.empty()) {
         (void)::send(socket_.get(), words.data(), words.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -171,7 +176,8 @@ void OutgoingStream::pop() {
     waiting_.pop_front();
 }
 
-/// Of a connection that is gone, poll() tells.
+/// Accounts for a send of `of` bytes that returned `sent`, and deducts it from the budget `most`.
+/// An error only pauses writing, because poll() will report a broken connection.
 void OutgoingStream::take_note(ssize_t sent, std::size_t of, std::size_t& most) {
     if (sent < 0 && errno == EINTR) return;
     const auto written = static_cast<std::size_t>(std::max<ssize_t>(sent, 0));
@@ -180,7 +186,8 @@ void OutgoingStream::take_note(ssize_t sent, std::size_t of, std::size_t& most) 
     written_ += written;
 }
 
-/// Whoever reads the last frame hangs up, and so says that it has.
+/// Half-closes the connection. The peer confirms that it has read the last frame by closing its
+/// side.
 void OutgoingStream::end() {
     shutdown(socket_.get(), SHUT_WR);
     state_ = State::ending;
@@ -195,8 +202,9 @@ void OutgoingStream::seal_short_frames() {
     }
 }
 
-/// Encrypts up to `most` more bytes of the first frame, and returns whether that completed it. None
-/// of it can be sent earlier, because the authentication tag precedes the ciphertext.
+/// Encrypts up to `most` more bytes of the first frame, and returns whether the frame is now fully
+/// encrypted. No part can be sent before then, because the authentication tag precedes the
+/// ciphertext.
 bool OutgoingStream::seal_long_frame(std::size_t most) {
     const io::OutgoingFrame& frame = waiting_.front();
     zmtp::Mechanism& mechanism = opening_->mechanism();
@@ -259,7 +267,7 @@ void OutgoingStream::write_plain(std::size_t most) {
             skipped -= gone;
             const std::size_t part = std::min(size - gone, most - total);
             if (part == 0) return;
-            // It is only read.
+            // The const_cast is safe: sendmsg() only reads the buffer.
             parts[count++] = {const_cast<char*>(bytes + gone), part};
             total += part;
         };

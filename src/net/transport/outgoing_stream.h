@@ -1,16 +1,18 @@
-// One connection to another member: dials, comes to terms with who listens there (zmtp.h), and
-// writes frames as fast as the socket takes them. Frames outlive the connection: those that the
-// system has not taken go over the next one. Where a connection's key is worn out, the other side
-// reads what was said to its end and hangs up, and only then is there a next one: no frame is lost
-// by that, or overtaken.
+// Manages one outgoing connection to another member: dials, performs the ZMTP handshake (zmtp.h),
+// and writes frames as fast as the socket accepts them.
+//
+// The send queue outlives the connection: frames that the kernel has not accepted are sent over the
+// next connection. When a session key reaches its byte limit, the stream half-closes the connection
+// and waits for the peer to read everything and close it. Only then can the next connection open,
+// so rekeying never loses or reorders frames.
 //
 //   stream.push(frame);
 //   stream.dial(address, std::make_unique<NullMechanism>(true), now);
 //   fds.push_back({stream.socket(), stream.events(), 0});
-//   const auto became = stream.go_on(revents, now);       // once polled, and when it is due()
+//   const auto news = stream.go_on(revents, now);         // after poll(), and at due()
 //   stream.write(most);                                   // before each poll()
 //
-// One thread; no call blocks.
+// Not thread-safe. No call blocks.
 #pragma once
 
 #include <cstdint>
@@ -32,36 +34,37 @@ class OutgoingStream {
 public:
     enum class News : std::uint8_t {
         none,
-        open,             ///< a member answers
-        unanswered,       ///< nobody listens there, or nobody answers in time
-        lost,             ///< the connection that was open is gone
-        hung_up,          ///< who listens there did so before, or speaks something else
-        other_mechanism,  ///< it has keys and this side has none, or the other way round
-        refused,          ///< it doesn't let this side in
+        open,             ///< the handshake has succeeded
+        unanswered,       ///< the dial failed, or the peer did not respond in time
+        lost,             ///< an established connection has closed
+        hung_up,          ///< the peer closed during the handshake, or uses another protocol
+        other_mechanism,  ///< one side uses CURVE and the other plaintext
+        refused,          ///< the peer has rejected this side's key
     };
 
     void push(io::OutgoingFrame frame) {
         waiting_bytes_ += frame.size();
         waiting_.push_back(std::move(frame));
     }
-    /// Frames that the system has not taken whole.
+    /// Returns the number of queued frames that the kernel has not fully accepted.
     std::size_t waiting() const { return waiting_.size(); }
     std::size_t waiting_bytes() const { return waiting_bytes_; }
-    /// Returns whether the last write() had to stop early. That holds until a write() empties the
-    /// queue, even if poll() has since reported room in the socket.
+    /// Returns whether the last write() had to stop early. The result stays true until a write()
+    /// empties the queue, even if poll() has since reported that the socket is writable.
     bool is_backlogged() const { return backlogged_; }
 
     static constexpr base::Nanos longest_dial = std::chrono::seconds(1);
-    /// False: the system had no socket to give.
+    /// Closes any current connection and starts to connect to `to`, with the timeout `patience`.
+    /// Returns false if no socket could be created.
     bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
               base::Nanos patience = longest_dial,
               const std::optional<AssignedAddress>& source = {});
-    /// As dial(), on a connection that is there (way_back.h).
+    /// Works like dial(), but uses an existing socket, such as a reverse connection (way_back.h).
     void take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
                    base::Nanos patience = longest_dial);
-    /// Hangs up, and leaves the connection to the caller.
+    /// Transfers the socket, still open, to the caller. The stream is then disconnected.
     Fd release_socket();
-    /// Somebody has taken the call.
+    /// Returns true if the TCP connection is established, even if the handshake is incomplete.
     bool is_connected() const { return !rests() && state_ != State::dialling; }
     bool rests() const { return state_ == State::resting; }
     bool is_open() const { return state_ == State::open; }
@@ -69,13 +72,16 @@ public:
 
     int socket() const { return socket_.get(); }
     short events() const;
-    /// When it gives up waiting for an answer, or for the end.
+    /// Returns the deadline for the pending connect, handshake or close, or base::never if none is
+    /// pending.
     base::Nanos due() const { return due_; }
     News go_on(short revents, base::Nanos now);
-    /// What waits, as far as the socket takes it, but `most` bytes at most: then poll() says at
-    /// once that it takes more. A long frame is encrypted over several calls, `most` bytes in each.
+    /// Writes queued frames until the socket is full or `most` bytes are written. In the latter
+    /// case the next poll() returns at once. A long frame is encrypted over several calls, `most`
+    /// bytes in each.
     void write(std::size_t most);
-    /// The same, and more of it: nobody may come back for the rest.
+    /// Works like write(), but lifts the limit on unsent bytes in the kernel, because this may be
+    /// the last write before the link closes.
     void write_last_words(std::size_t most);
 
 private:
@@ -95,16 +101,17 @@ private:
     Fd socket_;
     State state_ = State::resting;
     base::Nanos due_ = base::never;
-    std::optional<zmtp::Opening> opening_;  ///< of this connection
+    std::optional<zmtp::Opening> opening_;  ///< the handshake of the current connection
     base::RecyclingDeque<io::OutgoingFrame> waiting_;
     std::size_t waiting_bytes_ = 0;
-    std::size_t written_ = 0;  ///< bytes of the first one, with its header; or of what is sealed
-    bool paused_ = false;      ///< until poll() says that the socket takes more
+    /// Bytes sent of the first frame and its header, or of sealed_ if encrypting
+    std::size_t written_ = 0;
+    bool paused_ = false;  ///< writing is suspended until poll() reports POLLOUT
     bool backlogged_ = false;
-    // Where frames are sealed: the first ones that wait.
+    // On an encrypted connection, the ciphertext of the frames at the head of the queue.
     std::string sealed_;
-    base::RecyclingDeque<std::size_t> ends_;  ///< of each, in there
-    std::size_t sealed_of_long_ = 0;  ///< bytes of the first frame, while it is partly encrypted
+    base::RecyclingDeque<std::size_t> ends_;  ///< the end offset of each frame in sealed_
+    std::size_t sealed_of_long_ = 0;  ///< bytes of a long first frame that are encrypted so far
 };
 
 }  // namespace quorate::net

@@ -14,9 +14,9 @@ namespace quorate::net {
 
 namespace {
 
-/// The caller waits for a later deadline in several steps.
+/// The longest single wait. The caller reaches a later deadline by waiting repeatedly.
 constexpr base::Nanos longest_sleep = std::chrono::hours(1);
-/// epoll reports further ready descriptors first in the next wait.
+/// The maximum number of events per epoll_wait(). Any others are returned first by the next call.
 constexpr int most_ready = 256;
 
 static_assert(POLLIN == EPOLLIN && POLLERR == EPOLLERR && POLLHUP == EPOLLHUP);
@@ -39,8 +39,8 @@ std::size_t Poller::wait(std::span<pollfd> fds, base::Nanos timeout) {
     return static_cast<std::size_t>(std::max(ready, 0));
 }
 
-// A new set replaces the old one: a closed descriptor cannot be removed from a set, and stays in it
-// until a newly forked child has closed its copy of the socket.
+// Discard the epoll set instead of updating it. A closed descriptor cannot be removed from a set,
+// and stays in the set until a newly forked child has closed its copy of the socket.
 void Poller::reset() {
     short_waits_ = 0;
     epoll_ = {};
@@ -59,7 +59,7 @@ void Poller::follow(std::span<const pollfd> fds) {
     }
 }
 
-/// If the kernel refuses, ppoll() serves for another `busy_waits`.
+/// Creates the epoll set. If that fails, the Poller uses ppoll() for another `busy_waits` waits.
 void Poller::open_epoll() {
     epoll_ = io::Descriptor([] { return epoll_create1(EPOLL_CLOEXEC); });
     if (!epoll_) return reset();

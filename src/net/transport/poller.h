@@ -1,10 +1,10 @@
-// ppoll() for a loop that passes nearly the same descriptors every time.
+// Provides a faster ppoll() for a loop that passes nearly the same descriptors every time.
 //
 // ppoll() registers with each descriptor and polls all of them again after the wake-up. While the
 // loop is busy and its list does not change, the Poller keeps the list in an epoll set instead.
 // An idle loop has no epoll set, and neither has a process without a free descriptor.
 //
-// One thread.
+// Not thread-safe.
 #pragma once
 
 #include <poll.h>
@@ -28,8 +28,9 @@ public:
     /// Waits until a descriptor is ready, for `timeout` at most; it may return earlier. Sets
     /// `revents`, which must be 0, and returns the number of ready descriptors.
     std::size_t wait(std::span<pollfd> fds, base::Nanos timeout);
-    /// Must be called if a number in the list may now belong to another socket. That is unnecessary
-    /// for a socket whose first wait is for POLLOUT, because that changes the list.
+    /// Discards the epoll set. Must be called if a descriptor number in the list may have been
+    /// reused for another socket, unless that socket first waits for POLLOUT, which wait() detects
+    /// as a change.
     void reset();
 
     /// Returns the time spent in all waits so far.
@@ -42,7 +43,7 @@ private:
     int wait_by_epoll(std::span<pollfd> fds, base::Nanos timeout) const;
 
     std::vector<int> list_;  ///< the descriptors of the last wait
-    int short_waits_ = 0;    ///< consecutive, on that list
+    int short_waits_ = 0;    ///< the number of consecutive short waits on list_
     io::Descriptor epoll_;
     base::Nanos slept_{};
 };

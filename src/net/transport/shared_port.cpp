@@ -13,10 +13,12 @@ namespace quorate::net {
 
 namespace {
 
-/// A worker takes what was passed to it in its next turn, but one that reads its disk has had no
-/// turn yet. No more than this waits for it, and one connection.
+/// The limit on the bytes queued for one group, which the last connection may exceed. A worker
+/// normally empties its queue in the next loop iteration, but not while it is still loading its
+/// disk.
 constexpr std::size_t most_passed_bytes = 64 << 20;
-/// What a connection counts as at least: so no more of them wait than at a listening socket.
+/// The minimum weight of a connection. It limits the queue to 1024 connections, like the listen
+/// backlog.
 constexpr std::size_t least_passed_bytes = most_passed_bytes / 1024;
 
 std::size_t weight_of(const PassedConnection& connection) {
@@ -27,25 +29,28 @@ std::size_t weight_of(const PassedConnection& connection) {
 
 }  // namespace
 
-/// Invariant, under the lock: the listener is open while a group is present, and only then.
+/// The state shared by the groups on one port. Invariant, under `mutex`: `listener` is open if and
+/// only if at least one group is present.
 class SharedPort {
 public:
-    /// Stays when its group leaves: one that is joined again is the first again, if it was.
+    /// One group's slot. It is kept when the group leaves, so a group that rejoins keeps its
+    /// position; the first slot receives the frames that name no group.
     struct Place {
         std::string group;
-        int bell = -1;  ///< -1: the group isn't present
+        int bell = -1;  ///< the group's wake-up eventfd; -1 if the group is not present
         std::vector<PassedConnection> passed = {};
         std::size_t passed_bytes = 0;
     };
 
-    /// With an empty name, the first group's. Null: that group isn't present.
+    /// Returns the slot of `group`, or the first slot if `group` is empty. Returns null if that
+    /// group is not present.
     Place* find(const std::string& group) {
         const auto found = std::find_if(places.begin(), places.end(), [&](const Place& each) {
             return group.empty() || each.group == group;
         });
         return found == places.end() || found->bell < 0 ? nullptr : &*found;
     }
-    /// Null: no group is present.
+    /// Returns the slot of any group that is present, or null if there is none.
     const Place* any() const {
         const auto found = std::find_if(places.begin(), places.end(),
                                         [](const Place& each) { return each.bell >= 0; });
@@ -60,7 +65,7 @@ public:
 
     io::Mutex mutex;
     Fd listener;
-    Security security;  ///< of the groups that are present, but for the token
+    Security security;  ///< all present groups share these keys; their tokens may differ
     std::vector<Place> places;
 };
 
@@ -75,7 +80,7 @@ PortShare::~PortShare() {
     port_->places.clear();
 }
 
-// Without the lock: it doesn't change while there is a share.
+// No lock is needed: the listener does not change while any PortShare exists.
 int PortShare::listener() const {
     return port_->listener.get();
 }
@@ -84,7 +89,8 @@ PortShare::Whose PortShare::whose(const std::string& named) const {
     if (named == group_) return Whose::own;
     const std::lock_guard lock(port_->mutex);
     const SharedPort::Place* place = port_->find(named);
-    // No other group answers in the first one's place: it would take a change that isn't for it.
+    // If the first group is absent, no other group takes a connection that names no group. It might
+    // otherwise apply a change that was meant for the first group.
     if (place == nullptr) return named.empty() ? Whose::other : Whose::nobodys;
     return place->group == group_ ? Whose::own : Whose::other;
 }
@@ -127,7 +133,8 @@ Result<std::unique_ptr<PortShare>> SharedPorts::share(const std::string& listen,
         port->listener = std::move(*listener);
         port->security = security;
     }
-    // Both sides prove their keys before a frame says which group is meant.
+    // All groups on a port need the same keys, because the handshake precedes the first frame that
+    // names a group.
     if (security.secret_key != port->security.secret_key ||
         (security.enabled() && security.authorized_keys != port->security.authorized_keys)) {
         const std::string why = port->any()->group +

@@ -1,16 +1,17 @@
-// One listening port for several groups of a Coordinator (docs/decisions/017-one-port.md).
+// Lets several groups of a Coordinator share one listening port (docs/decisions/017-one-port.md).
 //
-// The workers of all these groups accept connections. A connection serves one group, and its frames
-// name it. So whoever has accepted one reads its first frames, and passes it on if it is another
-// group's. From then on the groups have nothing to do with each other.
+// The workers of all these groups accept connections. Each connection serves one group, which its
+// frames name. The worker that accepts a connection reads the first frames and, if they are for
+// another group, passes the connection to that group's worker. After that the groups are
+// independent.
 //
 //   auto share = ports.share("tcp://*:5600", "plant.A", security);
 //   poll: (*share)->listener(), (*share)->bell()
 //   if ((*share)->whose(named) == PortShare::Whose::other) (*share)->pass_on(named, connection);
 //   for (PassedConnection& each : (*share)->take_passed()) …
 //
-// No call blocks, but share() where it has to look a name up. The workers take a lock only for a
-// connection that has no group yet.
+// No call blocks, except share() when it resolves a host name. Workers take a lock only for a
+// connection that is not yet assigned to a group.
 #pragma once
 
 #include <map>
@@ -27,15 +28,16 @@ namespace quorate::net {
 class CurveListener;
 class SharedPort;
 
-/// A connection that is open, on its way from one worker to another.
+/// A connection that has completed its handshake and is being passed to another group's worker.
 struct PassedConnection {
     IncomingStream stream;
-    const CurveListener* proof = nullptr;  ///< of the stream; null: in clear
-    std::vector<Payload> frames;           ///< read from it, and heard by nobody yet
-    bool goes_on = true;                   ///< false: it has ended behind these
+    const CurveListener* proof = nullptr;  ///< the stream's CURVE mechanism; null for plaintext
+    std::vector<Payload> frames;           ///< frames already read but not yet delivered
+    bool goes_on = true;                   ///< false if the connection ended after `frames`
 };
 
-/// One group's part in a port. One thread at a time. The port closes with its last share.
+/// One group's handle on a shared port. Not thread-safe. The port closes when its last handle is
+/// destroyed.
 class PortShare {
 public:
     PortShare(std::shared_ptr<SharedPort> port, std::string group, Fd bell);
@@ -43,17 +45,18 @@ public:
     PortShare(const PortShare&) = delete;
     PortShare& operator=(const PortShare&) = delete;
 
-    /// To accept from. Another worker may be faster.
+    /// Returns the shared listening socket. Another worker may accept a pending connection first.
     int listener() const;
-    /// Readable while connections wait for take_passed().
+    /// Returns a descriptor that is readable while connections are queued for take_passed().
     int bell() const { return bell_.get(); }
 
     enum class Whose : std::uint8_t { own, other, nobodys };
-    /// Of a connection whose frames name that group. Empty: they name none, and are for the group
-    /// that was the first to listen here.
+    /// Returns whether a connection whose frames name the group `named` belongs to this group, to
+    /// another group, or to none on this port. An empty name means the first group that listened
+    /// here.
     Whose whose(const std::string& named) const;
-    /// It is closed where that group isn't present, or too much waits for it: its sender dials
-    /// again.
+    /// Queues the connection for the group `named`. Closes it instead if that group is absent or
+    /// its queue is full; the sender then redials.
     void pass_on(const std::string& named, PassedConnection connection);
     std::vector<PassedConnection> take_passed();
 
@@ -63,16 +66,17 @@ private:
     const Fd bell_;
 };
 
-/// The ports of one Coordinator. One thread, the component's.
+/// The shared ports of one Coordinator. Only the component's thread may use it.
 class SharedPorts {
 public:
-    /// Null for port 0: each group picks its own. Errors: as listen_on(); cannot_bind also where
-    /// the port's groups have other keys.
+    /// Returns `group`'s handle on the port `listen`, opening the port if necessary. Returns null
+    /// for port 0, since each group then gets its own port. Fails as listen_on() does, and with
+    /// cannot_bind if the groups already on the port use different keys.
     Result<std::unique_ptr<PortShare>> share(const std::string& listen, const std::string& group,
                                              const Security& security);
 
 private:
-    std::map<std::string, std::shared_ptr<SharedPort>> ports_;  ///< by their endpoints in digits
+    std::map<std::string, std::shared_ptr<SharedPort>> ports_;  ///< keyed by numeric endpoint
 };
 
 }  // namespace quorate::net

@@ -15,26 +15,30 @@ namespace quorate::net {
 
 namespace {
 
-/// More than that waits: what frames bring takes time, too, and timers have to be looked at.
+/// The read budget of one loop iteration. It keeps the handling of frames from delaying timers.
 constexpr std::size_t stream_bytes_per_turn = 64 * 1024;
 constexpr std::size_t scratch_bytes = 64 * 1024;
-/// Frames that aren't whole yet may hold as much as so many of the longest ones. Then some of them
-/// wait for others, which may take as much as one more.
+/// The memory limit for incomplete frames, as a multiple of the maximum frame size. Above the
+/// limit, some connections are paused so that others can finish, using up to one more maximum frame
+/// size.
 constexpr std::size_t unfinished_frames = 4;
-/// For those few.
+/// How long all growing frames may stay paused before the inbox closes a connection that is merely
+/// slow.
 constexpr base::Nanos longest_wait = std::chrono::seconds(5);
-/// Of a frame that begins while others wait: short ones, as heartbeats, come whole.
+/// How many bytes of a new frame are read while memory is scarce. Short frames, such as heartbeats,
+/// fit.
 constexpr std::size_t first_portion = 4 * 1024;
 constexpr int accepted_at_once = 64;
 constexpr std::ptrdiff_t most_silent = 256;
-/// Coming to terms with keys takes a tenth of a millisecond or more: a flood of it waits.
+/// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, so a flood
+/// of connections must not be handled at once.
 constexpr std::size_t openings_per_turn = 8;
-/// What CURVE and the proof of the deployment put around a frame.
+/// The bytes that CURVE and the deployment proof add to a frame.
 constexpr std::size_t sealing_bytes = 33 + sizeof(DeploymentProof);
-/// Whoever connects and says nothing does not stay for ever.
+/// A connection that has not completed its handshake within this time is closed.
 constexpr base::Nanos silent_for = std::chrono::seconds(5);
 constexpr base::Nanos between_silence_checks = std::chrono::seconds(1);
-/// Without a descriptor to spare nobody can be let in.
+/// How long to pause accepting connections after descriptors or memory have run out.
 constexpr base::Nanos accept_again_after = std::chrono::milliseconds(100);
 
 void set_options(int socket) {
@@ -42,14 +46,14 @@ void set_options(int socket) {
         setsockopt(socket, level, option, &value, sizeof value);
     };
     set(IPPROTO_TCP, TCP_NODELAY, 1);
-    // Nor does whoever vanishes without a word.
+    // TCP keepalive detects peers that vanish without closing the connection.
     set(SOL_SOCKET, SO_KEEPALIVE, 1);
     set(IPPROTO_TCP, TCP_KEEPIDLE, 30);
     set(IPPROTO_TCP, TCP_KEEPINTVL, 10);
     set(IPPROTO_TCP, TCP_KEEPCNT, 3);
 }
 
-/// Empty: it names none.
+/// Returns the group that `frame` names, or an empty string if it names none.
 std::string group_named_by(std::string_view frame) {
     const auto offer = WayBackOffer::in(frame);
     return offer ? offer->group : wire::group_of(frame).value_or("");
@@ -104,8 +108,9 @@ bool StreamInbox::holds_too_much() const {
     return held_ > unfinished_frames * frame_bytes_;
 }
 
-/// Where frames hold too much, those that need least more are read to their end, and the others
-/// wait. Somebody is always read, so that there is an end to it.
+/// Decides which connections to pause while incomplete frames exceed the memory limit. The frames
+/// that need the least additional memory may finish. At least one connection is always read, so the
+/// inbox makes progress.
 void StreamInbox::share_memory(base::Nanos now) {
     std::vector<Connection*> growing;
     bool anyone_is_read = false;
@@ -116,7 +121,7 @@ void StreamInbox::share_memory(base::Nanos now) {
         if (each.stream.needs() > 0) growing.push_back(&each);
         anyone_is_read |= each.stream.needs() == 0;
     }
-    // Where they need the same, who came first is first.
+    // The stable sort breaks ties in favour of the older connection.
     std::stable_sort(growing.begin(), growing.end(), [](const Connection* a, const Connection* b) {
         return a->stream.needs() < b->stream.needs();
     });
@@ -132,7 +137,8 @@ void StreamInbox::share_memory(base::Nanos now) {
 void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
                           std::vector<io::TransportEvent>& out) {
     has_more_ = false;
-    if (first_place_ >= polled.size()) return;  // nobody has waited since
+    // add_to() has not been called since the last collect()
+    if (first_place_ >= polled.size()) return;
     const auto ready = polled.subspan(first_place_ + first_connection, connections_.size());
     const std::size_t first = place_of_next();
     IncomingStream::Allowance allowance{max, stream_bytes_per_turn, frame_bytes_, dropped_};
@@ -146,7 +152,7 @@ void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
         if (ready[at].revents == 0 && !each.stream.has_more()) continue;
         const bool opens = !each.stream.opened();
         if (allowance.used_up() || (opens && openings == 0)) {
-            // Its turn comes next, so that nobody keeps the others from being heard.
+            // Start with this connection next time, so that a busy peer cannot starve the others.
             if (next_ == 0) next_ = each.stream.id();
         } else {
             if (opens) --openings;
@@ -158,7 +164,8 @@ void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
                 continue;
             }
             held_ += each.stream.held() - held;
-            // Who may go on from here is decided first.
+            // Memory has just become scarce. Stop reading until share_memory() has decided what to
+            // pause.
             if (!scarce && holds_too_much()) allowance.bytes = 0;
         }
         has_more_ |= each.stream.has_more();
@@ -184,7 +191,8 @@ void StreamInbox::close(const std::vector<io::ConnectionId>& over,
     for (const Connection& each : connections_) held_ += each.stream.held();
 }
 
-/// What waits from them is counted, and not heard.
+/// Closes the connections whose keys are no longer authorized. Their pending frames are counted as
+/// dropped, and are not delivered.
 void StreamInbox::close_revoked(std::vector<io::TransportEvent>& out) {
     generation_ = curve_->ring().generation();
     keys_ = curve_->ring().keys();
@@ -199,7 +207,8 @@ void StreamInbox::close_revoked(std::vector<io::TransportEvent>& out) {
     close(over, out);
 }
 
-/// False: it is over, or another group has it now.
+/// Reads frames from the connection into `out`. Returns false if the connection has ended or was
+/// passed to another group.
 bool StreamInbox::read(Connection& connection, std::span<char> scratch,
                        IncomingStream::Allowance& allowance, std::vector<io::TransportEvent>& out) {
     const std::size_t first = out.size();
@@ -212,8 +221,10 @@ bool StreamInbox::read(Connection& connection, std::span<char> scratch,
     return let_in(connection, first, out) && goes_on;
 }
 
-/// Whether another group of this port has the connection now, with its frames from `first` on. One
-/// whose group isn't here stays, and is looked at again: that group may be joined yet.
+/// Passes the connection, with its frames in `out` from index `first`, to another group on this
+/// port if the frames name that group. Returns true if it did. A connection for an unknown group
+/// stays here and is checked again at its next frame, since the component may still join that
+/// group.
 bool StreamInbox::pass_on(Connection& connection, bool goes_on, std::size_t first,
                           std::vector<io::TransportEvent>& out) {
     if (!share_ || connection.own || first == out.size()) return false;
@@ -247,12 +258,13 @@ void StreamInbox::take_passed(std::vector<io::TransportEvent>& out) {
     close(over, out);
 }
 
-/// Of an open connection's frames, from `first` on. False: they are dropped, and it is over.
+/// Authorizes the connection's frames in `out`, from index `first`. Returns false, and removes the
+/// frames, if the sender's key was revoked or the first frame offers a reverse connection.
 bool StreamInbox::let_in(Connection& connection, std::size_t first,
                          std::vector<io::TransportEvent>& out) {
     if (connection.proof != nullptr) {
         if (!keys_->contains(connection.proof->sender())) {
-            // It was let in, and is no more.
+            // The key was authorized during the handshake but has since been revoked.
             dropped_.unknown_key += out.size() - first;
             out.resize(first);
             return false;
@@ -262,7 +274,8 @@ bool StreamInbox::let_in(Connection& connection, std::size_t first,
     return !take_offer(connection, first, out);
 }
 
-/// Whether the frame at `first` offers the connection as a way back. Then nothing else counts.
+/// Returns true if `out[first]` offers this connection as a reverse connection. In that case
+/// discards the frames from `first` on, and keeps the offer if it comes from the same deployment.
 bool StreamInbox::take_offer(Connection& connection, std::size_t first,
                              std::vector<io::TransportEvent>& out) {
     if (first == out.size()) return false;
@@ -277,8 +290,8 @@ bool StreamInbox::take_offer(Connection& connection, std::size_t first,
     return true;
 }
 
-/// The same where memory is short: to the end of what the frame has room for, or a first portion of
-/// the next one.
+/// Works like read(), but for scarce memory: reads only what fits into the current frame's buffer,
+/// or `first_portion` bytes if that is more.
 bool StreamInbox::read_little(Connection& connection, IncomingStream::Allowance& allowance,
                               std::vector<io::TransportEvent>& out) {
     IncomingStream::Allowance little = allowance;
@@ -291,7 +304,8 @@ bool StreamInbox::read_little(Connection& connection, IncomingStream::Allowance&
     return goes_on;
 }
 
-/// Takes the proofs off the frames' ends, and notes in the frames what they are worth.
+/// Strips the deployment proof from the end of each frame from index `first`, and records in the
+/// event the sender's key and whether the proof matched. Drops frames too short to hold a proof.
 void StreamInbox::prove(Connection& connection, std::size_t first,
                         std::vector<io::TransportEvent>& out) {
     const PublicKey& sender = connection.proof->sender();
@@ -316,7 +330,9 @@ void StreamInbox::prove(Connection& connection, std::size_t first,
     out.resize(kept);
 }
 
-/// Who dials with a wrong key is still looking for the right one; that is told by nobody.
+/// Emits a security notice if the handshake failed because the peer uses plaintext or its key is
+/// not authorized. A peer that guessed this member's key wrongly is not reported: it is trying keys
+/// in turn.
 void StreamInbox::tell_why(const Connection& connection,
                            std::vector<io::TransportEvent>& out) const {
     using State = zmtp::Opening::State;
@@ -347,8 +363,9 @@ void StreamInbox::hang_up_on_the_silent(base::Nanos now, std::vector<io::Transpo
     if (holds_too_much()) hang_up_on_some(now, out);
 }
 
-/// Of those that hold a frame back. Members don't pay for strangers: whoever holds most goes first.
-/// Where all others have waited for long, so does one that is only slow.
+/// Frees memory by closing connections whose incomplete frames arrive too slowly, largest buffer
+/// first, so that members do not suffer for a stalled sender. If no connection lags but the paused
+/// ones have waited for `longest_wait`, closes the unpaused connection with the largest buffer.
 void StreamInbox::hang_up_on_some(base::Nanos now, std::vector<io::TransportEvent>& out) {
     std::vector<const IncomingStream*> holding;
     for (const Connection& each : connections_) {
@@ -378,7 +395,8 @@ void StreamInbox::add(Fd socket, base::Nanos now, bool way_back) {
     if (curve_ == nullptr) {
         mechanism = std::make_unique<NullMechanism>(false);
     } else {
-        // It looks at this inbox only until the connection is open: so that can be passed on.
+        // The callback refers to this inbox, but is used only during the handshake. The connection
+        // can therefore be passed to another inbox afterwards.
         auto curve = std::make_unique<CurveListener>(
             *curve_, [this](const PublicKey& key) { return keys_->contains(key); });
         proof = curve.get();
@@ -389,7 +407,8 @@ void StreamInbox::add(Fd socket, base::Nanos now, bool way_back) {
          proof});
 }
 
-/// Whoever connects and says nothing must not take every descriptor: the first of them goes.
+/// Closes the oldest connection that is still in its handshake, if there are too many of them. Idle
+/// connections must not use up all descriptors.
 void StreamInbox::make_room(std::vector<io::TransportEvent>& out) {
     const auto is_silent = [](const Connection& each) { return !each.stream.opened(); };
     const auto silent = std::count_if(connections_.begin(), connections_.end(), is_silent);

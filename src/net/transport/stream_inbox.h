@@ -1,7 +1,7 @@
-// Incoming frames: one port, and the connections that others make to it. With keys it is known of
-// each whose it is, and who is not let in, or no more, is heard no further.
+// Receives frames: listens on one port and reads the connections that peers make to it. With CURVE,
+// every connection is authenticated, and one whose key is unauthorized or revoked is closed.
 //
-// One thread; no call blocks but open(), which may resolve the name of the address to bind.
+// Not thread-safe. No call blocks except open(), which may resolve the host name to bind.
 #pragma once
 
 #include <poll.h>
@@ -21,29 +21,29 @@ namespace quorate::net {
 
 class StreamInbox {
 public:
-    /// `curve`: null for everything in clear; else it must outlive the inbox. `share`: null
-    /// for a port of its own. Errors: as listen_on().
+    /// Starts listening. `curve` is null for plaintext, and otherwise must outlive the inbox.
+    /// `share` is null if the port is not shared with other groups. Fails as listen_on() does.
     Result<> open(const std::string& listen, std::size_t frame_bytes, const Curve* curve,
                   std::unique_ptr<PortShare> share = {});
-    /// Adds what to wait for.
+    /// Appends the descriptors that the caller must poll.
     void add_to(std::vector<pollfd>& fds, base::Nanos now);
-    /// There is more to take without any descriptor becoming readable.
+    /// Returns true if collect() has more frames to deliver even if no descriptor becomes readable.
     bool has_more() const { return has_more_; }
-    /// Takes up to `max` frames, fewer where they are long, and what became of connections.
-    /// `polled`: what add_to() was given last, once polled.
+    /// Appends up to `max` frames to `out` (fewer if they are long), along with connection events.
+    /// `polled` is the list last passed to add_to(), after poll() has filled it in.
     void collect(std::span<const pollfd> polled, std::size_t max,
                  std::vector<io::TransportEvent>& out);
 
-    // ---- ways back (way_back.h) ----
-    /// Hears a connection that this side has dialled and offered. Not between add_to() and
-    /// collect().
+    // ---- reverse connections (way_back.h) ----
+    /// Starts receiving on a socket that this side has dialled and offered as a reverse connection.
+    /// Must not be called between add_to() and collect().
     void listen_to(Fd socket, base::Nanos now) { add(std::move(socket), now, true); }
     /// Returns the id of the connection that was added last; 0 before the first.
     io::ConnectionId newest() const { return last_id_; }
-    /// What others have offered.
+    /// Returns and clears the reverse connections that peers have offered.
     std::vector<WayBack> take_offers() { return std::exchange(offers_, {}); }
 
-    /// Whether another host is connected to that address of this one.
+    /// Returns whether another host is connected to the local address `own`.
     bool is_reached_at(const SocketAddress& own) const;
     const std::string& bound_endpoint() const { return bound_endpoint_; }
     const io::UnseenDrops& dropped() const { return dropped_; }
@@ -51,12 +51,12 @@ public:
 private:
     struct Connection {
         IncomingStream stream;
-        const CurveListener* proof = nullptr;  ///< of the stream; null: in clear
+        const CurveListener* proof = nullptr;  ///< the stream's CURVE mechanism; null for plaintext
         std::optional<DeploymentProof> expected = {};
-        bool waits = false;  ///< is not read until there is memory for the rest of its frame
-        bool own = false;    ///< at a shared port: it is known to be this group's
+        bool waits = false;  ///< paused until there is memory for the rest of its frame
+        bool own = false;    ///< on a shared port: the connection is known to belong to this group
     };
-    /// Of what add_to() adds; behind them come the connections.
+    /// Offsets of the descriptors that add_to() appends, relative to first_place_.
     enum Place : std::size_t { listener_place, bell_place, first_connection };
     int listener() const { return share_ ? share_->listener() : listener_.get(); }
     void add(Fd socket, base::Nanos now, bool way_back);
@@ -82,19 +82,19 @@ private:
     void accept_all(base::Nanos now, std::vector<io::TransportEvent>& out);
     void hang_up_on_the_silent(base::Nanos now, std::vector<io::TransportEvent>& out);
 
-    Fd listener_;  ///< where there is no share
+    Fd listener_;  ///< used only if the port is not shared
     std::unique_ptr<PortShare> share_;
     std::string bound_endpoint_;
     std::size_t frame_bytes_ = 0;
     std::vector<Connection> connections_;
     std::vector<WayBack> offers_;
-    std::size_t held_ = 0;     ///< by all of them, for frames that aren't whole yet
-    base::Nanos shared_at_{};  ///< when not all that need more of it waited
+    std::size_t held_ = 0;     ///< bytes allocated for incomplete frames, over all connections
+    base::Nanos shared_at_{};  ///< the last time when not all growing frames were paused
     const Curve* curve_ = nullptr;
     std::shared_ptr<const AuthorizedKeys> keys_;
-    std::uint64_t generation_ = 0;  ///< of the keys
-    std::size_t first_place_ = 0;   ///< in what was polled
-    io::ConnectionId next_ = 0;     ///< the one that comes first; 0: whichever does
+    std::uint64_t generation_ = 0;  ///< the key ring's generation when keys_ was last refreshed
+    std::size_t first_place_ = 0;   ///< the index of this inbox's first descriptor in the poll list
+    io::ConnectionId next_ = 0;  ///< the connection that collect() reads first; 0 for no preference
     bool has_more_ = false;
     base::Nanos accept_at_ = base::long_ago;
     base::Nanos look_at_ = base::long_ago;

@@ -9,31 +9,35 @@ namespace quorate::net {
 
 namespace {
 
-/// How long what was said last may still be on its way.
+/// How long a closed link may keep trying to send its queued frames.
 constexpr base::Nanos closes_within = std::chrono::seconds(1);
-/// An offer of a way back takes several round trips, on any network.
+/// The timeout for offering a reverse connection, which takes several round trips on any network.
 constexpr base::Nanos offered_within = std::chrono::seconds(2);
-/// How long a dial on a network for real-time control may take.
+/// How long a dial may take on a real-time control network. A link that has not connected within
+/// this time is dropped at once when it is closed.
 constexpr base::Nanos somebody_within = std::chrono::milliseconds(100);
-/// How often the resolver is asked whether a name has moved.
+/// How often a link asks the resolver whether its host name has new addresses.
 constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
-/// Soon at first, for members that start together; calm towards those that stay away.
+/// Bounds on the redial backoff. It starts short, for members that start together, and grows for
+/// peers that stay down.
 constexpr base::Nanos first_pause = std::chrono::milliseconds(10);
 constexpr base::Nanos longest_pause = std::chrono::milliseconds(250);
 constexpr std::size_t rounds_a_long_dial = 64;
-/// Coming to terms with keys takes a tenth of a millisecond or more, and timers have to be looked
-/// at.
+/// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
+/// delay timers.
 constexpr std::size_t openings_at_once = 8;
-/// Shared by all connections: the system takes a millisecond or two for that.
+/// The write budget, in bytes, that all connections share. Writing that much takes the kernel 1 to
+/// 2 ms.
 constexpr std::size_t written_at_once = 1024 * 1024;
 constexpr std::size_t least_share = 64 * 1024;
-/// What is behind no more than that hardly waits.
+/// A frame that is queued behind at most this many bytes is not noticeably delayed.
 constexpr std::size_t short_wait_bytes = 64 * 1024;
-/// Of a name that a datagram brought, and that may stand for anybody's.
+/// The maximum number of addresses that a one-shot dial tries. The host name comes from an
+/// unauthenticated datagram, and may resolve to unrelated hosts.
 constexpr std::ptrdiff_t addresses_a_knock = 4;
 constexpr base::Nanos between_cut_checks = std::chrono::milliseconds(500);
 
-/// The pause to make now; the next one is longer.
+/// Returns the current backoff, and doubles `pause` up to `longest_pause`.
 base::Nanos lengthen(base::Nanos& pause) {
     return std::exchange(pause, std::min(2 * pause, longest_pause));
 }
@@ -68,7 +72,7 @@ bool StreamLinks::is_held_up(const std::string& endpoint) const {
     const auto found = links_.find(endpoint);
     if (found == links_.end() || !found->second.stream.is_open()) return false;
     const OutgoingStream& stream = found->second.stream;
-    // A link that has kept up so far is held up only by more than its next write may take.
+    // A link without a backlog counts as congested only if its queue exceeds its next write budget.
     return stream.waiting_bytes() > (stream.is_backlogged() ? short_wait_bytes : share_of_each());
 }
 
@@ -78,7 +82,8 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
     if (found == links_.end() || !found->second.stream.is_open()) return false;
     Link& link = found->second;
     if (!link.ahead) link.ahead = std::make_unique<Link>(beside(link));
-    // Whatever comes of the second connection, the frame comes late at least.
+    // Until the second connection is open, also queue the frame on the first, so that it still
+    // arrives if the second connection fails.
     const bool comes_late = !link.ahead->stream.is_open() && push(link, frame);
     return push(*link.ahead, std::move(frame)) || comes_late;
 }
@@ -90,7 +95,7 @@ void StreamLinks::flush() {
     }
 }
 
-/// A second one to whom an open link leads.
+/// Returns a new link to the address that the open `link` is connected to.
 StreamLinks::Link StreamLinks::beside(const Link& link) {
     Link second;
     second.endpoint = link.endpoint;
@@ -145,7 +150,9 @@ StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::
     return &links_.emplace(endpoint, std::move(link)).first->second;
 }
 
-/// Opens the link once its name is resolved, and anew when the name has moved to other addresses.
+/// Updates the link's addresses from the resolver. Reconnects if the host name no longer resolves
+/// to the address in use. If the name has several addresses, reports them when they change or
+/// `news` is set.
 void StreamLinks::follow_name(Link& link, base::Nanos now, bool news) {
     link.follow_name_at = now + follow_again_after;
     std::vector<SocketAddress> addresses = resolver_.look_up(link.where);
@@ -179,8 +186,9 @@ void StreamLinks::names_resolved() {
     }
 }
 
-/// TCP itself tries again after a second. Short dials find a known host sooner when its link is
-/// back. A long one now and then finds it, should that link have become slower.
+/// Returns the timeout for the next dial. TCP retransmits a SYN only after a second, so short
+/// timeouts reconnect to a known host sooner when the network recovers. An occasional long timeout
+/// still succeeds if the network has become slower.
 base::Nanos StreamLinks::patience_for(const Link& link) const {
     const auto known = opened_in_.find(link.endpoint);
     const bool is_long = known == opened_in_.end() || (link.rounds + 1) % rounds_a_long_dial == 0;
@@ -200,7 +208,7 @@ void StreamLinks::dial(Link& link, base::Nanos now) {
 
 void StreamLinks::take(Link& link, OutgoingStream::News news, base::Nanos now) {
     using News = OutgoingStream::News;
-    // Who is dialled next may be somebody else.
+    // Drop the heartbeat connection too, because the next dial may reach a different process.
     if (news != News::none && news != News::open) link.ahead.reset();
     switch (news) {
         case News::none:
@@ -215,8 +223,8 @@ void StreamLinks::take(Link& link, OutgoingStream::News news, base::Nanos now) {
             link.stream.write(share_of_each());
             return;
         case News::lost: {
-            // Who was there may only have started anew. But one that hangs up again and again is
-            // not dialled without a pause.
+            // Redial at once, since the peer may just have restarted. Back off if the connection
+            // was short-lived, so that a peer that keeps closing does not cause a busy loop.
             const bool lasted = link.open_since + longest_pause <= now;
             if (lasted) link.pause = first_pause;
             link.dial_at = lasted ? now : now + lengthen(link.pause);
@@ -224,7 +232,7 @@ void StreamLinks::take(Link& link, OutgoingStream::News news, base::Nanos now) {
         }
         case News::hung_up:
             if (curve_ == nullptr || link.only_key) return try_next_address(link, now);
-            link.dial_at = now;  // with the next key
+            link.dial_at = now;  // redial with the next candidate key
             return;
         case News::unanswered:
             link.search.start_again();
@@ -242,12 +250,12 @@ void StreamLinks::try_next_address(Link& link, base::Nanos now) {
     if (++link.tried < link.addresses.size()) return;
     link.tried = 0;
     ++link.rounds;
-    // Waiting for a silent host was pause enough.
+    // Back off only if the dial failed quickly. A dial that timed out has already caused a delay.
     if (now < link.dialled_at + limits_.redial_after) link.dial_at += lengthen(link.pause);
-    if (link.give_up_at != base::never) link.give_up_at = now;  // nobody hears its last words
+    if (link.give_up_at != base::never) link.give_up_at = now;  // abandon a closing link
 }
 
-/// Of what is written between two looks at the timers.
+/// Returns the number of bytes that each link may write at a time, so that timers are not delayed.
 std::size_t StreamLinks::share_of_each() const {
     const std::size_t links = links_.size() + closing_.size();
     return std::max(written_at_once / std::max<std::size_t>(links, 1), least_share);
@@ -309,7 +317,7 @@ bool StreamLinks::knock(const std::string& endpoint, const PublicKey& key, const
     const auto where = base::parse_endpoint(endpoint);
     if (!where || where->port == 0 || knocks_ >= knocks_a_second || !lets_in(key)) return false;
     const auto addresses = resolver_.look_up(*where);
-    if (addresses.empty()) ++knocks_;  // a name that is being looked up for the next knock
+    if (addresses.empty()) ++knocks_;  // the name is being resolved for a later call
     bool sent = false;
     for (const SocketAddress& address : addresses) {
         if (knocks_ >= knocks_a_second || (&address - addresses.data()) >= addresses_a_knock) break;
@@ -342,7 +350,7 @@ void StreamLinks::prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now)
 }
 
 void StreamLinks::add_to(std::vector<pollfd>& fds, base::Nanos now) {
-    // Who is closed is gone with its last word.
+    // Flush the closing links, and remove those that have sent everything or timed out.
     for (Link& link : closing_) {
         link.stream.write(share_of_each());
         if (link.offers && link.stream.waiting() == 0)
@@ -365,7 +373,7 @@ std::size_t StreamLinks::go_on(std::span<const pollfd> polled, base::Nanos now) 
         const short revents = link.place < polled.size() ? polled[link.place].revents : 0;
         ready += revents != 0 ? 1 : 0;
         const bool opens = revents != 0 && !link.stream.is_open();
-        if (opens && ++openings > openings_at_once) return;  // poll() tells of it once more
+        if (opens && ++openings > openings_at_once) return;  // the next poll() reports it again
         take(link, link.stream.go_on(revents, now), now);
     });
     return ready;
@@ -381,7 +389,7 @@ void StreamLinks::break_off_those_from(const SocketAddress& former, base::Nanos 
     for_each([&](Link& link) {
         const auto from = link.stream.rests() ? std::nullopt : local_address(link.stream.socket());
         if (!from || !same_host(*from, former)) return;
-        link.search.start_again();  // the key that was being tried may be the one
+        link.search.start_again();  // the key being tried may have been the right one
         dial_anew(link, now);
     });
 }

@@ -1,14 +1,15 @@
-// Outgoing links: one connection for each endpoint, dialled by the first frame, and again whenever
-// frames wait and it is gone; and one more for signs of life, where they would wait for long. What
-// is sent in a turn is written at its end, together, or by flush().
+// Manages the outgoing links, one per endpoint. A link dials when its first frame is queued, and
+// redials whenever it has queued frames and no connection. A congested link opens a second
+// connection for heartbeats. Frames queued during a loop iteration are written together at the end
+// of the iteration, or earlier by flush().
 //
-// An endpoint by name may stand for several addresses. They are dialled one after the other until
-// one answers, and again when a connection is lost.
+// A host name may resolve to several addresses. The link dials them in turn until one responds, and
+// does so again when the connection is lost.
 //
-// With keys each is dialled with one after the other until one fits (key_search.h): frames go to
-// nobody whose key is not let in.
+// With CURVE, the link tries the authorized keys in turn until one matches the peer (key_search.h).
+// Frames are never sent to a peer whose key is not authorized.
 //
-// One thread; no call blocks but close_all().
+// Not thread-safe. No call blocks except close_all().
 #pragma once
 
 #include <poll.h>
@@ -33,38 +34,42 @@ namespace quorate::net {
 
 class StreamLinks {
 public:
-    /// `resolver` and `curve` must outlive the links. `curve`: null for everything in clear.
+    /// `resolver` and `curve` must outlive this object. `curve` is null for plaintext.
     StreamLinks(const LinkLimits& limits, Resolver& resolver, const Curve* curve = nullptr);
     void set_redial_after(base::Nanos time) { limits_.redial_after = time; }
 
-    /// False: too long, unusable endpoint, or the link's bound or that of links is reached.
+    /// Queues a frame for `endpoint`. Returns false if the frame is too long, the endpoint is
+    /// invalid, the link's queue is full, or there are too many links.
     bool send(const std::string& endpoint, io::OutgoingFrame frame);
-    /// A sign of life. Where much waits on the link, it goes by a second connection, which is
-    /// opened when it is first needed: a short frame doesn't wait for a long one then.
+    /// Queues a heartbeat. If the link is congested, the frame goes over a second connection,
+    /// opened on first use, so that it does not wait behind long frames. Returns false if it could
+    /// not be queued.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
     bool is_held_up(const std::string& endpoint) const;
-    /// Writes the queues of up to 64 KiB. Longer ones wait for add_to(), which bounds the bytes
-    /// written in one iteration.
+    /// Writes every queue that holds at most 64 KiB. Longer queues wait for add_to(), which bounds
+    /// the bytes written in one iteration.
     void flush();
-    /// Drops the link; what waits is still sent if that takes less than a second.
+    /// Closes the link. Its queued frames are still sent if that takes less than a second.
     void close(const std::string& endpoint);
     void close_others(const std::function<bool(const std::string&)>& keeps);
-    /// Closes all, and blocks until what waits is sent, for up to `linger`.
+    /// Closes all links, and blocks for up to `linger` until their queued frames are sent.
     void close_all(std::chrono::milliseconds linger);
-    /// One frame over a connection of its own, dialled once, with that key alone; of a name, over
-    /// one to each of its first few addresses. False: the key is not let in, there were too many
-    /// lately, or nobody knows yet where that is.
+    /// Sends one frame over a temporary connection that is dialled once, and only with `key`. For a
+    /// host name, dials each of its first four addresses. Returns false if the key is not
+    /// authorized, the rate limit is reached, or the endpoint is invalid or not yet resolved.
     bool knock(const std::string& endpoint, const PublicKey& key, const Payload& frame);
-    /// Connections from that address of this host are dialled anew: no answer may come there.
+    /// Aborts and redials the connections from the local address `former`, which may no longer get
+    /// replies.
     void break_off_those_from(const SocketAddress& former, base::Nanos now);
-    /// The resolver has news.
+    /// Updates the links that use host names. Call this when the resolver has new results.
     void names_resolved();
 
-    /// Writes what waits, dials where that is due, and adds what to wait for.
+    /// Writes queued frames, starts the dials that are due, and appends the descriptors to poll.
     void add_to(std::vector<pollfd>& fds, base::Nanos now);
-    /// When there is something to do whatever is polled.
+    /// Returns the time at which the links need attention even if no descriptor is ready.
     base::Nanos next_deadline() const { return deadline_; }
-    /// Goes on with what was polled; `polled`: what add_to() was given. How many were ready.
+    /// Handles the results of poll(); `polled` is the list that was passed to add_to(). Returns the
+    /// number of links that were ready.
     std::size_t go_on(std::span<const pollfd> polled, base::Nanos now);
     bool has_news() const { return !news_.empty(); }
     void tell(std::vector<io::TransportEvent>& out);
@@ -72,46 +77,49 @@ public:
     /// Sets the source address that later connections prefer (bind_source()).
     void dial_from(const std::optional<AssignedAddress>& source) { source_ = source; }
 
-    // ---- ways back (way_back.h) ----
+    // ---- reverse connections (way_back.h) ----
     /// Sends `offer` over a second connection to `endpoint`, if the first one is open.
     void offer_way_back(const std::string& endpoint, Payload offer);
-    /// The connections that such offers have left by, to be listened to.
+    /// Returns and clears the sockets on which an offer has been sent. The caller must receive on
+    /// them.
     std::vector<Fd> take_offered() { return std::exchange(offered_, {}); }
-    /// Takes one that comes from its endpoint's host, if frames wait for that and dialling brings
-    /// nothing.
+    /// Uses an offered reverse connection for the link to its endpoint, if the link has queued
+    /// frames, is not connected, and the offer comes from that endpoint's host. Otherwise closes
+    /// the connection.
     void take_way_back(WayBack offered);
 
-    // ---- with keys ----
-    /// Somebody says that the holder of `key` is at `endpoint`.
+    // ---- CURVE keys ----
+    /// Records an unverified hint that the peer at `endpoint` holds `key`.
     void learn_key(const std::string& endpoint, const PublicKey& key);
-    /// Whether the holder of `key` may be talked to; always in clear.
+    /// Returns whether `key` is authorized. Always returns true for plaintext.
     bool lets_in(const PublicKey& key) const { return keys_ == nullptr || keys_->contains(key); }
-    /// Whoever is at `endpoint` has none of the keys that are let in.
+    /// Returns true if the peer at `endpoint` was found to hold none of the authorized keys.
     bool no_key_fits(const std::string& endpoint) const;
 
 private:
     struct Link {
         std::string endpoint;
         HostPort where;
-        bool by_name = false;                  ///< or else in digits that say all
-        std::vector<SocketAddress> addresses;  ///< that it stands for
-        std::size_t at = 0;                    ///< the one that is dialled
-        std::size_t tried = 0;                 ///< addresses in a row, in vain
+        bool by_name = false;  ///< the host needs the resolver; it is not a fixed numeric address
+        std::vector<SocketAddress> addresses;  ///< the addresses that the endpoint resolves to
+        std::size_t at = 0;                    ///< the index of the address in use
+        std::size_t tried = 0;  ///< the number of consecutive addresses that have failed
         KeySearch search;
-        std::optional<PublicKey> only_key;  ///< of a knock
-        bool offers = false;                ///< its one frame offers a way back
+        std::optional<PublicKey> only_key;  ///< set for a one-shot dial: the only key to try
+        bool offers = false;                ///< the link's only frame offers a reverse connection
         OutgoingStream stream;
-        bool heard = false;  ///< somebody has answered
+        bool heard = false;  ///< the link has completed a handshake at least once
         base::Nanos opened{};
-        base::Nanos open_since{};  ///< the connection
+        base::Nanos open_since{};  ///< when the current connection completed its handshake
         base::Nanos dialled_at{};
-        std::size_t rounds = 0;  ///< in which all addresses were dialled in vain
+        std::size_t rounds = 0;  ///< consecutive rounds in which every address failed
         base::Nanos dial_at = base::long_ago;
-        base::Nanos pause = std::chrono::milliseconds(10);  ///< until all are tried again
+        base::Nanos pause = std::chrono::milliseconds(10);  ///< the next backoff between rounds
         base::Nanos follow_name_at = base::long_ago;
-        base::Nanos give_up_at = base::never;  ///< of one that is closing
-        std::size_t place = 0;                 ///< in what is polled
-        std::unique_ptr<Link> ahead = {};      ///< for signs of life while much waits here
+        base::Nanos give_up_at = base::never;  ///< when a closing link is abandoned
+        std::size_t place = 0;                 ///< the index of the link's socket in the poll list
+        /// The second link, for heartbeats while this one is congested
+        std::unique_ptr<Link> ahead = {};
     };
 
     Link* find_or_open(const std::string& endpoint, base::Nanos now);
@@ -135,7 +143,7 @@ private:
         }
         for (Link& link : closing_) each(link);
     }
-    // stream_links_keys.cpp
+    // Defined in stream_links_keys.cpp:
     std::unique_ptr<zmtp::Mechanism> make_mechanism(Link& link, base::Nanos now);
     void hang_up_on_the_removed(base::Nanos now);
     void take_refusal(Link& link, base::Nanos now);
@@ -145,11 +153,11 @@ private:
     Resolver& resolver_;
     std::optional<AssignedAddress> source_;
     const Curve* const curve_;
-    std::uint64_t generation_ = 0;  ///< of the keys
+    std::uint64_t generation_ = 0;  ///< the key ring's generation when keys_ was last refreshed
     std::shared_ptr<const AuthorizedKeys> keys_;
-    std::unordered_map<std::string, PublicKey> told_keys_;  ///< by endpoint
+    std::unordered_map<std::string, PublicKey> told_keys_;  ///< hints from learn_key(), by endpoint
     std::unordered_map<std::string, Link> links_;
-    /// How long the last connection to an endpoint took to open. It outlives the link.
+    /// How long the last connection to each endpoint took to open. Entries outlive their links.
     std::unordered_map<std::string, base::Nanos> opened_in_;
     std::vector<Link> closing_;
     std::vector<Fd> offered_;

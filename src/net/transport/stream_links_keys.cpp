@@ -1,4 +1,4 @@
-// Which key a link is dialled with, and what becomes of those that don't fit.
+// The part of StreamLinks that chooses which CURVE key to dial with and handles security failures.
 #include "net/security/curve_mechanism.h"
 #include "net/security/null_mechanism.h"
 #include "net/transport/stream_links.h"
@@ -7,7 +7,7 @@ namespace quorate::net {
 
 void StreamLinks::learn_key(const std::string& endpoint, const PublicKey& key) {
     if (curve_ == nullptr || !key) return;
-    if (told_keys_.size() >= limits_.links) told_keys_.clear();  // only hints
+    if (told_keys_.size() >= limits_.links) told_keys_.clear();  // safe: the entries are only hints
     told_keys_[endpoint] = key;
     const auto found = links_.find(endpoint);
     if (found != links_.end()) found->second.search.hint(key);
@@ -18,12 +18,13 @@ bool StreamLinks::no_key_fits(const std::string& endpoint) const {
     return found != links_.end() && found->second.search.none_fits();
 }
 
-/// Null: there is no key to try now, and the link's dial_at says when.
+/// Returns the security mechanism for the next dial. Returns null, and sets `link.dial_at` to the
+/// time of the next attempt, if there is no key to try now.
 std::unique_ptr<zmtp::Mechanism> StreamLinks::make_mechanism(Link& link, base::Nanos now) {
     if (curve_ == nullptr) return std::make_unique<NullMechanism>(true);
     const auto key = link.only_key ? link.only_key : link.search.next(*keys_, now);
     if (key) return std::make_unique<CurveDialler>(*curve_, *key);
-    link.at = (link.at + 1) % link.addresses.size();  // who is here has none that is let in
+    link.at = (link.at + 1) % link.addresses.size();  // no authorized key matched this address
     link.dial_at = link.search.waits_until();
     return nullptr;
 }
@@ -42,8 +43,8 @@ void StreamLinks::hang_up_on_the_removed(base::Nanos now) {
     });
 }
 
-/// Who was only heard on the beacon may belong to others who share the network: its refusal is
-/// told, and counts for nothing else.
+/// Handles a peer's rejection of this member's key. A peer known only from the beacon (a one-shot
+/// dial) may belong to another deployment on the same network, so its rejection is only logged.
 void StreamLinks::take_refusal(Link& link, base::Nanos now) {
     if (curve_ == nullptr) return try_next_address(link, now);
     std::string why = "the member at " + link.endpoint + " does not let this one in: its key " +
@@ -68,7 +69,7 @@ void StreamLinks::take_other_mechanism(Link& link, base::Nanos now) {
                    "or that one without"});
     try_next_address(link, now);
     if (!keys) return;
-    link.search.start_again();  // who is at the next one may have any key
+    link.search.start_again();  // the peer at the next address may have any key
     link.search.wait(now);
     link.dial_at = link.search.waits_until();
 }

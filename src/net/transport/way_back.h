@@ -1,10 +1,10 @@
-// A way back, for who asks a member from behind a firewall (docs/decisions/017-one-port.md).
+// Defines reverse connections, which let a client behind a firewall query a member
+// (docs/decisions/017-one-port.md).
 //
-// Links are one-way, so a member dials whom it answers. Where that doesn't get through, the asker
-// dials once more and sends an offer as its only frame. Then both begin anew on that connection, in
-// each other's parts: the member greets as if it had dialled, and proves its key again.
-//
-// Plain values; any thread.
+// Links are one-way, so a member normally dials the client to respond. If that dial is blocked, the
+// client opens a second connection and sends an offer as its only frame. Both sides then restart
+// the handshake on that connection with their roles swapped: the member greets as if it had
+// dialled, and proves its key again.
 #pragma once
 
 #include <optional>
@@ -17,15 +17,15 @@
 namespace quorate::net {
 
 struct WayBackOffer {
-    std::string group;     ///< that is asked; empty: none is named
-    std::string endpoint;  ///< the asker's, which the connection is to stand for
+    std::string group;     ///< the group being queried; may be empty
+    std::string endpoint;  ///< the client's endpoint, which the connection substitutes for
 
-    /// No frame of the members' protocol begins like that (wire/prefix.h).
+    /// The prefix of an offer. No frame of the members' protocol starts with it (wire/prefix.h).
     static constexpr std::string_view magic = "QRW ";
 
     std::string frame() const { return std::string(magic) + group + '\n' + endpoint + '\n'; }
 
-    /// Nothing: it is no offer. What follows an offer is passed over.
+    /// Parses an offer, ignoring any trailing bytes. Returns nullopt if `frame` is not an offer.
     static std::optional<WayBackOffer> in(std::string_view frame) {
         if (!frame.starts_with(magic)) return std::nullopt;
         frame = frame.substr(magic.size(), longest);
@@ -40,10 +40,10 @@ private:
     static constexpr std::size_t longest = 512;
 };
 
-/// What an offer has brought.
+/// A reverse connection that a client has offered.
 struct WayBack {
     std::string endpoint;
-    base::PublicKey key;  ///< of who offers it; none in clear
+    base::PublicKey key;  ///< the client's key; empty for plaintext
     io::Descriptor socket;
 };
 

@@ -7,7 +7,7 @@ namespace quorate::net::zmtp {
 namespace {
 
 constexpr std::size_t greeting_bytes = 64;
-constexpr std::size_t first_bytes = 11;  ///< up to the version
+constexpr std::size_t first_bytes = 11;  ///< the signature and the major version
 constexpr std::size_t longest_command = 1024;
 constexpr std::size_t mechanism_at = 12;
 constexpr std::size_t mechanism_bytes = 20;
@@ -95,7 +95,7 @@ std::string properties_of(bool dials) {
     return properties;
 }
 
-/// Others may stand beside it.
+/// Checks only the socket type, and ignores any other properties.
 bool are_properties_of(std::string_view properties, bool dials) {
     return property(properties, kind_of_socket) == type_of(dials);
 }
@@ -105,14 +105,16 @@ std::string Opening::first_words() const {
     return part_ == Part::dials ? greeting.substr(0, first_bytes) : greeting;
 }
 
-/// Whoever speaks something else is told apart by the first bytes, and not waited for.
+/// Validates the greeting as it arrives, so that another protocol is rejected at its first wrong
+/// byte.
 Opening::State Opening::take_greeting(std::string& answer) {
     const auto at = [this](std::size_t place) { return static_cast<unsigned char>(heard_[place]); };
     if (at(0) != 0xff) return State::broken;
     if (heard_.size() > 9 && at(9) != 0x7f) return State::broken;
     if (heard_.size() > 10 && at(10) < 3) return State::broken;
     if (heard_.size() < greeting_bytes) return State::incomplete;
-    // Also to one with another mechanism, so that it can tell what is wrong.
+    // Send the rest of the greeting even if the mechanisms differ, so that the peer can report the
+    // mismatch.
     if (part_ == Part::dials) answer += greeting_of(mechanism_->name()).substr(first_bytes);
     const std::string_view field = std::string_view(heard_).substr(mechanism_at, mechanism_bytes);
     const std::string_view theirs = field.substr(0, field.find('\0'));

@@ -1,12 +1,12 @@
-// ZeroMQ's protocol on TCP (ZMTP 3, https://rfc.zeromq.org/spec/23/), as far as members use it:
-// both sides greet, and come to terms by commands of a mechanism (null_mechanism.h,
-// curve_mechanism.h); then the one that dialled sends frames.
+// Implements the subset of ZeroMQ's TCP protocol (ZMTP 3, https://rfc.zeromq.org/spec/23/) that
+// members use. Both sides send a greeting, and then perform the handshake of a security mechanism
+// (null_mechanism.h, curve_mechanism.h). After that, only the dialler sends frames.
 //
 //   Opening opening(std::move(mechanism), Opening::Part::dials);
-//   say(opening.first_words());
+//   send(opening.first_words());
 //   if (opening.take(bytes, answer) == Opening::State::whole) …      // frames may follow
 //
-// Plain values; any thread.
+// This code does no I/O and has no shared state.
 #pragma once
 
 #include <cstddef>
@@ -20,55 +20,59 @@
 namespace quorate::net::zmtp {
 
 struct FrameHeader {
-    std::uint64_t size = 0;  ///< of what follows
-    bool more = false;       ///< another part follows
-    bool command = false;    ///< it is no frame
-    std::size_t length = 0;  ///< of the header itself
+    std::uint64_t size = 0;  ///< the size of the body, in bytes
+    bool more = false;       ///< another part of a multipart message follows
+    bool command = false;    ///< the body is a ZMTP command, not data
+    std::size_t length = 0;  ///< the size of the header itself, in bytes
 };
 inline constexpr std::size_t longest_header = 9;
-/// Nothing: it takes more bytes.
+/// Parses the header at the start of `bytes`. Returns nullopt if the header is incomplete.
 std::optional<FrameHeader> read_header(std::string_view bytes);
-/// Of a frame of `size` bytes. Returns the header's length: longest_header at most.
+/// Writes the header for a frame of `size` bytes. Returns its length, which is at most
+/// longest_header.
 std::size_t write_header(char* into, std::size_t size);
 void put_command(std::string& bytes, std::string_view command);
 
-/// The properties that one side tells the other: here its kind of socket, as libzmq names it.
+/// Returns the handshake properties of the dialler or the listener: its socket type, PUSH or PULL.
 std::string properties_of(bool dials);
-/// Whether they are those of the side that dials, or of the other.
+/// Returns whether `properties` has the socket type of a dialler (if `dials`) or of a listener.
 bool are_properties_of(std::string_view properties, bool dials);
 void put_property(std::string& properties, std::string_view name, std::string_view value);
-/// Nothing: the other side doesn't tell it.
+/// Returns the value of the property `name`, or nullopt if it is absent.
 std::optional<std::string_view> property(std::string_view properties, std::string_view name);
 
-/// How both sides come to terms, and what becomes of frames then. Of one connection.
+/// The security mechanism of one connection. It performs the handshake and may then encrypt frames.
 class Mechanism {
 public:
     enum class Step : std::uint8_t {
         incomplete,
         whole,
-        refused,  ///< one side doesn't let the other in
+        refused,  ///< the listener does not authorize the dialler
         broken,
     };
     virtual ~Mechanism() = default;
-    /// As greetings have it.
+    /// Returns the mechanism's name as it appears in the greeting.
     virtual std::string_view name() const = 0;
-    /// The command that this side begins with; empty: it answers.
+    /// Returns this side's first command, or an empty string if the peer sends the first command.
     virtual std::string begin() = 0;
-    /// Takes one of the other side's, and puts its answer into `answer`, if there is one.
+    /// Handles a command from the peer, and stores the reply, if any, in `answer`.
     virtual Step take(std::string_view command, std::string& answer) = 0;
 
-    /// Whether frames are other bytes on their way.
+    /// Returns whether the mechanism encrypts frames.
     virtual bool seals() const { return false; }
-    /// Appends the frame as it is sent, with its header.
+    /// Encrypts `frame` and appends it, with its header, to `into`.
     virtual void seal(std::string_view /*frame*/, std::string& /*into*/) {}
-    /// The same in steps, for a long frame: after begin_seal() the caller appends the frame's bytes
-    /// to `into`, and may call seal_appended() at any point to encrypt those that are there.
+    /// Incremental version of seal(), for a long frame. After begin_seal(), the caller appends the
+    /// frame's bytes to `into`, and may call seal_appended() at any point to encrypt the bytes so
+    /// far.
     virtual void begin_seal(std::size_t /*frame_bytes*/, std::string& /*into*/) {}
     virtual void seal_appended(std::string& /*into*/) {}
     virtual void end_seal(std::string& /*into*/) {}
-    /// Its key has sealed as much as it may: the next frame is for another connection.
+    /// Returns true if the session key has reached its byte limit, so the next frame needs a new
+    /// connection.
     virtual bool is_worn_out() const { return false; }
-    /// Makes a frame that came what it was: a part of `bytes`. Nothing: it is forged.
+    /// Decrypts a received frame in place. Returns the plaintext, which is a part of `bytes`, or
+    /// nullopt if the frame fails authentication.
     virtual std::optional<std::span<char>> unseal(std::span<char> bytes) { return bytes; }
     /// Decrypts in place the part of a long frame that has arrived, so that unseal() has little
     /// left to do. The bytes are unauthenticated, and must not be used, until unseal() accepts
@@ -76,24 +80,26 @@ public:
     virtual void unseal_arrived(std::span<char> /*arrived*/) {}
 };
 
-/// Reads the other side's greeting and commands, in however many pieces they come.
+/// Runs the ZMTP handshake: parses the peer's greeting and commands, however the bytes are split
+/// up.
 class Opening {
 public:
     enum class State : std::uint8_t {
         incomplete,
         whole,
-        other_mechanism,  ///< one side has keys and the other has none
-        refused,          ///< as Mechanism::Step has it
-        broken,           ///< the other side speaks another protocol, or an old version
+        other_mechanism,  ///< one side uses CURVE and the other plaintext
+        refused,          ///< the listener does not authorize the dialler
+        broken,  ///< the peer uses another protocol or an old version, or sent invalid data
     };
     enum class Part : std::uint8_t { dials, listens };
     Opening(std::unique_ptr<Mechanism> mechanism, Part part)
         : mechanism_(std::move(mechanism)), part_(part) {}
 
-    /// Whoever dials says little at first: with more, libzmq could hang up before it has said which
-    /// mechanism it speaks.
+    /// Returns the bytes to send first. The dialler sends only the start of its greeting, because
+    /// libzmq could otherwise close the connection before revealing its own mechanism.
     std::string first_words() const;
-    /// Takes what belongs to it off the front of `bytes`, and appends what to answer.
+    /// Consumes handshake bytes from the front of `bytes`, appends the reply to `answer`, and
+    /// returns the state of the handshake.
     State take(std::string_view& bytes, std::string& answer);
     Mechanism& mechanism() { return *mechanism_; }
 
@@ -103,8 +109,8 @@ private:
 
     std::unique_ptr<Mechanism> mechanism_;
     Part part_;
-    std::string heard_;        ///< of the greeting, and then of the next command
-    std::size_t wanted_ = 64;  ///< so many bytes, before more can be said
+    std::string heard_;        ///< the bytes received so far of the greeting or the next command
+    std::size_t wanted_ = 64;  ///< the size that heard_ must reach for the next parsing step
     bool greeted_ = false;
 };
 
