@@ -17,18 +17,18 @@ namespace {
 
 using base::Nanos;
 
-/// A member drops questions where too many wait, and one that is starting up may not hear yet.
+/// The retry interval. A member drops queries when too many are queued, and may still be starting.
 constexpr Nanos ask_again_after = std::chrono::milliseconds(400);
-/// A probe costs the member a connection: one that has been answering is spared it for so long.
+/// The delay before probing a member that answered its last query. A probe costs it a connection.
 constexpr Nanos probe_after = std::chrono::milliseconds(20);
-/// An answer that takes longer may be held up by a firewall here.
+/// The delay before offering a reverse connection, in case a local firewall blocks the response.
 constexpr Nanos offer_way_back_after = std::chrono::milliseconds(50);
-/// Only one transport can be slept on: the others are looked at so often.
+/// The polling interval when there are several transports, since wait() can block on only one.
 constexpr Nanos between_looks = std::chrono::milliseconds(5);
-/// How long a question may still be on its way when the inspector goes.
+/// How long the destructor waits for queued queries to be sent.
 constexpr std::chrono::milliseconds no_linger{0};
 
-/// The address of this machine that leads to `where`. May ask a name server.
+/// Returns the local address that routes to `where`, or nullopt if there is none. May block on DNS.
 std::optional<std::string> own_host_towards(const base::HostPort& where) {
     for (const net::SocketAddress& there : net::resolve_all_blocking(where)) {
         if (const auto own = net::own_address_towards(there)) return own->host();
@@ -36,14 +36,14 @@ std::optional<std::string> own_host_towards(const base::HostPort& where) {
     return std::nullopt;
 }
 
-/// Of the question that names no group, and goes with one that does.
+/// Returns the nonce of the companion query, which names no group (see send_what_is_due()).
 std::uint64_t nonce_beside(std::uint64_t nonce) {
     return ~nonce;
 }
 
 }  // namespace
 
-/// Where the machine gives no randomness, the time is as good: it is no secret.
+/// Falls back on the clock if getrandom() fails. The number need not be secret.
 std::uint64_t random_number() {
     std::uint64_t number = 0;
     if (getrandom(&number, sizeof number, 0) == sizeof number) return number;
@@ -116,8 +116,9 @@ void Asker::send_what_is_due(Question& question, Nanos now) {
     if (now < question.ask_at) return;
     question.ask_at = now + ask_again_after;
     send(question, options_.group, question.asked);
-    // A member ignores what names another group, but answers what names none: that tells who is
-    // there instead. It goes second, as the first frame decides which group of a port is reached.
+    // A member ignores queries for another group, but answers one that names no group. Send such a
+    // companion query to learn which group is at the endpoint if it is the wrong one. The companion
+    // goes second, because on a shared port the first frame selects the group.
     const bool is_expected = answering_.erase(question.endpoint) > 0;
     if (options_.group.empty() || is_expected) return;
     send(question, {},
@@ -173,7 +174,7 @@ void Asker::take(const io::TransportEvent& event) {
         } else if (const auto* refusal = std::get_if<io::RefusedByPeer>(&event)) {
             if (refusal->endpoint == question.endpoint) question.of_keys = refusal->reason;
         } else if (const auto* notice = std::get_if<io::SecurityNotice>(&event)) {
-            // Others tell of strangers who connect, and of files without keys.
+            // Ignore notices about anything else, such as unknown peers or invalid key files.
             const bool of_it = notice->sentence.find(question.endpoint) != std::string::npos;
             if (of_it) question.of_keys = notice->sentence;
         }
@@ -208,7 +209,8 @@ Result<Asker::Answer> Asker::end(Question& question) {
         answering_.insert(question.endpoint);
         return std::move(*question.answer);
     }
-    // The link stays with the group that it has reached. The one that is meant may come later.
+    // A connection stays with the group that it first reached. Close it, so that a later query can
+    // reach the requested group if that group has started by then.
     if (!question.other_group.empty()) question.transport->close(question.endpoint);
     return no_answer(question);
 }

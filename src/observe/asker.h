@@ -1,5 +1,5 @@
-// Questions to running members, to several at a time: asked again until each has its answer, or a
-// sentence that says why there is none.
+// Sends Inspect queries to running members, several at a time. Each query is retried until it gets
+// a response or fails with an error that explains why.
 //
 //   Asker asker(options);
 //   asker.begin("tcp://10.0.0.7:5601", {.subject = wire::Inspect::Subject::status});
@@ -7,7 +7,7 @@
 //       for (const Asker::Outcome& outcome : asker.wait(base::never)) use(outcome);
 //   }
 //
-// One thread. begin() may ask a name server; wait() and ask() block.
+// Not thread-safe. begin() may block on DNS; wait() and ask() block.
 #pragma once
 
 #include <list>
@@ -24,12 +24,12 @@
 
 namespace quorate::observe {
 
-/// By which an answer is known, and who asked.
+/// Returns a random number for use as a query's nonce or as part of the client's id.
 std::uint64_t random_number();
 
 class Asker {
 public:
-    /// Takes `listen`, `timeout`, `security` and `group` from them.
+    /// Uses only `listen`, `timeout`, `security` and `group` of the options.
     explicit Asker(InspectorOptions options);
     ~Asker();
 
@@ -42,18 +42,21 @@ public:
         Result<Answer> answer;
     };
 
-    /// Binds the address where the member at `endpoint` is to answer, unless that is bound.
+    /// Returns the transport on which the member at `endpoint` will respond, opening it if
+    /// necessary. Fails with no_answer if there is no route to `endpoint`, or with the error from
+    /// opening the transport.
     Result<net::TcpTransport*> reach(const std::string& endpoint);
-    /// Exactly one Outcome follows, within the timeout. Errors: those of reach().
+    /// Starts a query. On success, wait() returns exactly one Outcome for it within the timeout.
+    /// Fails as reach() does.
     Result<> begin(const std::string& endpoint, wire::Inspect question);
-    /// Until there are outcomes, one of `others` (descriptors) may be read, or `until` has come.
-    /// May return sooner.
+    /// Blocks until a query finishes, a descriptor in `others` is readable, or the time `until`;
+    /// may return earlier. Returns the outcomes of the finished queries, if any.
     std::vector<Outcome> wait(base::Nanos until, std::span<const int> others = {});
     std::size_t under_way() const { return questions_.size(); }
 
-    /// One question by itself. Those under way are given up.
+    /// Abandons all pending queries, sends `question`, and blocks until it has an outcome.
     Result<Answer> ask(const std::string& endpoint, wire::Inspect question);
-    /// Gives up the questions under way, and the links to all but that member.
+    /// Abandons all pending queries, and closes all links except the one to `endpoint`.
     void stay_with(const std::string& endpoint);
 
 private:
@@ -63,13 +66,13 @@ private:
         wire::Inspect asked;
         base::Nanos ask_at{};
         base::Nanos probe_at{};
-        base::Nanos offer_at{};  ///< a way back
+        base::Nanos offer_at{};  ///< when to offer a reverse connection next
         base::Nanos deadline{};
         std::optional<Answer> answer = {};
-        bool refused = false;          ///< nobody listens there
-        bool other_version = false;    ///< who answers speaks another version of the protocol
-        std::string other_group = {};  ///< that answers there instead
-        std::string of_keys = {};  ///< why keys keep the two apart; empty: they don't, or not known
+        bool refused = false;          ///< the endpoint refused a connection
+        bool other_version = false;    ///< a frame of another protocol version has arrived
+        std::string other_group = {};  ///< the group that responded instead of the requested one
+        std::string of_keys = {};  ///< the error message for a key mismatch; empty if none is known
     };
 
     void send_what_is_due(Question& question, base::Nanos now);
@@ -82,10 +85,11 @@ private:
 
     const InspectorOptions options_;
     const MemberId self_;
-    /// By where they listen: members on several networks answer at several addresses.
+    /// The transports, keyed by listen address. Members on different networks respond to different
+    /// addresses.
     std::map<std::string, std::unique_ptr<net::TcpTransport>> transports_;
-    std::map<std::string, net::TcpTransport*> ways_;  ///< by the member's endpoint
-    std::set<std::string> answering_;                 ///< members that answered their last question
+    std::map<std::string, net::TcpTransport*> ways_;  ///< keyed by the member's endpoint
+    std::set<std::string> answering_;                 ///< endpoints that answered their last query
     std::list<Question> questions_;
 };
 

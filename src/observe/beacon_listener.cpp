@@ -11,8 +11,9 @@ namespace {
 
 constexpr std::size_t datagrams_at_once = 256;
 
-/// Members announce themselves on the interface that they listen on, and nobody knows which that
-/// is.
+/// Returns the interfaces to listen on. For a multicast address without a `named` interface,
+/// returns all usable ones, because members announce only on their own interface, which is unknown
+/// here.
 std::set<std::string> interfaces_for(const std::string& address, const std::string& named) {
     const auto digits =
         net::numeric_address(base::parse_host_port(address).value_or(base::HostPort{}));

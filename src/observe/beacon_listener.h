@@ -1,7 +1,7 @@
-// Hears members announce themselves, and says nothing: no member notices it. What it hears are
-// hints, which anybody may have made up.
+// Listens passively for members' announcements on the beacon. It sends nothing, so members do not
+// notice it. Announcements are only hints, since any host can forge them.
 //
-// One thread; no call blocks.
+// Not thread-safe. No call blocks.
 #pragma once
 
 #include <list>
@@ -15,15 +15,18 @@ namespace quorate::observe {
 
 class BeaconListener {
 public:
-    /// As in MemberOptions. Without an interface, a multicast group is joined on all of them.
+    /// The arguments are MemberOptions::beacon and MemberOptions::beacon_interface. If `interface`
+    /// is empty, a multicast group is joined on all interfaces.
     BeaconListener(const std::string& address, const std::string& interface);
 
-    /// Some of what has come, or all of it.
+    /// Returns the announcements received since the last call, reading up to 256 datagrams per
+    /// interface.
     std::vector<wire::Announcement> collect();
 
-    /// To wait on. None: the beacon is off, or has a problem.
+    /// Returns the descriptors to poll. The list is empty if the beacon is off or could not be
+    /// opened.
     const std::vector<int>& descriptors() const { return descriptors_; }
-    /// Why nothing can be heard, as a sentence; else empty.
+    /// Returns an error message if the beacon could not be opened, and an empty string otherwise.
     const std::string& problem() const { return problem_; }
 
 private:

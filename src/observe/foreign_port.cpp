@@ -19,13 +19,13 @@ namespace quorate::observe {
 
 namespace {
 
-/// Guards the list among threads. The child reads the list without it: the callers' ForkDelay keeps
-/// fork() out of every change.
+/// Guards the list of ports. A forked child reads the list without locking, which is safe because
+/// callers hold an io::ForkDelay during every change.
 std::mutex foreign_ports_mutex;
 ForeignPort* first_foreign_port = nullptr;
 
-/// Calls `visit` with every open descriptor, and possibly with other numbers. Async-signal-safe,
-/// which opendir() is not.
+/// Calls `visit` with every open descriptor, and possibly with other numbers. Avoids opendir() in
+/// order to be async-signal-safe.
 void for_each_descriptor(void (*visit)(int)) {
     const int directory = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (directory < 0) {

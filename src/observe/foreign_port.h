@@ -7,11 +7,12 @@
 
 namespace quorate::observe {
 
-/// Any thread. The caller holds an io::ForkDelay from before the port is bound until this object
-/// exists, and again from before its destruction until the port is closed.
+/// Registers a port for the object's lifetime. Thread-safe. The caller must hold an io::ForkDelay
+/// from before the port is bound until this object exists, and again from before the object's
+/// destruction until the port is closed.
 class ForeignPort {
 public:
-    /// `bound`: the TCP listener's address, possibly a wildcard, with its actual port.
+    /// `bound` is the TCP listener's address, possibly a wildcard, with its actual port.
     explicit ForeignPort(const net::SocketAddress& bound);
     ~ForeignPort();
     ForeignPort(const ForeignPort&) = delete;

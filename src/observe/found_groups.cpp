@@ -1,5 +1,5 @@
-// find_groups(): what members say of themselves on the beacon, and what the seeds say of their
-// groups, put together.
+// Implements find_groups(), which merges members' beacon announcements with the group status that
+// the seeds report.
 #include <algorithm>
 #include <map>
 #include <tuple>
@@ -12,10 +12,10 @@ namespace quorate {
 
 namespace {
 
-/// Beacons may be made up.
+/// The limit on recorded members. It bounds memory, since announcements can be forged.
 constexpr std::size_t most_sightings = 65536;
 
-/// A member, and how its group is.
+/// One member, and the state of its group as last reported.
 struct Sighting {
     MemberInfo member;
     IncarnationId incarnation;
@@ -49,7 +49,7 @@ public:
             leaderless,
             status->quorum,
             status->leader};
-        note(group, seen);  // it is in no roster while it is outside
+        note(group, seen);  // a member that has not joined appears in no roster
         for (const MemberInfo& member : status->members) {
             seen.member = {
                 .id = member.id,
@@ -67,7 +67,8 @@ private:
         if (all_.size() >= most_sightings) return;
         seen.at = io::read_monotonic();
         Sighting& known = all_[{group, seen.member.id}];
-        // An older member doesn't tell where the others are.
+        // Members of older versions do not report their peers' endpoints, so keep the known
+        // endpoint.
         if (seen.member.endpoint.empty()) seen.member.endpoint = known.member.endpoint;
         known = std::move(seen);
     }
@@ -86,7 +87,8 @@ std::vector<FoundGroup> Sightings::groups(const std::string& wanted) const {
     std::set<std::pair<std::string, std::string>> places;
     std::map<std::tuple<std::string, IncarnationId, bool>, FoundGroup> groups;
     for (const auto& [name, seen] : newest_first) {
-        // A member that starts again, or gives its incarnation up, has another id at its endpoint.
+        // A member gets a new id when it restarts or abandons its incarnation. Keep only the newest
+        // id for each endpoint.
         const std::string& endpoint = seen->member.endpoint;
         if (!endpoint.empty() && !places.emplace(name, endpoint).second) continue;
         FoundGroup& group = groups[{name, seen->incarnation, seen->leaderless}];

@@ -12,14 +12,16 @@ namespace quorate::observe {
 
 namespace {
 
-/// Beacons may be made up: they cause no more connections than these, at a time and in all.
+/// Limits on concurrent and total queries, so that forged announcements cannot cause a flood of
+/// connections.
 constexpr std::size_t most_asked_at_once = 16;
 constexpr std::size_t most_candidates = 256;
 constexpr std::size_t most_other_groups = 8;
-/// By then each calm member of a small group has announced itself.
+/// The time within which every member of a small, stable group announces itself.
 constexpr base::Nanos one_round = std::chrono::milliseconds(1200);
 
-/// Whether it can tell all that a group knows.
+/// Returns true if the member has the group's full state: it has joined, is not a witness, and has
+/// a quorum unless the group is leaderless.
 bool is_well_informed(const GroupStatus& status) {
     if (status.state == State::outside || status.state == State::witness) return false;
     const bool leaderless = !status.incarnation;
@@ -37,12 +39,13 @@ public:
 private:
     struct Candidate {
         std::string endpoint;
-        std::optional<base::PublicKey> key;  ///< as its beacon says; nothing: not heard there
+        std::optional<base::PublicKey> key;  ///< the announced key; unset if not from the beacon
     };
 
     void listen();
     Result<> ask(const Candidate& candidate);
-    /// True: it is the one.
+    /// Handles a finished query. Returns true if the member has the full state, which ends the
+    /// search.
     bool take(const Asker::Outcome& outcome);
     void failed(const std::string& endpoint, const Error& error);
     Error nobody() const;
@@ -50,10 +53,11 @@ private:
     const InspectorOptions& options_;
     Asker& asker_;
     BeaconListener listener_;
-    std::set<std::string> considered_;  ///< but for those that failed: a beacon brings them back
+    /// Queued or queried endpoints; failed ones are removed so that they can be retried
+    std::set<std::string> considered_;
     std::size_t tries_ = 0;
     std::deque<Candidate> waiting_;
-    std::set<std::string> heard_;  ///< endpoints of the group, on the beacon
+    std::set<std::string> heard_;  ///< the group's endpoints that were announced on the beacon
     std::set<std::string> other_groups_;
     std::string second_best_;
     std::optional<Error> failure_;
@@ -81,7 +85,7 @@ Result<> Search::ask(const Candidate& candidate) {
     if (candidate.key && options_.security.enabled()) {
         const auto transport = asker_.reach(candidate.endpoint);
         if (!transport) return transport.error();
-        // As among members: a beacon causes a connection only if its key is let in.
+        // As members do, dial an announced endpoint only if the announced key is authorized.
         if (!*candidate.key || !(*transport)->lets_in(*candidate.key)) {
             return Error{ErrorCode::no_answer,
                          "the member at " + candidate.endpoint + " has none of the keys in " +
@@ -105,7 +109,8 @@ bool Search::take(const Asker::Outcome& outcome) {
     return false;
 }
 
-/// Why one that surely runs doesn't answer says more than that a seed is down.
+/// Records a failure. Prefers the error from a member heard on the beacon, which is known to be
+/// running, to that from a seed, which may simply be down.
 void Search::failed(const std::string& endpoint, const Error& error) {
     if (!failure_ || heard_.contains(endpoint)) failure_ = error;
     considered_.erase(endpoint);

@@ -1,6 +1,6 @@
-// Finds a member of a group that answers: among the seeds, those heard on the beacon, and those
-// that these name. All are asked at once, so that a dead one, or one behind a firewall, costs no
-// time.
+// Finds a responsive member of a group. The candidates are the seeds, the members heard on the
+// beacon, and the members that those report. Candidates are queried concurrently, so one that is
+// down or behind a firewall causes no delay.
 #pragma once
 
 #include <optional>
@@ -11,12 +11,13 @@
 
 namespace quorate::observe {
 
-/// Of all but a missing endpoint.
+/// Returns an error if the options are invalid, or nullopt. An empty endpoint is allowed.
 std::optional<Error> find_problem_in(const InspectorOptions& options);
 
-/// The endpoint of the first that has a quorum and a registry; failing that, of any that answers.
-/// `known`: where members were lately. Blocks for the search time and one timeout at most.
-/// Errors: no_answer, and those of Asker::reach().
+/// Returns the endpoint of the first member that has a quorum and a copy of the registry, or
+/// failing that, of any member that responds. `known` lists recent endpoints of members, which are
+/// tried too. Blocks for at most the search time plus one timeout. Fails with no_answer, or as
+/// Asker::reach() does.
 Result<std::string> find_member(const InspectorOptions& options, Asker& asker,
                                 const std::vector<std::string>& known);
 
