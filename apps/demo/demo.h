@@ -1,4 +1,5 @@
-// The parts of `quorate demo`: a member, the stage with all of them, and the story that they play.
+// Declares the parts of `quorate demo`: a member process, the harness that controls all members and
+// prints the narration, and the scenario.
 #pragma once
 
 #include <sys/types.h>
@@ -20,37 +21,38 @@
 
 namespace quorate::apps {
 
-/// `quorate member --json` as a process of its own, and all that it told.
+/// A child process that runs `quorate member --json`, and the events that it has printed.
 class DemoMember {
 public:
-    /// Throws std::system_error where the system refuses. Call it from the main thread: the kernel
-    /// kills the process when the calling thread ends, however that ends.
+    /// Starts the process. Throws std::system_error on failure. Must be called from the main
+    /// thread, because the kernel kills the process when the calling thread exits.
     DemoMember(const std::string& name, const std::vector<std::string>& options);
-    /// Kills it if it still runs.
+    /// Kills the process if it is still running.
     ~DemoMember();
     DemoMember(const DemoMember&) = delete;
     DemoMember& operator=(const DemoMember&) = delete;
 
     const std::string& name() const { return name_; }
-    /// The descriptor to wait for until there is something to read().
+    /// Returns the descriptor to poll before calling read().
     int output() const { return output_; }
-    /// Takes in what waits to be read; returns the events in it.
+    /// Reads the available output of the process, and returns the new events.
     std::vector<Json> read();
-    /// In the order in which it told them, each with its name in the field `member`.
+    /// Returns all events in the order printed. Each event has this member's name in `member`.
     const std::vector<Json>& events() const { return events_; }
-    /// The last event that has all of these fields; null if there is none.
+    /// Returns the latest event that matches all of `fields`, or null if there is none.
     const Json* told(const Json& fields) const;
 
     void command(const std::string& line);
-    /// Gives the last command once more.
+    /// Sends the last command again.
     void repeat() { command(command_); }
-    /// The reply to the last command; null until it comes.
+    /// Returns the reply to the last command, or null if it has not arrived yet.
     const Json* reply() const { return told({{"event", "reply"}, {"seq", commands_}}); }
 
     void kill();
-    /// It was killed, or told to leave.
+    /// Returns true if the process is expected to exit: it was killed or sent `leave`.
     bool may_end() const { return killed_ || command_ == "leave"; }
-    /// How its process ended: "exit code 0", "signal 9"; empty until it has, and all was read.
+    /// Returns how the process ended, such as "exit code 0" or "signal 9". Returns an empty string
+    /// until the process has exited and all of its output has been read.
     const std::string& end() const { return end_; }
 
 private:
@@ -66,66 +68,71 @@ private:
     std::string end_;
 };
 
-/// CLOCK_MONOTONIC, as every event's t_ns.
+/// Returns CLOCK_MONOTONIC in nanoseconds, the clock of every event's `t_ns`.
 inline std::int64_t demo_now_ns() {
     return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
 }
 
 using Crowd = std::vector<DemoMember*>;
 
-/// Thrown when a step of the story was not seen to happen; the sentence says which, and why.
+/// Thrown when a step of the scenario fails. `sentence` names the step and the reason.
 struct NotSeen {
     std::string sentence;
 };
 
-/// The page that a story is told on.
+/// The web page of `quorate demo --page`.
 struct DemoPage {
     page::Board board;
     std::unique_ptr<page::Server> server;
-    std::optional<page::Watch> watch;  ///< from when the first member runs
-    Duration pause{};                  ///< after each sentence, for people to read it
+    std::optional<page::Watch> watch;  ///< set once the first member has started
+    Duration pause{};                  ///< the reading time after each narration entry
     Json sentences = Json::array();
 };
 
-/// One thread; nothing here waits longer than it says.
+/// Starts the members, waits for their events and prints the narration. Single-threaded; every wait
+/// has a timeout.
 class DemoStage {
 public:
-    /// `signals` is a signalfd for what should end the demo. `raw`: instead of the story, every
-    /// member's events go to standard output, as they come. `page`: null, or it outlives this.
+    /// `signals` is a signalfd for the signals that abort the demo. If `raw` is true, the members'
+    /// events are printed as they arrive, instead of the narration. `page` may be null; otherwise
+    /// it must outlive this object.
     DemoStage(std::size_t size, int signals, bool raw, DemoPage* page);
 
     bool has_page() const { return page_ != nullptr; }
-    /// Says where the page is, if there is one, and waits some time for a browser to show it.
+    /// Prints the page's URL, and waits up to 30 s for a browser to load it. Does nothing without a
+    /// page.
     void await_audience();
-    /// Lets the page, if there is one, show the group of the member that listens there.
+    /// Makes the page show the group of the member at `endpoint`. Does nothing without a page.
     void show_group_at(const std::string& endpoint);
 
-    /// How many members the group is to have.
+    /// Returns the configured size of the group.
     std::size_t size() const { return size_; }
-    /// Starts a member, in the place of the one of the same name that has ended.
+    /// Starts a member. It replaces any earlier member of the same name.
     DemoMember& start(const std::string& name);
     DemoMember& member(const std::string& name) { return cast_.at(name); }
-    /// Those whose process has not ended, nor will as part of the story. By name.
+    /// Returns the members that have not been killed or sent `leave`, sorted by name.
     Crowd members();
 
-    /// Begins a step of the story, under this heading; returns who takes part.
+    /// Begins a step of the scenario with this heading, and returns members().
     Crowd step(const std::string& heading);
-    /// Adds to the story what has happened in this step by now.
+    /// Prints a narration entry with the elapsed time and the current step's heading. With a page,
+    /// also shows the entry there and pauses.
     void tell(const std::string& text, Colour colour = Colour::cyan);
-    /// A paragraph beside the story; an empty one is an empty line.
+    /// Prints a paragraph without time or heading. An empty `text` prints an empty line.
     void say(const std::string& text);
-    /// Waits until all was written, for up to 1 s. Returns why it can't be, as errno has it, or 0.
+    /// Flushes standard output for up to 1 s. Returns the errno value of a failed write, or 0.
     int finish();
 
-    /// Waits until `seen` holds for each of them; throws NotSeen after 15 s.
+    /// Waits until `seen` returns true for every member of `crowd`. Throws NotSeen after 15 s.
     void await(const Crowd& crowd, const std::string& expected,
                const std::function<bool(DemoMember&)>& seen);
-    /// Waits until each of them told an event with these fields; returns these events.
+    /// Waits until every member of `crowd` has printed an event that matches `fields`, and returns
+    /// those events.
     std::vector<Json> hear(const Crowd& crowd, const Json& fields);
-    /// Gives each of them this command, and waits until it is done.
+    /// Sends `command` to every member of `crowd`, and waits until it has succeeded on all.
     void ask(const Crowd& crowd, const std::string& command);
-    /// Waits until the last command of each is done. Repeats what was refused because there was no
-    /// leader or quorum at that moment: such a command did nothing.
+    /// Waits until each member's last command has succeeded. Retries a command that failed with
+    /// no_leader or no_quorum, because such a command had no effect.
     void await_replies(const Crowd& crowd);
 
 private:
@@ -146,7 +153,8 @@ private:
     std::string step_;
 };
 
-/// From the members' start to their leaving; throws NotSeen.
+/// Runs the whole scenario, from starting the members to their exit. Throws NotSeen if a step
+/// fails.
 void tell_story(DemoStage& stage);
 
 }  // namespace quorate::apps

@@ -1,4 +1,4 @@
-// quorate demo: options, signals, and how it ends.
+// quorate demo: parses the options, runs the scenario and chooses the exit status.
 #include <signal.h>
 
 #include <iostream>

@@ -1,4 +1,4 @@
-// A member's process: how it starts, what it tells and is told, and how it ends.
+// Starts a demo member as a child process, sends it commands and reads its events.
 #include "apps/demo/demo.h"
 
 #include <fcntl.h>
@@ -28,7 +28,7 @@ DemoMember::DemoMember(const std::string& name, const std::vector<std::string>& 
     }
     pid_ = fork();
     if (pid_ == 0) {
-        // If the parent has ended before this, the member leaves: its standard input is at its end.
+        // If the parent died before this call, the member sees end of input and leaves the group.
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         dup2(input[0], STDIN_FILENO);
         dup2(output[1], STDOUT_FILENO);
@@ -83,7 +83,8 @@ const Json* DemoMember::told(const Json& fields) const {
 void DemoMember::command(const std::string& line) {
     command_ = line;
     ++commands_;
-    // A pipe takes so few bytes as a whole. A process that has ended takes none: its output tells.
+    // A write this short to a pipe is atomic. It fails if the process has exited, which read()
+    // detects.
     const std::string text = line + '\n';
     (void)!write(input_, text.data(), text.size());
 }

@@ -1,4 +1,4 @@
-// The stage: what is awaited of the members, and what the audience is told.
+// The demo's harness: waits for the members' events, and prints the narration.
 #include "apps/demo/demo.h"
 
 #include <arpa/inet.h>
@@ -20,11 +20,11 @@ namespace {
 constexpr std::int64_t longest_step_ns = 15'000'000'000;
 constexpr std::int64_t until_asked_again_ns = 50'000'000;
 constexpr Duration until_played_anyway = std::chrono::seconds(30);
-/// What is awaited may depend on the time as well as on what the members say.
+/// The poll() timeout. An awaited condition may depend on the time as well as on events.
 constexpr int longest_wait_ms = 25;
 
-/// A UDP port that nobody uses. It is none of those that the system gives to whoever asks for any
-/// (ip_local_port_range): somebody might, before the members are there.
+/// Returns an unused UDP port below the default ephemeral range (ip_local_port_range). The kernel
+/// could assign an ephemeral port to another process before the members bind it.
 std::string unused_port() {
     const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     sockaddr_in address{};
@@ -37,7 +37,7 @@ std::string unused_port() {
     return std::to_string(port);
 }
 
-/// What a member did last, for the sentence about a step that was not seen.
+/// Returns the member's last three events and its exit status, if any, for an error message.
 std::string last_of(const DemoMember& member) {
     const std::vector<Json>& all = member.events();
     const std::vector<Json> last(all.end() - std::min<std::ptrdiff_t>(all.size(), 3), all.end());
@@ -47,7 +47,7 @@ std::string last_of(const DemoMember& member) {
 
 }  // namespace
 
-// The group has a name and a port of its own, so that two demos at the same time don't meet.
+// The group gets a random name and beacon port, so that concurrent demos do not interfere.
 DemoStage::DemoStage(std::size_t size, int signals, bool raw, DemoPage* page)
     : size_(size),
       signals_(signals),
@@ -59,7 +59,7 @@ DemoStage::DemoStage(std::size_t size, int signals, bool raw, DemoPage* page)
 
 DemoMember& DemoStage::start(const std::string& name) {
     std::vector<std::string> options = group_;
-    // It is told where another one is, so that they meet even where a beacon can't.
+    // Pass a running member as a seed, so that discovery works even if the beacon does not.
     const Crowd others = members();
     const Json* met = others.empty() ? nullptr : others[0]->told({{"event", "started"}});
     if (met != nullptr) options.insert(options.end(), {"--seed", met->at("endpoint")});
@@ -131,7 +131,7 @@ NotSeen DemoStage::not_seen(const std::string& why) const {
 void DemoStage::await_audience() {
     if (!has_page()) return;
     show_story(false);
-    // With --json the standard output has events alone.
+    // With --json, standard output carries only events, so print the URL to standard error.
     if (raw_) std::cerr << page_->server->url() << '\n';
     write(page_->server->url() + '\n');
     say("Open this in a browser. The story begins when you do, or in 30 s.");
@@ -141,7 +141,7 @@ void DemoStage::await_audience() {
 }
 
 void DemoStage::show_group_at(const std::string& endpoint) {
-    // The demo's end waits for a question that is under way.
+    // Use a short timeout, because the demo waits for pending queries when it exits.
     const InspectorOptions options{.endpoint = endpoint, .timeout = std::chrono::milliseconds(500)};
     if (has_page()) page_->watch.emplace(options, page_->board);
 }
@@ -152,13 +152,13 @@ void DemoStage::show_story(bool has_ended) {
 }
 
 void DemoStage::tell(const std::string& text, Colour colour) {
-    const Screen screen = Screen::of(STDOUT_FILENO);  // a window may be resized meanwhile
+    const Screen screen = Screen::of(STDOUT_FILENO);  // the terminal may have been resized
     char time[32];
     std::snprintf(time, sizeof time, "%6lld ms",
                   static_cast<long long>((demo_now_ns() - begin_ns_) / 1'000'000));
     constexpr std::size_t step_columns = 11;
     std::string entry = screen.paint(Colour::faint, time) + "  " + screen.paint(colour, step_);
-    // A narrow terminal has no room for the text beside its heading.
+    // On a narrow terminal, print the text below its heading.
     if (screen.columns < 60) {
         entry += "\n  " + screen.wrap(text, 2);
     } else {
@@ -168,7 +168,7 @@ void DemoStage::tell(const std::string& text, Colour colour) {
     write(entry);
     if (!has_page()) return;
     page_->sentences.push_back({{"step", step_}, {"text", text}});
-    // Once all have left, a page without members is no alarm.
+    // Mark the demo as ended once all members have left, so that the page reports no outage.
     show_story(members().empty());
     wait_for(page_->pause, [] { return false; });
 }
@@ -196,7 +196,7 @@ int DemoStage::finish() {
 void DemoStage::wait() {
     std::vector<pollfd> fds = {{signals_, POLLIN, 0}, {output_.waits_for(), POLLOUT, 0}};
     for (const auto& [name, member] : cast_) {
-        // While nobody takes the raw events, the members' wait: their pipes are their bound.
+        // Backpressure: while standard output is full, leave the members' events in their pipes.
         const bool heard = member.end().empty() && !output_.full();
         fds.push_back({heard ? member.output() : -1, POLLIN, 0});
     }

@@ -1,5 +1,5 @@
-// The story that `quorate demo` tells. Each step does something to the members, waits until all of
-// them have told what should follow, and only then says so.
+// The scenario of `quorate demo`. Each step acts on the members, waits until they have reported the
+// expected events, and only then prints its narration.
 #include <algorithm>
 #include <array>
 #include <cstdio>
@@ -16,7 +16,7 @@ constexpr std::array member_names = {
     "ada", "bob", "cleo", "dan",  "eve", "fay", "gus", "hal", "ida", "jan", "kim", "leo", "mia",
     "ned", "oda", "pia",  "quin", "ray", "sue", "tom", "uma", "val", "wes", "xia", "yan"};
 
-/// "ada, bob and cleo".
+/// Joins names into a list such as "ada, bob and cleo".
 std::string list_names(const std::vector<std::string>& names) {
     std::string text = names[0];
     for (std::size_t i = 1; i < names.size(); ++i) {
@@ -25,7 +25,7 @@ std::string list_names(const std::vector<std::string>& names) {
     return text;
 }
 
-/// "0.6 ms", "41 ms".
+/// Formats a duration, such as "0.6 ms" or "41 ms".
 std::string milliseconds(std::int64_t nanoseconds) {
     const double number = static_cast<double>(nanoseconds) / 1e6;
     char text[32];
@@ -33,14 +33,14 @@ std::string milliseconds(std::int64_t nanoseconds) {
     return text;
 }
 
-/// The latest of these events' stamps.
+/// Returns the latest value of the timestamp field `stamp` in `events`.
 std::int64_t last(const Events& events, const char* stamp = "t_ns") {
     std::int64_t latest = 0;
     for (const Json& event : events) latest = std::max<std::int64_t>(latest, event.at(stamp));
     return latest;
 }
 
-/// Waits until each sees all the others in the group.
+/// Waits until every member sees all other members in the group.
 void await_company(DemoStage& stage) {
     const Crowd members = stage.members();
     stage.await(members, "all see each other", [&](const DemoMember& member) {
@@ -57,10 +57,10 @@ void await_company(DemoStage& stage) {
 struct Leader {
     std::string name;
     std::string term;
-    std::int64_t known_ns;  ///< to the last of all
+    std::int64_t known_ns;  ///< when the last member learned of this leader
 };
 
-/// Waits until all know the same leader, one of them.
+/// Waits until all members agree on a leader that is still running, and returns that leader.
 Leader await_leader(DemoStage& stage) {
     const Crowd members = stage.members();
     const Json elected = {{"event", "leader_elected"}};
@@ -82,7 +82,7 @@ void start(DemoStage& stage) {
     stage.say("The first column is the time since the start.");
     stage.say("");
     stage.step("start");
-    // The others are told where the first one is.
+    // Start one member first, because the others use its endpoint as their seed.
     const Events first = stage.hear({&stage.start(member_names[0])}, {{"event", "started"}});
     stage.show_group_at(first[0].at("endpoint"));
     for (std::size_t i = 1; i < stage.size(); ++i) stage.start(member_names[i]);
@@ -158,7 +158,8 @@ void speak_in_order(DemoStage& stage) {
                list_names(heard_by(*members[0])) + ".");
 }
 
-/// Only a page has a tree to show.
+/// Writes sample data to the registry. This step runs only with --page, which displays the
+/// registry.
 void keep_data(DemoStage& stage) {
     const Crowd members = stage.step("registry");
     stage.ask({members[0]}, "create --parents /feeder/setpoint 0.97");
@@ -171,8 +172,8 @@ void keep_data(DemoStage& stage) {
                "it is in.");
 }
 
-/// The first member asks; some vote no, and then others yes. Waits until all know that the outcome
-/// is yes; returns a sentence about it.
+/// Sends `request` to the first member, then has the members in `no` and in `yes` vote, in that
+/// order. Waits until all members report the outcome yes, and returns narration text about it.
 std::string decide(DemoStage& stage, const std::string& request, const Crowd& no,
                    const Crowd& yes) {
     const Crowd members = stage.members();
@@ -190,7 +191,8 @@ std::string decide(DemoStage& stage, const std::string& request, const Crowd& no
            " after the question.";
 }
 
-/// As many as it takes: a vote that comes after the outcome is refused.
+/// Returns the smallest majority of `members`. More voters would fail, because a vote cast after
+/// the outcome is rejected.
 Crowd majority_of(const Crowd& members) {
     return {members.begin(), members.begin() + members.size() / 2 + 1};
 }
@@ -210,7 +212,7 @@ void act_together(DemoStage& stage, int tries = 3) {
     Json act = {{"topic", "close breaker 7"},
                 {"scheduled_ns", members[0]->told({{"event", "vote_requested"}})->at("at_ns")}};
     const Events woken = stage.hear(members, act);
-    // On a machine with too much to do, somebody may wake up too late to act.
+    // On an overloaded machine, a member may wake up too late and miss the action. Retry then.
     const auto is_late = [](const Json& event) { return event.at("event") == "action_missed"; };
     if (tries > 1 && std::ranges::any_of(woken, is_late)) return act_together(stage, tries - 1);
     act["event"] = "action_due";
@@ -220,7 +222,7 @@ void act_together(DemoStage& stage, int tries = 3) {
                milliseconds(last(acts, "actual_ns") - last(acts, "scheduled_ns")) + " late.");
 }
 
-/// Returns the name of the member that is no more.
+/// Kills the leader and waits for the failover. Returns the name of the killed member.
 std::string kill_leader(DemoStage& stage) {
     stage.step("kill");
     DemoMember& victim = stage.member(await_leader(stage).name);
