@@ -14,7 +14,7 @@ namespace {
 constexpr const char* config_folder = "/zookeeper";
 constexpr const char* config_node = "/zookeeper/config";
 
-/// No servers: there is no such text, or nobody can read it.
+/// Parses a server list. Returns an empty list if `text` is empty or invalid.
 EnsembleConfig servers_in(std::string_view text) {
     auto parsed = parse_ensemble(text);
     return parsed ? std::move(*parsed) : EnsembleConfig{};
@@ -38,7 +38,8 @@ MemberOptions EnsembleKeeper::member_options() const {
     MemberOptions options = config_.member;
     options.role = role_;
     if (!notes_ || config_.ensemble.servers.empty()) return options;
-    // The servers of its file may all have been replaced by now.
+    // Also use the last agreed servers as seeds, because all servers in zoo.cfg may have been
+    // replaced since it was written.
     for (const auto& [id, server] : servers_in(notes_->agreed).servers) {
         if (!config_.ensemble.servers.contains(id) && !is_any_address(server.host)) {
             options.seeds.push_back(endpoint_of(server));
@@ -61,7 +62,7 @@ bool EnsembleKeeper::look(Group& group) {
         }));
         return false;
     }
-    // What fails is found again by a later look.
+    // If a step fails, a later call finds the same step and retries it.
     switch (step.kind) {
         case Step::Kind::tell_id:
             is_busy_ = bool(
@@ -92,7 +93,8 @@ EnsembleKeeper::Step EnsembleKeeper::find_step(const GroupStatus& status, const 
     const auto own = std::find_if(status.members.begin(), status.members.end(),
                                   [&](const MemberInfo& member) { return member.id == status.id; });
     if (own == status.members.end() || !status.quorum) return {};
-    // One that has served alone keeps the name that it had then.
+    // A server that first ran standalone keeps its old member name, so it publishes its id as a
+    // property.
     if (server_id_of(*own) != config_.id) return {Step::Kind::tell_id};
     if (has_news(status, node)) return {Step::Kind::tell_file};
     if (notes_ != notes_of(node)) return {Step::Kind::take_notes};
@@ -100,13 +102,15 @@ EnsembleKeeper::Step EnsembleKeeper::find_step(const GroupStatus& status, const 
     if (wanted.participants() == 0) return {};
     if (changes_role(wanted, status, config_.id, role_)) return {Step::Kind::change_role};
     const std::uint32_t size = next_size(wanted, status);
-    // A group of one may still wait for a second that is wanted no more: this calls that off.
+    // A group of size 1 may have a pending resize to 2 that is no longer wanted. Resizing to 1
+    // cancels it.
     const bool resizes = size != status.size || (size == 1 && asked_size_ != 1);
     return status.leader == status.id && resizes ? Step{Step::Kind::resize, size} : Step{};
 }
 
-/// The file of a new server may be older than what the group has: it says nothing, unless the
-/// ensemble was never changed, and has to grow for it.
+/// Returns true if this server has to write the servers of its zoo.cfg to /zookeeper/config. An
+/// existing server does so when its file has changed. A new server's file may be out of date, so it
+/// is written only if the ensemble was never reconfigured and has to grow for the new server.
 bool EnsembleKeeper::has_news(const GroupStatus& status, const Node& node) const {
     const bool has_changed = notes_ && notes_->own_file != config_.serve.ensemble;
     const bool has_to_grow = !node && role_ == Role::member && config_.spec.size > status.size;
@@ -115,7 +119,8 @@ bool EnsembleKeeper::has_news(const GroupStatus& status, const Node& node) const
     return after.participants() >= std::min(status.size, 2U) && to_string(after) != node.data();
 }
 
-/// With the version of `node`.
+/// Returns the server list of `node`, with the changes from this server's zoo.cfg applied and the
+/// list's version unchanged. Returns the file's own list if there is no node or no saved state.
 EnsembleConfig EnsembleKeeper::with_own_file(const Node& node) const {
     EnsembleConfig file = servers_in(config_.serve.ensemble);
     if (!node || !notes_) return file;

@@ -1,12 +1,13 @@
-// A server's part in changing its ensemble. The node /zookeeper/config says who the servers are to
-// be. A client's `reconfig` writes it, and so does a server whose zoo.cfg has changed. Each server
-// then takes the steps of ensemble_plan.h.
+// Carries out one server's part in reconfiguring its ensemble. The node /zookeeper/config holds the
+// desired list of servers. It is written by a client's `reconfig`, and by a server whose zoo.cfg
+// has changed. Each server then takes the steps that ensemble_plan.h computes.
 //
 //   EnsembleKeeper keeper(config);
 //   Group& group = *coordinator.join_group(…, keeper.member_options());
 //   if (keeper.look(group)) coordinator.leave_group(group);   // every look_every
 //
-// The component's thread. One for each time that the server joins its group.
+// Use it only on the component's thread, and create a new instance each time the server joins its
+// group.
 #pragma once
 
 #include <chrono>
@@ -24,13 +25,16 @@ public:
 
     explicit EnsembleKeeper(const ZooConfig& config);
 
-    /// Those of the file, with the role and the seeds that this server knew last.
+    /// Returns the member options from zoo.cfg, with the saved role and the saved servers as
+    /// additional seeds.
     MemberOptions member_options() const;
 
-    /// True: this server is to leave the group, call take_other_role(), and join again.
+    /// Checks the ensemble and starts the next reconfiguration step, if any. Returns true if this
+    /// server must leave the group, call take_other_role() and join again.
     bool look(Group& group);
-    /// It comes back as a new member: the seat of its former id is somebody else's to take.
-    /// Errors: unusable_data.
+    /// Moves the data directory aside and saves the other role (participant or observer). The
+    /// server then rejoins under a new member id, so that another member can take the old id's
+    /// seat. Errors: unusable_data.
     std::optional<Error> take_other_role();
 
 private:
@@ -47,19 +51,20 @@ private:
     ServerNotes notes_of(const Node& node) const;
     void tell_file(Registry& registry, const Node& node);
     void take_notes(const Node& node);
-    /// Nothing else is begun until it is called.
+    /// Returns a completion callback that clears `is_busy_`. No other step starts until it runs.
     Completion when_done();
 
     const ZooConfig& config_;
     std::optional<ServerNotes> notes_;
     const Role role_;
-    /// A step is taken when two looks in a row find it, with a sync between them. So it never rests
-    /// on an old registry, nor on a `may_fail` that is about to change.
+    /// The step that the last check found. A step is taken only if two consecutive checks find it,
+    /// with a sync in between. So it never depends on a stale registry, or on a `may_fail` that is
+    /// about to change.
     Step found_;
     bool is_synced_ = false;
     bool is_busy_ = false;
     bool has_warned_ = false;
-    std::uint32_t asked_size_ = 0;  ///< last, by this keeper
+    std::uint32_t asked_size_ = 0;  ///< the size that this object last requested; 0 if none
 };
 
 }  // namespace quorate::apps

@@ -7,10 +7,11 @@ namespace quorate::apps {
 
 namespace {
 
-/// The members that count towards the group's size.
+/// Counts of the members that count towards the group's size, which excludes observers.
 struct Places {
     std::uint32_t taken = 0;
-    std::uint32_t needed = 0;  ///< by the wanted participants, and by others as long as they are in
+    /// The desired participants, plus the other participants that have not left yet.
+    std::uint32_t needed = 0;
     std::optional<std::uint64_t> next_to_go;
 };
 
@@ -55,7 +56,7 @@ bool changes_role(const EnsembleConfig& wanted, const GroupStatus& group, std::u
                   Role role) {
     if (role == Role::observer) return wanted.has_participant(id);
     const Places places = count_places(wanted, group);
-    // Not while the size is to change: `may_fail` would be about to be another.
+    // Do not leave while a resize is due, because `may_fail` is about to change.
     return places.next_to_go == id && group.size == places.needed && group.may_fail > 0;
 }
 

@@ -1,9 +1,9 @@
-// What a server does next, so that its group becomes the ensemble that /zookeeper/config names
-// (docs/decisions/014-ensemble-in-the-registry.md). Values in, a value out.
+// Pure functions that compute a server's next step towards the ensemble that /zookeeper/config
+// lists (docs/decisions/014-ensemble-in-the-registry.md).
 //
-// Invariant: no step takes the group's quorum away. The group grows by one place at a time, and
-// only while all places are taken. Participants go one at a time, while the group has the size that
-// it needs, and can spare one.
+// Invariant: no step costs the group its quorum. The size grows by one at a time, and only while
+// the group is full. Participants leave one at a time, and only while the group has the required
+// size and can tolerate the loss of a member.
 #pragma once
 
 #include <cstdint>
@@ -13,16 +13,16 @@
 
 namespace quorate::apps {
 
-/// `agreed`, with the lines that were added to a server's file, changed or taken out. Its other
-/// lines may be out of date.
+/// Returns `agreed` with the server lines that were added, changed or removed between `file_before`
+/// and `file`. Unchanged lines are ignored, because they may be out of date.
 EnsembleConfig with_changes_of_file(EnsembleConfig agreed, const EnsembleConfig& file_before,
                                     const EnsembleConfig& file);
 
-/// For the leader. The group's present size: nothing is to be done.
+/// Returns the size that the leader should request next, or the current size if no resize is due.
 std::uint32_t next_size(const EnsembleConfig& wanted, const GroupStatus& group);
 
-/// Whether server `id`, which is in the group as `role`, leaves it now, to come back in the other
-/// role. A server that `wanted` doesn't name observes.
+/// Returns true if server `id`, currently in the group as `role`, should leave now and rejoin in
+/// the other role (participant or observer). A server that is not in `wanted` becomes an observer.
 bool changes_role(const EnsembleConfig& wanted, const GroupStatus& group, std::uint64_t id,
                   Role role);
 

@@ -1,4 +1,4 @@
-// quorate serve FILE: a server for ZooKeeper's clients, as a durable member of a group.
+// quorate serve FILE: runs a ZooKeeper-compatible server as a durable member of a group.
 #include <poll.h>
 #include <signal.h>
 #include <unistd.h>
@@ -35,25 +35,26 @@ OptionGroups serve_options() {
     return all;
 }
 
-/// What the command line says.
+/// The command-line options of `quorate serve`.
 struct ServeWishes {
     std::string file;
     std::optional<std::string> metrics;  ///< HOST:PORT, or off
     LogLevels log{};
 };
 
-/// Ten thousand clients, and what else it opens.
+/// The descriptor limit to request: enough for 10,000 clients and the server's other descriptors.
 constexpr unsigned long descriptors_for_clients = 65'536;
 
-/// Servers that have founded an ensemble by mistake give way within moments, unless it was used.
+/// How long to wait after a split for the other servers to rejoin. Servers that founded a second
+/// ensemble by mistake abandon it quickly, unless clients have used it.
 constexpr std::chrono::seconds patience_after_split{10};
 
-/// A server from joining its group until it has left.
+/// Runs a server for one membership: from joining its group until leaving it.
 class Serving {
     using Clock = std::chrono::steady_clock;
 
 public:
-    /// `metrics_address`: HOST:PORT, or off.
+    /// `metrics_address` is HOST:PORT, or "off".
     Serving(const ZooConfig& config, std::string metrics_address, int signals)
         : config_(config),
           metrics_address_(std::move(metrics_address)),
@@ -61,7 +62,7 @@ public:
           keeper_(config),
           coordinator_({.component = config.component}) {}
 
-    /// The exit status. Nothing: the server is to join again, in its other role.
+    /// Returns the exit status, or std::nullopt if the server must rejoin in its other role.
     std::optional<int> run() {
         if (!manager_.problem().empty()) complain("serve", manager_.problem());
         auto joined = coordinator_.join_group("zookeeper", "ensemble", config_.spec,
@@ -80,8 +81,9 @@ public:
         });
         if (const auto problem = listen(group)) return fail(*problem);
         while (!has_left_) {
-            // Ready once it listens: the first server of three can't serve before the second is
-            // started, and whoever starts them may be waiting for the first.
+            // Report readiness as soon as the server listens. The first of three servers has no
+            // quorum until the second starts, and a start script may wait for the first to be
+            // ready.
             manager_.tell_ready(status_, stops_);
             wait(group);
             coordinator_.dispatch();
@@ -93,7 +95,7 @@ public:
     }
 
 private:
-    /// For clients, and for whoever asks for metrics.
+    /// Opens the client port and, if enabled, the metrics port. Returns the error on failure.
     std::optional<Error> listen(Group& group) {
         ServeOptions options = config_.serve;
         options.on_status = [this](const ServeStatus& status) { status_ = status.sentence; };
@@ -153,12 +155,12 @@ private:
     const std::string metrics_address_;
     const int signals_;
     ServiceManager manager_;
-    std::string status_;  ///< for the manager
+    std::string status_;  ///< the status line for the service manager
     EnsembleKeeper keeper_;
     Clock::time_point look_at_;
     Clock::time_point split_ends_at_ = Clock::time_point::max();
     Coordinator coordinator_;
-    std::unique_ptr<MetricsServer> metrics_;  ///< ends before the group
+    std::unique_ptr<MetricsServer> metrics_;  ///< destroyed before the group
     int code_ = exit_ok;
     bool stops_ = false;
     bool changes_role_ = false;
@@ -166,7 +168,8 @@ private:
 };
 
 int serve(const ServeWishes& wishes) {
-    // A pipe may never have anything: signals end this process as they end any, until it is read.
+    // Read the file before taking over signals. It may be a pipe that blocks forever, and a signal
+    // must still terminate the process then.
     auto config = read_zoo_config(wishes.file);
     if (!config) {
         complain("serve", config.error().message);

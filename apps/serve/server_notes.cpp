@@ -14,18 +14,19 @@ namespace quorate::apps {
 
 namespace {
 
-// Three parts, each of which ends with a form feed: the role, `own_file` and `agreed`.
+// The file has three parts, each terminated by a form feed: the role, `own_file` and `agreed`.
 constexpr char part_end = '\f';
 
 std::string notes_in(const std::string& data_dir) {
     return data_dir + "/servers";
 }
 
-/// Writes `text`, if there is any, and syncs. False: errno says why not.
+/// Opens `path`, writes `text` unless it is empty, and calls fsync(). Returns false and sets errno
+/// on failure.
 bool sync_path(const std::string& path, int flags, const std::string& text = {}) {
     const int file = open(path.c_str(), flags | O_CLOEXEC, 0600);
     if (file < 0) return false;
-    errno = ENOSPC;  // for a write that is cut short
+    errno = ENOSPC;  // a short write does not set errno
     const auto size = static_cast<ssize_t>(text.size());
     const bool is_done =
         (text.empty() || write(file, text.data(), text.size()) == size) && fsync(file) == 0;

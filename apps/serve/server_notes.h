@@ -1,5 +1,5 @@
-// What a server of an ensemble remembers beside the group's data. It needs this before it is in the
-// group, and so before it can read the registry.
+// The state that an ensemble server saves in the file `servers` of its data directory. The server
+// needs it before joining the group, when it cannot read the registry yet.
 #pragma once
 
 #include <optional>
@@ -11,15 +11,16 @@
 namespace quorate::apps {
 
 struct ServerNotes {
-    Role role = Role::member;  ///< with which its data directory is in the group
-    std::string own_file;      ///< the servers of its zoo.cfg, when the group last had them from it
-    std::string agreed;        ///< those of /zookeeper/config, as last seen
+    Role role = Role::member;  ///< the role in which this data directory joined the group
+    std::string own_file;      ///< the server lines of zoo.cfg when they were last applied
+    std::string agreed;        ///< the last seen contents of /zookeeper/config
     bool operator==(const ServerNotes&) const = default;
 };
 
-/// Nothing: there are none, or they can't be read. The server then goes by its zoo.cfg.
+/// Returns the saved state, or std::nullopt if it is missing or unreadable. The server then uses
+/// only its zoo.cfg.
 std::optional<ServerNotes> read_notes(const std::string& data_dir);
-/// All or nothing, and on the disk when it returns. Errors: unusable_data.
+/// Replaces the saved state atomically, and syncs it to disk. Errors: unusable_data.
 std::optional<Error> write_notes(const std::string& data_dir, const ServerNotes& notes);
 
 }  // namespace quorate::apps

@@ -32,8 +32,8 @@ Result<std::string> read_text_file(const std::string& file) {
     return wrong(file + " has NUL bytes, so it is not text in UTF-8 or UTF-16: save it as UTF-8");
 }
 
-/// Returns the first word of the file myid as a number. Other text is ignored, as Apache's server
-/// ignores later lines, but a second number makes the file ambiguous.
+/// Returns the first word of the file myid as a number. Later text is ignored, as Apache ZooKeeper
+/// ignores later lines, but a second, different number is an error.
 Result<std::uint64_t> parse_my_id(const std::string& text) {
     constexpr std::size_t max_shown = 40;
     std::optional<std::uint64_t> id;
@@ -56,7 +56,8 @@ Result<std::uint64_t> parse_my_id(const std::string& text) {
     return *id;
 }
 
-/// Of the file itself, or of its dynamicConfigFile, where Apache's server moves them by itself.
+/// Returns the server.N lines of zoo.cfg or of its dynamicConfigFile. Apache ZooKeeper moves the
+/// lines to that file automatically.
 Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     const std::string own_lines = settings.take_lines("server.");
     const bool names_file = settings.has("dynamicConfigFile");
@@ -82,8 +83,8 @@ Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     return ensemble;
 }
 
-/// Curator gives up its own addresses for those that it reads. So it is told none, unless every
-/// line has one that a client can connect to.
+/// Returns the server list as published to clients. Curator replaces its configured addresses with
+/// the published ones, so client ports are omitted unless every server has a usable client address.
 std::string text_for_clients(EnsembleConfig ensemble) {
     const bool all_tell = std::ranges::all_of(ensemble.servers, [](const auto& each) {
         const EnsembleServer& server = each.second;
@@ -96,7 +97,8 @@ std::string text_for_clients(EnsembleConfig ensemble) {
     return to_string(ensemble);
 }
 
-/// Among several: which one this is, and who the others are.
+/// Configures this server's id, role, listen address and seeds from `myid` and the server.N lines.
+/// Returns an error if `myid` is invalid or not listed, or if all servers are observers.
 std::optional<Error> take_place(const Result<std::string>& my_id, bool listens_anywhere,
                                 ZooConfig& config) {
     const auto& servers = config.ensemble.servers;
@@ -128,13 +130,15 @@ std::optional<Error> take_place(const Result<std::string>& my_id, bool listens_a
     return std::nullopt;
 }
 
-/// As ServeOptions has it.
+/// Converts `host` to the form that ServeOptions expects: empty for a wildcard address, and without
+/// the brackets of an IPv6 address.
 std::string host_for_clients(const std::string& host) {
     if (is_any_address(host)) return {};
     return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
 }
 
-/// An empty value is refused: with the default, the server could open a plaintext port unasked.
+/// Reads a port setting. An empty value is rejected, because falling back to the default could open
+/// a plaintext port unintentionally.
 void take_port(ZooSettings& settings, const std::string& name, std::uint16_t& port) {
     if (settings.has(name) && settings.rest().at(name).empty()) {
         settings.refuse(name, "is empty: give it a port number, or remove the line");
@@ -142,7 +146,8 @@ void take_port(ZooSettings& settings, const std::string& name, std::uint16_t& po
     settings.take(name, port);
 }
 
-/// It may stand in the server's own line as well.
+/// Reads the client port and address, from clientPort and clientPortAddress or from this server's
+/// server.N line.
 void take_client_port(ZooSettings& settings, ZooConfig& config) {
     const auto found = config.ensemble.servers.find(config.id);
     const EnsembleServer own =
@@ -184,7 +189,7 @@ void take_tls(ZooSettings& settings, ServeTls& tls) {
     if (tls.certificates == Certificates::needed && wanted != "need" && !wanted.empty()) {
         settings.refuse("ssl.clientAuth", "is none of need, want and none: " + wanted);
     }
-    // How a file is written shows in its name.
+    // The store types are ignored, because the format is derived from the file name.
     settings.take("ssl.keyStore.type");
     settings.take("ssl.trustStore.type");
 }
@@ -216,15 +221,16 @@ void take_bounds(ZooSettings& settings, ZooConfig& config) {
     if (serve.most_request_bytes < 64 || serve.most_request_bytes > most_bytes) {
         settings.refuse("jute.maxbuffer", "must be 64 to " + std::to_string(most_bytes));
     }
-    // Nobody has ordered messages told again: the log is for members that were away.
+    // A server never replays ordered messages, so the log is needed only for catching up members.
     config.member.kept_bytes = 8 << 20;
-    // Clients make a container, and then a node in it: with the former gone meanwhile, some give
-    // up.
+    // Clients create a container and then a node in it. Some clients fail if the container is
+    // deleted in between, so keep empty containers for a minute.
     config.member.container_grace = std::chrono::minutes(1);
     settings.take_ms("znode.container.checkIntervalMs", config.member.container_grace);
 }
 
-/// Where Apache's provider for Prometheus would listen.
+/// Returns the HOST:PORT on which Apache ZooKeeper's Prometheus provider would listen, or "off" if
+/// that provider is not configured.
 std::string take_metrics(ZooSettings& settings) {
     const std::string provider = "metricsProvider.className";
     if (!settings.has(provider) ||
@@ -238,7 +244,8 @@ std::string take_metrics(ZooSettings& settings) {
     return (host.empty() ? "0.0.0.0" : host) + ':' + std::to_string(port);
 }
 
-/// A server that came up empty beside them would look like one that has lost everything.
+/// Returns an error if `directory` holds Apache ZooKeeper's snapshots or logs, or cannot be read. A
+/// server that started empty next to those files would appear to have lost all data.
 std::optional<Error> find_apaches_data(const std::string& directory) {
     const std::string folder = directory + "/version-2";
     std::error_code error;
@@ -257,8 +264,9 @@ std::optional<Error> find_apaches_data(const std::string& directory) {
     return Error{ErrorCode::unusable_data, folder + " can't be read: " + error.message()};
 }
 
-/// Java has neither quotes nor comments after a value, so they become part of the path. A directory
-/// that exists under such a name is still used: it may hold data.
+/// Returns an error if `data_dir` seems to contain quotes or a trailing comment. Java properties
+/// support neither, so they would become part of the path. An existing directory with such a name
+/// is accepted, because it may hold data.
 std::optional<Error> find_stray_text_in(const std::string& data_dir) {
     const bool is_suspect =
         data_dir.starts_with('"') || data_dir.starts_with('\'') ||
@@ -271,7 +279,7 @@ std::optional<Error> find_stray_text_in(const std::string& data_dir) {
                  " has quotes or a comment, which would become part of the path: remove them");
 }
 
-/// `my_id` is needed only if the text names servers.
+/// Parses the text of a zoo.cfg. `my_id` may be an error unless the text has server.N lines.
 Result<ZooConfig> parse_settings(const std::string& text, const Result<std::string>& my_id) {
     ZooSettings settings(text);
     refuse_misspelled_settings(settings);
@@ -290,7 +298,7 @@ Result<ZooConfig> parse_settings(const std::string& text, const Result<std::stri
                      ": set it to the directory in which the server keeps its data");
     }
     if (auto problem = find_stray_text_in(data_dir)) return *problem;
-    // Beside `myid`, and what another server may have left there.
+    // Use a subdirectory, to stay clear of `myid` and of files that another server left in dataDir.
     config.member.data_dir = data_dir + "/quorate";
     auto ensemble = take_servers(settings);
     if (!ensemble) return ensemble.error();
@@ -307,8 +315,9 @@ Result<ZooConfig> parse_settings(const std::string& text, const Result<std::stri
     if (auto words = settings.take_list("4lw.commands.whitelist"); !words.empty()) {
         config.serve.words = std::move(words);
     }
-    // A group has times of its own, and may grow from one server. As at Apache's server, its own
-    // line says whether it observes. What carries connections in Java means nothing here.
+    // These settings are ignored without a warning. A group has its own timeouts and can always
+    // grow from one server. The server.N line decides whether a server is an observer, as in Apache
+    // ZooKeeper. serverCnxnFactory names a Java class.
     for (const char* name :
          {"initLimit", "syncLimit", "standaloneEnabled", "peerType", "serverCnxnFactory"}) {
         settings.take(name);
@@ -335,7 +344,8 @@ std::string endpoint_of(const EnsembleServer& server) {
 }
 
 Result<std::string> read_short_file(const std::string& file) {
-    constexpr std::size_t most_bytes = std::size_t{1} << 20;  // /dev/zero is a file too
+    // Bounds endless files such as /dev/zero
+    constexpr std::size_t most_bytes = std::size_t{1} << 20;
     std::string text(most_bytes + 1, '\0');
     std::ifstream in(file);
     in.read(text.data(), static_cast<std::streamsize>(text.size()));

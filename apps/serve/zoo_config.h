@@ -1,6 +1,6 @@
-// Reads the configuration file of a ZooKeeper server, and tells what a member that serves in its
-// place is to be. A setting that says who the servers are, where they listen or who is let in is
-// obeyed, or the file is refused.
+// Reads a ZooKeeper configuration file (zoo.cfg), and converts it to the options of `quorate
+// serve`. A setting that defines the servers, their addresses or access control is either applied
+// or causes the file to be rejected; it is never ignored.
 //
 //   const auto read = read_zoo_config("/etc/zookeeper/conf/zoo.cfg");
 //   if (!read) return complain("serve", read.error().message);
@@ -16,30 +16,31 @@
 namespace quorate::apps {
 
 struct ZooConfig {
-    std::string component;  ///< "server-1"
+    std::string component;  ///< the component name, such as "server-1"
     GroupSpec spec;
     MemberOptions member;
     ServeOptions serve;
-    EnsembleConfig ensemble;           ///< as the file has it; no servers: this one serves alone
-    std::uint64_t id = 0;              ///< its own among them
+    EnsembleConfig ensemble;           ///< the file's server.N lines; empty for a standalone server
+    std::uint64_t id = 0;              ///< this server's id, from `myid`; 0 for a standalone server
     std::string metrics;               ///< HOST:PORT, or off
     std::vector<std::string> unknown;  ///< names of settings that are ignored
     /// Names of settings that the file sets to different values. The last value is used.
     std::vector<std::string> overridden;
 };
 
-/// Errors: bad_argument, with a sentence that names the line or the setting; unusable_data: its
-/// dataDir holds the data of Apache's server, and none of ours.
+/// Reads and parses `file`. Errors: bad_argument, with a message that names the line or the
+/// setting; unusable_data, if dataDir holds Apache ZooKeeper's data and no Quorate data.
 Result<ZooConfig> read_zoo_config(const std::string& file);
-/// The same of its text; `my_id`: the text of the file myid. It reads the files
-/// that the text names, and doesn't look into dataDir.
+/// Parses the text of a zoo.cfg. `my_id` is the text of the file myid. Reads the files that the
+/// settings refer to, but does not access dataDir.
 Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id);
 
-/// Errors: bad_argument, if it is empty, can't be read, or is longer than 1 MiB.
+/// Returns the contents of `file`. Errors: bad_argument, if the file is empty, unreadable or larger
+/// than 1 MiB.
 Result<std::string> read_short_file(const std::string& file);
-/// Whether a server's line says "any address of this host".
+/// Returns true if `host` is a wildcard address, such as 0.0.0.0.
 bool is_any_address(const std::string& host);
-/// Where the other servers reach it.
+/// Returns the endpoint at which the other servers connect to `server`.
 std::string endpoint_of(const EnsembleServer& server);
 
 }  // namespace quorate::apps

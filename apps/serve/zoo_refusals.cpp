@@ -11,7 +11,7 @@ namespace quorate::apps {
 
 namespace {
 
-/// Whether a setting's value asks for nothing but what is done here anyway.
+/// Returns true if a setting's value only requests behaviour that this server has anyway.
 using IsHarmless = bool (*)(std::string_view value);
 
 bool never_harmless(std::string_view) {
@@ -39,7 +39,7 @@ bool if_tls_1_2_is_allowed(std::string_view value) {
 }
 
 struct Unobeyed {
-    std::string_view name;  ///< with a point at its end: all names that begin so
+    std::string_view name;  ///< a setting's name, or a prefix if it ends with a dot
     IsHarmless is_harmless;
     std::string_view why;
 
@@ -86,9 +86,9 @@ constexpr std::array unobeyed_settings = std::to_array<Unobeyed>({
     {"ssl.ciphersuites", never_harmless, "OpenSSL's own configuration chooses the ciphers here"},
 });
 
-/// The obeyed settings that define the ensemble, its data or its addresses, or that restrict
+/// The supported settings that define the ensemble, its data or its addresses, or that restrict
 /// access. A name that ends with a dot is a prefix. Settings that only grant access, such as
-/// skipACL, are not listed: ignoring a near miss of one is safe.
+/// skipACL, are not listed, because ignoring a misspelling of those is safe.
 constexpr std::array critical_settings = std::to_array<std::string_view>({
     "server.",
     "dynamicConfigFile",
@@ -121,8 +121,8 @@ std::string letters_of_setting(std::string_view name) {
     return letters;
 }
 
-/// Returns the setting that `name` is probably meant to be, or an empty view. The tolerance is
-/// small, because Apache's server has many similar settings that are only ignored here.
+/// Returns the setting that `name` is probably a misspelling of, or an empty view. The tolerance is
+/// small, because Apache ZooKeeper has many similar settings that this server merely ignores.
 std::string_view find_intended_setting(const std::string& name) {
     constexpr std::size_t max_letters = 64;
     const std::string typed = letters_of_setting(name);
@@ -157,7 +157,7 @@ bool is_without_effect(const ZooSettings& settings, std::string_view setting,
 
 /// Returns the entry of `unobeyed_settings` for `name`, or null.
 const Unobeyed* find_unobeyed(std::string_view name) {
-    // So it is called as a property of the JVM, and so people write it into the file, too.
+    // The JVM system properties have this prefix, and users also copy it into zoo.cfg.
     constexpr std::string_view of_the_jvm = "zookeeper.";
     if (name.starts_with(of_the_jvm)) name.remove_prefix(of_the_jvm.size());
     const auto* found = std::ranges::find_if(
@@ -170,7 +170,7 @@ bool is_exact_setting(const std::string& name) {
            std::ranges::find(critical_settings, name) != critical_settings.end();
 }
 
-/// Returns why `name` is not recognized as the setting `intended`.
+/// Returns a hint on why `name` is not recognized as the setting `intended`, or an empty string.
 std::string explain_near_miss(const std::string& name, std::string_view intended) {
     if (std::ranges::any_of(name, [](unsigned char c) { return c >= 0x80; })) {
         return " (it has a non-ASCII character, which may be invisible)";
@@ -185,10 +185,12 @@ std::string explain_near_miss(const std::string& name, std::string_view intended
 
 void refuse_misspelled_settings(ZooSettings& settings) {
     for (const auto& [name, value] : settings.rest()) {
-        // Java knows neither as a comment, but the author meant one.
+        // Java does not treat ";" or "//" as a comment, but the file's author meant it as a
+        // comment.
         if (name.starts_with(';') || name.starts_with("//") || is_exact_setting(name)) continue;
         std::string_view intended = find_intended_setting(name);
-        // The second form is a server's line behind another word, such as "export" or "-".
+        // Also recognize a server.N line by its value. The second test matches a whole server.N
+        // line after another word, such as "export" or "-".
         if (intended.empty() && (parse_ensemble("server.1=" + value) ||
                                  (value.starts_with("server.") && parse_ensemble(value)))) {
             intended = "server.";

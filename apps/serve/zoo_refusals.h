@@ -1,18 +1,18 @@
-// Settings of a zoo.cfg that can't be obeyed here, and must not be ignored: they say who the
-// servers are, where they listen, or who is let in.
+// Rejects zoo.cfg settings that this server does not support and cannot safely ignore, because they
+// define the servers, their addresses or access control.
 #pragma once
 
 #include "apps/serve/zoo_settings.h"
 
 namespace quorate::apps {
 
-/// Refuses the first of them that is switched on. Takes those that ask for what is done anyway.
-/// `serves_tls`: without it, settings of TLS concern nobody.
+/// Consumes all unsupported settings, and records an error in `settings` for the first whose value
+/// would change the server's behaviour. Skips the TLS settings unless `serves_tls` is true.
 void refuse_what_cannot_be_obeyed(ZooSettings& settings, bool serves_tls);
 
-/// Refuses a name that is a near miss of a setting that defines the ensemble, its data or its
-/// addresses, or that restricts access, unless that setting would have no effect. Also refuses a
-/// server that is defined twice. Call it before any setting is taken.
+/// Records an error for a misspelling of a setting that defines the ensemble, its data or its
+/// addresses, or that restricts access, unless that setting would have no effect. Also rejects a
+/// server that is defined twice. Must be called before any setting is consumed.
 void refuse_misspelled_settings(ZooSettings& settings);
 
 }  // namespace quorate::apps

@@ -29,8 +29,8 @@ std::string take_unicode_escapes(std::string_view& text) {
     return units.empty() ? std::string() : utf16_to_utf8(units);
 }
 
-/// Up to the line's end or one of `ends`. A backslash makes the next character plain, or joins the
-/// next line to this one.
+/// Removes and returns the front of `text`, up to the end of the line or a character in `ends`. A
+/// backslash escapes the next character, or continues the line.
 std::string take_property_text(std::string_view& text, std::string_view ends) {
     std::string taken;
     while (!text.empty() && text.front() != '\n' && text.front() != '\r' &&

@@ -1,5 +1,5 @@
-// The settings of a zoo.cfg, which is a property file of Java's. They are taken one by one, and
-// what is left over was not understood.
+// Parses a zoo.cfg, which is a Java properties file. Each take function consumes the settings that
+// it reads, so the settings that remain at the end are the unknown ones.
 //
 //   ZooSettings settings(text);
 //   settings.take("clientPort", port);
@@ -24,43 +24,45 @@ class ZooSettings {
 public:
     using Values = std::map<std::string, std::string, std::less<>>;
 
-    /// NAME=VALUE, NAME: VALUE or NAME VALUE, and the last of a name holds. A backslash makes the
-    /// next character plain, continues the line, or begins an escape \uXXXX.
+    /// Parses lines of the form NAME=VALUE, NAME: VALUE or NAME VALUE. If a name is repeated, the
+    /// last value wins. A backslash escapes the next character, continues the line, or begins
+    /// \uXXXX.
     explicit ZooSettings(std::string_view text);
 
     bool has(std::string_view name) const { return values_.contains(name); }
-    /// Those that nobody has taken.
+    /// Returns the settings that have not been consumed yet.
     const Values& rest() const { return values_; }
 
-    /// Returns the value in the file, taken or not, or null if the file has no such setting.
+    /// Returns the value in the file, consumed or not, or null if the file has no such setting.
     const std::string* find_in_file(std::string_view name) const;
     /// Returns the names that the file sets more than once, to different values.
     const std::set<std::string>& overridden() const { return overridden_; }
 
-    /// Empty: it isn't there.
+    /// Consumes a setting and returns its value, or an empty string if it is missing.
     std::string take(std::string_view name);
-    /// Between commas, without blanks.
+    /// Consumes a setting and returns its items, which are separated by commas or whitespace.
     std::vector<std::string> take_list(std::string_view name);
-    /// False: it isn't there.
+    /// Consumes a boolean setting and returns its value, or false if it is missing or invalid.
     bool take_switch(std::string_view name);
-    /// All whose names begin so, as lines NAME=VALUE.
+    /// Consumes all settings whose names start with `prefix`, and returns them as NAME=VALUE lines.
     std::string take_lines(std::string_view prefix);
-    // These leave `into` as it is where the setting isn't there.
+    /// Consumes a numeric setting. Leaves `into` unchanged if the setting is missing or empty.
     template <class Number>
     void take(std::string_view name, Number& into) {
         const std::string text = take(name);
         if (text.empty()) return;
-        // Apache's own documents give jute.maxbuffer so.
+        // Apache ZooKeeper's documentation gives jute.maxbuffer in hexadecimal.
         const bool is_hex = text.starts_with("0x");
         const char* const last = text.data() + text.size();
         const auto [end, error] =
             std::from_chars(text.data() + (is_hex ? 2 : 0), last, into, is_hex ? 16 : 10);
         if (error != std::errc() || end != last) refuse(name, "is no number that fits: " + text);
     }
-    /// -1 stands for the default.
+    /// Consumes a duration in milliseconds. Leaves `into` unchanged if the setting is missing or
+    /// -1.
     void take_ms(std::string_view name, Duration& into);
 
-    /// The file can't be obeyed. The first reason is kept.
+    /// Records the error "`name` `why`" as problem(), unless an error is already recorded.
     void refuse(std::string_view name, const std::string& why);
     const std::optional<Error>& problem() const { return problem_; }
 
@@ -71,7 +73,7 @@ private:
     std::optional<Error> problem_;
 };
 
-/// Nothing: it is none of true, yes, false and no, in any case.
+/// Parses true, yes, false or no, ignoring case. Returns std::nullopt for any other value.
 std::optional<bool> switch_in(std::string_view value);
 std::string in_lower_case(std::string_view text);
 
