@@ -1,5 +1,5 @@
-# The quorate executable. It sees include/quorate alone, like any user. All but its main() is a library, so that tests
-# can ask it what it would say.
+# Builds the quorate executable, which uses the library through include/quorate, like any user's program. Everything
+# except main() is in a static library, so that tests can call it directly.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sources EXCLUDE REGEX "/main\\.cpp$|/apps/page/[^/]*$")
 list(APPEND sources page/page_command.cpp)
@@ -16,8 +16,8 @@ add_executable(quorate_cli main.cpp)
 set_target_properties(quorate_cli PROPERTIES OUTPUT_NAME quorate)
 target_link_libraries(quorate_cli PRIVATE quorate_apps quorate_flags)
 
-# Manual pages and tab completion are made of its tables, by a program that runs while building. Where programs of the
-# target can't run there are none.
+# The manual pages and the bash completion script are generated from the subcommand tables by a program that runs during
+# the build. They are skipped in a cross build that has no emulator to run that program.
 if(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)
   return()
 endif()
@@ -31,5 +31,5 @@ add_custom_command(OUTPUT ${pages}/quorate
                    COMMAND gzip -9nr ${pages}/man1
                    DEPENDS quorate_pages VERBATIM)
 add_custom_target(quorate_manual DEPENDS ${pages}/quorate)
-# Who builds the executable can install it.
+# Building the executable also builds the pages, because the install step needs both.
 add_dependencies(quorate_cli quorate_manual)

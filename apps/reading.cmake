@@ -1,4 +1,5 @@
-# What reads text that people and programs write. The fuzzers link it too.
+# The parsers for options, configuration files and member commands. They form a separate library because the fuzzers
+# link them too.
 set(reading common/command_line common/config_file common/cpu_list common/encoding common/event_output common/json_input
             common/line_io common/manual common/nearest common/option_values common/option_words common/security_options
             common/words member/member_commands member/member_options member/registry_commands)

@@ -1,5 +1,5 @@
-// The table of all subcommands: what main() runs, and what manual pages and tab completion are made
-// of.
+// The table of all subcommands. main() dispatches through it, and the manual pages and the bash
+// completion script are generated from it.
 #pragma once
 
 #include <span>

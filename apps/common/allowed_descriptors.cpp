@@ -8,7 +8,7 @@ namespace quorate::apps {
 
 namespace {
 
-/// Alone a member takes some thirty.
+/// The lowest usable limit. A member without peers already needs about 30 descriptors.
 constexpr rlim_t fewest_descriptors = 64;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// How many file descriptors this process may have: a link between members takes some, and so does
-// each client.
+// Raises this process's limit on open file descriptors (RLIMIT_NOFILE). Every connection to a peer
+// or a client needs descriptors.
 #pragma once
 
 #include <optional>
@@ -7,8 +7,8 @@
 
 namespace quorate::apps {
 
-/// Raises the limit to `wanted`, or as far as it may go. Returns what is wrong if it is too low for
-/// any member.
+/// Raises the soft limit to `wanted`, or to the hard limit if that is lower. Returns an error
+/// message if the resulting limit is too low to run a member, and nullopt otherwise.
 std::optional<std::string> allow_descriptors(unsigned long wanted);
 
 }  // namespace quorate::apps

@@ -1,5 +1,5 @@
-// Deadlines in milliseconds of CLOCK_MONOTONIC, as poll(2) counts. They have 64 bits: a `long` of
-// 32 is full when the machine has run for 25 days.
+// Deadlines for poll(2), in milliseconds of CLOCK_MONOTONIC. They use 64 bits because a 32-bit
+// `long` overflows after 25 days of uptime.
 #pragma once
 
 #include <algorithm>
@@ -19,7 +19,7 @@ inline std::int64_t now_ms() {
 inline bool is_past(std::int64_t deadline) {
     return deadline != never_ms && now_ms() >= deadline;
 }
-/// For poll(2): -1 for never.
+/// Returns the time until `deadline` as a timeout for poll(2): 0 if it has passed, -1 for never_ms.
 inline int left_until(std::int64_t deadline) {
     if (deadline == never_ms) return -1;
     return static_cast<int>(std::clamp<std::int64_t>(deadline - now_ms(), 0, INT_MAX));

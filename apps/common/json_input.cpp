@@ -73,7 +73,8 @@ private:
         if (comma != text_.npos && text_[comma] == ',' && (closes || is_last)) {
             return "trailing comma at byte " + std::to_string(comma + 1) + ": remove it";
         }
-        // The library's message begins with its own position and may end with megabytes of input.
+        // nlohmann::json's message begins with its own position and may end with megabytes of
+        // input.
         const std::size_t dash = reason.find(" - ");
         if (dash != reason.npos) reason.remove_prefix(dash + 3);
         constexpr std::size_t max_bytes = 120;
@@ -82,7 +83,7 @@ private:
     }
 
     std::string_view text_;
-    std::vector<std::set<std::string>> keys_;  ///< of each open object
+    std::vector<std::set<std::string>> keys_;  ///< the keys seen so far in each open object
     std::string problem_;
 };
 
@@ -94,7 +95,7 @@ Result<Json> parse_strict_json(std::string_view text) {
             "the text is not valid UTF-8 (it may be Latin-1): convert it to UTF-8, or write binary "
             R"(data as {"base64": "..."})");
     }
-    // The library takes a NUL for the end of its input, and would ignore the rest.
+    // nlohmann::json treats a NUL as the end of its input, and would ignore the rest.
     if (const std::size_t at = text.find('\0'); at != text.npos) {
         return invalid_json("NUL character at byte " + std::to_string(at + 1) +
                             R"(: the text must be UTF-8, with \u0000 for a NUL in a string)");

@@ -1,4 +1,4 @@
-// Strict reading of JSON that users write. Each error message names the cause. Pure.
+// Strict parsing of JSON that users write. Each error message names the cause. Performs no I/O.
 #pragma once
 
 #include <string>

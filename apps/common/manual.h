@@ -1,5 +1,5 @@
-// What there is to say of a subcommand, in one place: --help prints it, and its manual page and the
-// tab completion are made of it.
+// The documentation of a subcommand. Its --help text, its manual page and its bash completion are
+// all generated from one Manual.
 #pragma once
 
 #include <boost/program_options.hpp>
@@ -11,7 +11,7 @@
 
 namespace quorate::apps {
 
-/// A subcommand's options, in groups with a heading each.
+/// A subcommand's options, divided into groups that each have a heading.
 class OptionGroups {
 public:
     struct Group {
@@ -19,36 +19,39 @@ public:
         boost::program_options::options_description options;
     };
 
-    /// A further group, to be filled.
+    /// Appends an empty group with `heading` and returns it, so that the caller can add options.
     boost::program_options::options_description& add(const std::string& heading);
     const std::deque<Group>& all() const { return groups_; }
-    /// All groups as one description, which reads a command line and prints itself.
+    /// Returns all groups merged into one description, for parsing a command line or printing help.
     boost::program_options::options_description together() const;
 
 private:
     std::deque<Group> groups_;
 };
 
+/// An extra section that follows the options, such as "Examples".
 struct Chapter {
     std::string heading;
-    std::string text;  ///< whole lines, shown as they are
+    std::string text;  ///< newline-terminated lines, printed verbatim
 };
 
 struct Manual {
-    std::vector<std::string> usage;  ///< ways to call it, behind `quorate`
-    std::string about;               ///< whole lines of prose
+    std::vector<std::string> usage;  ///< the synopsis lines, without the leading `quorate`
+    std::string about;               ///< the description, as newline-terminated lines
     OptionGroups options = {};
     std::vector<Chapter> chapters = {};
-    std::vector<ExitCode> ends_with = {};
-    /// What may stand behind the subcommand's name, where that is one of a few words.
+    std::vector<ExitCode> ends_with = {};  ///< the exit statuses that the subcommand can return
+    /// The keywords that may follow the subcommand's name (such as `ls` after `registry`), for bash
+    /// completion.
     std::vector<std::string> words = {};
 };
 
-/// What --help prints.
+/// Returns the text that `quorate SUBCOMMAND --help` prints.
 std::string help_text(const Manual& manual);
 
+/// Returns the entries of `exit_statuses` that `manual.ends_with` lists.
 std::vector<ExitStatus> exit_statuses_of(const Manual& manual);
-/// A line each.
+/// Returns `statuses` as an indented list for --help: each code, followed by its meaning.
 std::string list_exit_statuses(const std::vector<ExitStatus>& statuses);
 
 }  // namespace quorate::apps

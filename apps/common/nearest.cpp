@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::size_t longest = 64;
 
-/// As it compares: without what people get wrong in every word.
+/// Returns `word` in lower case and without `-` and `_`, so that comparisons ignore those
+/// differences.
 std::string plain(const std::string& word) {
     std::string letters;
     for (const char c : word) {
@@ -47,7 +48,8 @@ std::string did_you_mean(const std::string& typed, const std::vector<std::string
     std::size_t least = std::max<std::size_t>(1, sought.size() / 3) + 1;
     for (const std::string& word : known) {
         const std::string letters = plain(word);
-        // Who stops early means the first word that goes on so.
+        // A prefix of at least three characters counts as one edit. On a tie, the earlier word
+        // wins.
         const bool begun = sought.size() >= 3 && letters.starts_with(sought);
         const std::size_t steps = begun ? 1 : edit_distance(sought, letters);
         if (steps >= least) continue;

@@ -1,4 +1,4 @@
-// What somebody may have meant who mistyped a word. Pure.
+// Suggests a correction for a mistyped subcommand, option or keyword. Performs no I/O.
 #pragma once
 
 #include <cstddef>
@@ -11,8 +11,8 @@ namespace quorate::apps {
 /// into `b` (optimal string alignment).
 std::size_t edit_distance(const std::string& a, const std::string& b);
 
-/// "; did you mean WORD?" for the word of `known` that is nearest to `typed`; empty where none is
-/// near.
+/// Returns "; did you mean WORD?", where WORD is the entry of `known` that is closest to `typed`.
+/// Returns an empty string if no entry is close enough.
 std::string did_you_mean(const std::string& typed, const std::vector<std::string>& known);
 
 }  // namespace quorate::apps

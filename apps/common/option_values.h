@@ -1,5 +1,5 @@
-// Values of options, read and checked. What is wrong throws Unusable, with a sentence that names
-// the option.
+// Parses and validates the values of command-line options. For an invalid value, these functions
+// throw Unusable with a message that names the option.
 #pragma once
 
 #include <boost/program_options.hpp>
@@ -18,16 +18,17 @@ struct Values {
     std::string text(const std::string& option) const { return map[option].as<std::string>(); }
 };
 
+/// Throws Unusable with the message "--OPTION WHAT".
 [[noreturn]] void refuse(const std::string& option, const std::string& what);
 
-/// A whole number from `low` to `high`.
+/// Returns the value of `option`, which must be an integer from `low` to `high`.
 std::uint64_t number_in(const Values& values, const std::string& option, std::uint64_t low,
                         std::uint64_t high);
-/// 1 ms to a year.
+/// Returns the value of `option`, which must be a number of milliseconds from 1 to one year.
 Duration milliseconds_in(const Values& values, const std::string& option);
-/// The words that an option takes, where they are few; else none.
+/// Returns the values that `option` accepts, or an empty list if it has no fixed set of values.
 const std::vector<std::string>& choices_of(const std::string& option);
-/// One of them.
+/// Returns the value of `option`, which must be in choices_of(option).
 std::string choice_in(const Values& values, const std::string& option);
 
 }  // namespace quorate::apps

@@ -10,7 +10,7 @@ struct Name {
     std::string_view in_library;
     std::string_view here;
 };
-/// None begins with one that stands before it.
+/// Replacements are applied in this order, so a name must come before any name that is its prefix.
 constexpr Name names[] = {
     {"CoordinatorOptions::component", "--name"},
     {"GroupSpec::kind", "--kind"},

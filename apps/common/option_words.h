@@ -1,12 +1,12 @@
-// The library names its options as programs in C++ know them, `MemberOptions::listen`; people at
-// the command line know them as `--listen`. Pure.
+// Translates the C++ option names in the library's messages (`MemberOptions::listen`) into the
+// corresponding command-line options (`--listen`). Performs no I/O.
 #pragma once
 
 #include <string>
 
 namespace quorate::apps {
 
-/// A sentence of the library's, in the words of the command line.
+/// Returns `sentence` with each C++ option name replaced by its command-line or zoo.cfg name.
 std::string in_options(std::string sentence);
 
 }  // namespace quorate::apps

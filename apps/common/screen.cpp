@@ -12,11 +12,12 @@ namespace quorate::apps {
 namespace {
 
 std::string_view terminal_setting(const char* name) {
-    const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nobody sets one
+    const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): no thread sets any
     return value != nullptr ? value : "";
 }
 
-/// Of the first word, with its unit if it is a number.
+/// Returns the length of the first word of `text`. A number and its unit (ms or s) count as one
+/// word.
 std::size_t end_of_word(std::string_view text) {
     const std::size_t end = std::min(text.find(' '), text.size());
     const bool is_number = end > 0 && std::isdigit(static_cast<unsigned char>(text[end - 1])) != 0;

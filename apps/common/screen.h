@@ -1,4 +1,4 @@
-// Text for people: as wide as their terminal, and with colour there. Pure, but for Screen::of().
+// Wraps and colours text for a terminal. Only Screen::of() makes system calls.
 #pragma once
 
 #include <cstddef>
@@ -7,20 +7,21 @@
 
 namespace quorate::apps {
 
-/// The numbers are those of ECMA-48's graphic renditions.
+/// The values are the parameters of ECMA-48's SGR (Select Graphic Rendition) escape sequence.
 enum class Colour { bold = 1, faint = 2, red = 31, green = 32, yellow = 33, cyan = 36 };
 
-/// As it is by default, it stands for a file or a pipe.
+/// The width and colour support of an output stream. The defaults describe a file or a pipe.
 struct Screen {
     std::size_t columns = 100;
     bool has_colour = false;
 
-    /// What `fd` is now. A terminal has colour, unless NO_COLOR is set or TERM is `dumb`.
+    /// Returns the current properties of `fd`. A terminal gets colour unless NO_COLOR is set or
+    /// TERM is `dumb`.
     static Screen of(int fd);
 
     std::string paint(Colour colour, std::string_view text) const;
-    /// ASCII `text` as lines that end between words, and never between a number and its unit. The
-    /// first line goes on from column `margin`, and the others are indented so far.
+    /// Wraps the ASCII `text` between words, but never between a number and its unit. The first
+    /// line is assumed to start at column `margin`, and later lines are indented to that column.
     std::string wrap(std::string_view text, std::size_t margin = 0) const;
 };
 

@@ -5,7 +5,7 @@
 namespace quorate::apps {
 
 std::optional<std::string> bytes_meant(const std::string& text) {
-    // Other JSON is passed on as it is, and not read for that.
+    // Only text that begins with {"base64" is parsed. Any other JSON is returned unchanged.
     const std::size_t key = text.find_first_not_of(blanks, 1);
     if (!text.starts_with('{') || key == std::string::npos ||
         text.compare(key, 8, "\"base64\"") != 0) {

@@ -1,4 +1,4 @@
-// A command's line, taken off word by word; and what the texts in it stand for. Pure.
+// Splits a command of `quorate member` into words, and decodes its data arguments. Performs no I/O.
 #pragma once
 
 #include <algorithm>
@@ -10,7 +10,7 @@ namespace quorate::apps {
 
 inline constexpr std::string_view blanks = " \t\r";
 
-/// What is left of a line, taken off word by word.
+/// A cursor over the unread part of a line. It does not own the text.
 class Words {
 public:
     explicit Words(std::string_view text) : text_(text) {}
@@ -22,7 +22,8 @@ public:
         text_.remove_prefix(end);
         return word;
     }
-    /// As next(), but in quotes it may hold blanks; nothing where no second quote ends it.
+    /// Like next(), but also accepts a word in double quotes, which may contain spaces. Returns
+    /// nullopt if the closing quote is missing or is directly followed by more text.
     std::optional<std::string> next_name() {
         skip_blanks();
         if (!text_.starts_with('"')) return std::string(next());
@@ -34,7 +35,8 @@ public:
         text_.remove_prefix(end + 1);
         return name;
     }
-    /// All that follows the one blank after the last word, as it is: messages may hold blanks.
+    /// Returns the rest of the line verbatim, except for the one separator after the last word
+    /// read. A message may therefore contain, or begin with, spaces.
     std::string remaining_text() const {
         return std::string(text_.empty() ? text_ : text_.substr(1));
     }
@@ -54,12 +56,13 @@ private:
     std::string_view text_;
 };
 
-/// What a text stands for: itself, or the bytes in a whole {"base64": "…"}, as events write what is
-/// no text. Nothing where that holds no base64.
+/// Returns the decoded bytes if `text` is exactly {"base64": "…"}, the form in which events print
+/// binary data. Returns nullopt if that base64 is invalid. Any other text is returned unchanged.
 std::optional<std::string> bytes_meant(const std::string& text);
-/// What a TEXT or TOPIC stands for. Nothing where there is none, too.
+/// Decodes the rest of the line as a TEXT or TOPIC argument, using bytes_meant(). Returns nullopt
+/// if the argument is missing, empty or invalid.
 std::optional<std::string> read_text(Words words);
-/// The same, where no bytes may be meant, too: {"base64": ""} stands for them.
+/// Like read_text(), but also accepts empty data, written as {"base64": ""}.
 std::optional<std::string> read_data(Words words);
 
 }  // namespace quorate::apps

@@ -36,7 +36,8 @@ constexpr const char* script_end = R"(            esac
 complete -F _quorate quorate
 )";
 
-/// What completes an option's value: compgen's option for paths, or the words that there are.
+/// Returns the shell code that completes the value of `option`: a path, or one of its fixed
+/// choices.
 std::string completion_of(const std::string& option) {
     static const std::map<std::string, std::string> paths = {
         {"authorized-keys", "-d"}, {"config", "-f"}, {"data-dir", "-d"},
@@ -50,7 +51,7 @@ std::string completion_of(const std::string& option) {
     }
     std::string words;
     for (const std::string& word : choices_of(option)) words += (words.empty() ? "" : " ") + word;
-    // Of other values nobody knows more than who types them.
+    // Free-form values get no suggestions.
     return words.empty() ? "return" : "words=\"" + words + '"';
 }
 
@@ -72,7 +73,7 @@ std::string bash_completion() {
         }
         behind << "\" ;;\n";
     }
-    std::map<std::string, std::string> options;  // by what completes their values
+    std::map<std::string, std::string> options;  // completion code -> the options that use it
     for (const std::string& option : with_value) {
         std::string& alike = options[completion_of(option)];
         alike += (alike.empty() ? "--" : " | --") + option;

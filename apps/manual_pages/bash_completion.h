@@ -1,11 +1,11 @@
-// Tab completion for bash, made of the tables that --help prints. Pure.
+// Generates the bash completion script from the same tables as --help. Performs no I/O.
 #pragma once
 
 #include <string>
 
 namespace quorate::apps {
 
-/// A script for /usr/share/bash-completion/completions.
+/// Returns the script, which is installed in /usr/share/bash-completion/completions.
 std::string bash_completion();
 
 }  // namespace quorate::apps

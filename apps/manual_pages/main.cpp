@@ -1,5 +1,5 @@
-// quorate_pages DIRECTORY: writes what is installed beside the executable and is made of its
-// tables: manual pages, and tab completion for bash.
+// quorate_pages DIRECTORY: a build tool that writes the manual pages and the bash completion script
+// into DIRECTORY. Both are installed with the executable.
 #include <filesystem>
 #include <fstream>
 #include <iostream>

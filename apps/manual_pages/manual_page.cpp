@@ -13,7 +13,8 @@ namespace po = boost::program_options;
 
 namespace {
 
-/// For troff, as plain text: hyphens that can be copied, and no line that is taken for a request.
+/// Escapes `text` for troff, so that commands can be copied from the page and no line is
+/// interpreted as a troff request.
 std::string plain(std::string_view text) {
     std::string escaped;
     bool line_begins = true;
@@ -41,7 +42,8 @@ std::string begin_page(const std::string& title, std::string_view summary) {
            ".SH NAME\n" + plain(title) + " \\- " + plain(summary) + "\n";
 }
 
-/// What an option takes, in words; nothing for a switch.
+/// Returns the placeholder for the option's value ("VALUE" or "a|b|c"), or an empty string for a
+/// flag.
 std::string value_of(const po::option_description& option) {
     if (option.semantic()->max_tokens() == 0) return "";
     std::string choices;
@@ -51,7 +53,7 @@ std::string value_of(const po::option_description& option) {
     return choices.empty() ? "VALUE" : choices;
 }
 
-/// The default, as --help writes it; nothing where there is none.
+/// Returns the option's default as --help prints it, or an empty string if it has no default.
 std::string default_of(const po::option_description& option) {
     const std::string shown = option.format_parameter();
     const std::size_t begin = shown.find("(=");

@@ -1,4 +1,4 @@
-// Manual pages for man(1), made of what --help says. Pure.
+// Generates the troff source of the manual pages from the same tables as --help. Performs no I/O.
 #pragma once
 
 #include <string>
@@ -7,9 +7,9 @@
 
 namespace quorate::apps {
 
-/// quorate(1): the subcommands, and how they end.
+/// Returns the page quorate(1), which lists the subcommands and the exit statuses.
 std::string overview_page();
-/// quorate-NAME(1).
+/// Returns the page quorate-NAME(1) for `subcommand`.
 std::string manual_page(const Subcommand& subcommand);
 
 }  // namespace quorate::apps
