@@ -5,9 +5,9 @@
 
 namespace quorate::apps {
 
-/// Returns true if an ancestor holds the other end of standard input. Only ancestors that were
-/// started with `variable` (NAME=VALUE) count, which leaves out the service manager that set it.
-/// Returns false where /proc does not show that.
+/// Returns true if an ancestor process holds the other end of standard input. Only ancestors whose
+/// initial environment contains `variable` (NAME=VALUE) count, which excludes the service manager
+/// that set the variable. Returns false if /proc does not provide this information.
 bool is_coprocess_within(const std::string& variable);
 
 }  // namespace quorate::apps

@@ -1,4 +1,4 @@
-// What a group is asked to do by commands, and the replies.
+// The part of GroupSession that executes commands from standard input and writes their replies.
 #include "apps/member/group_session.h"
 #include "quorate/recipes/remove_all.h"
 
@@ -28,8 +28,8 @@ void GroupSession::carry_out(const CommandName& name, const command::SendToMembe
     if (!command.to) return expect(name, group_.send_to_member(MemberId{}, command.text));
     const auto to = find_member(*command.to, group_.members());
     if (!to) return fail(name, to.error());
-    // To the library the id of nobody means the last sender; whoever wrote it out here meant no
-    // such thing.
+    // The library treats the all-zero id as "the sender of the last direct message". A user who
+    // typed that id did not mean this, so it is rejected.
     if (!*to) {
         return fail(name,
                     {ErrorCode::unknown_member, "no member " + (*to).hex() + " is in the roster"});
@@ -200,7 +200,7 @@ void GroupSession::answer(const ReadsInTurn::Read& read) {
     const bool out = leaving() && group_.registry().session() == Session::lost;
     const Result<Json> node = out ? Error{ErrorCode::no_quorum, "this member has left the group"}
                                   : registry_.get(read.path);
-    // Not by fail(), which answers the next one within this.
+    // fail() is not used here, because it would call answer_reads() recursively.
     if (!node) {
         return write(
             describe_failure(read.name, error_word(node.error().code), node.error().message));

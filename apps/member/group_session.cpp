@@ -6,14 +6,15 @@ namespace quorate::apps {
 
 namespace {
 
-/// The library gives up on leaving after 2 s; this is for what nobody thought of.
+/// A safety timeout for leaving the group. The library itself stops trying after 2 s.
 constexpr std::int64_t leave_bound_ms = 4000;
-/// When a vote is sent again that the group had no room for.
+/// The delay before retrying a vote that failed with would_block.
 constexpr std::int64_t vote_again_ms = 10;
-/// For how long a line waits for room while no request is done.
+/// The longest time that input is held back while too many requests are outstanding.
 constexpr std::int64_t room_bound_ms = 3000;
 
-/// A line for people, who would wonder at the silence; empty: it waits for nobody.
+/// Returns a notice that explains why a new member prints nothing until its peers appear. Returns
+/// an empty string if the member does not need any peer to start.
 std::string what_it_waits_for(const GroupOptions& options) {
     const GroupSpec& spec = options.spec;
     const bool observes = options.member.role == Role::observer;
@@ -42,7 +43,7 @@ std::optional<Event> GroupSession::next_event() {
 }
 
 void GroupSession::tell(const Event& event) {
-    // `left` is the last line.
+    // `left` must be the last line, so pending commands get their replies first.
     if (std::holds_alternative<Left>(event)) answer_all();
     if (const auto described = describe_event(event)) write(*described);
     if (const auto* done = std::get_if<RequestDone>(&event)) {
@@ -85,11 +86,12 @@ void GroupSession::vote() {
     }
 }
 
-/// Whoever pipes in a file of commands can't wait for replies: lines wait instead, as long as
-/// requests are being done.
+/// A user who pipes in a file of commands cannot wait for replies, so input is held back instead,
+/// as long as requests keep completing.
 bool GroupSession::has_room() {
     const std::size_t most = options_.member.mailbox_commands;
-    // The rest is for what isn't awaited.
+    // An eighth of the mailbox is reserved for requests that are not counted here, such as
+    // automatic votes.
     const bool full = awaited_.size() + reads_.size() >= most - most / 8;
     if (!full || leaving()) {
         room_deadline_ms_ = never_ms;
@@ -137,7 +139,8 @@ int GroupSession::exit_code() const {
 void GroupSession::write(const Json& described) {
     const bool named = output_.style() == Style::readable;
     if (!named) return output_.write(group_.name(), described);
-    // JSON names the group anyway; people need it where there are several.
+    // JSON lines always name the group. Readable lines name it only if the process is in several
+    // groups.
     Json line = options_.only_one ? Json::object() : Json{{"group", group_.name()}};
     line.update(described);
     output_.write(group_.name(), line, group_.members());

@@ -1,5 +1,5 @@
-// One of the groups that a member's process is in: events become lines, commands become requests
-// and replies. Nothing here waits.
+// Connects one group of a member process to standard input and output. GroupSession prints the
+// group's events, turns commands into requests, and prints their replies. No method blocks.
 #pragma once
 
 #include <deque>
@@ -27,44 +27,53 @@ public:
 
     const GroupOptions& options() const { return options_; }
     Group& group() const { return group_; }
-    /// Where the metrics can be asked for: told right behind `started`.
+    /// Sets the URL for the `metrics` event, which is printed directly after `started`.
     void set_metrics_url(const std::string& url) { metrics_url_ = url; }
 
-    /// The next event that waits; behind Left there is none. To be told by tell().
+    /// Returns the group's next event, or nullopt if none is pending. Left is the last event. The
+    /// caller passes each event to tell().
     std::optional<Event> next_event();
+    /// Prints `event` and reacts to it, for example by replying to the command that it completes.
     void tell(const Event& event);
-    /// It has told `started`, which comes before any reply.
+    /// Returns true once the `started` event has been printed. It must precede all replies.
     bool started() const { return started_; }
 
-    /// Takes another request, or has done none for so long that it may say so itself.
+    /// Returns true if the next command may be executed: either the group has capacity for another
+    /// request, or it has been full for so long that the command should be allowed to fail.
     bool has_room();
-    /// Lines for it may wait for room.
+    /// Returns true while input is held back because too many requests are outstanding.
     bool lines_wait() const { return !is_past(room_deadline_ms_) && room_deadline_ms_ != never_ms; }
-    /// Somebody has asked for a node, and waits for what is written before.
+    /// Returns true if a `get` command is waiting for earlier registry changes to complete.
     bool reads_wait() const { return reads_.size() > 0; }
+    /// Parses and executes the command in `line`. Its reply is printed now or when its request
+    /// completes.
     void carry_out(const CommandName& name, const std::string& line);
     void fail(const CommandName& name, const Error& error);
-    /// As --vote says; what the group has no room for is sent again.
+    /// Sends the pending automatic votes (--vote). A vote that fails with would_block is retried by
+    /// a later call.
     void vote();
-    /// What has waited too long for the group.
+    /// Replies to the registry commands whose timeout has expired.
     void answer_overdue();
-    /// When it wants to be looked at though nothing happened.
+    /// Returns the time at which the event loop must wake up for this session even without an
+    /// event, or never_ms.
     std::int64_t next_look_ms() const;
 
-    /// Out of the group, or for this process alone: a durable member keeps its place.
+    /// Starts to shut the member down. A volatile member leaves the group; a durable member only
+    /// stops, and keeps its membership.
     void stop();
-    /// Or has left.
+    /// Returns true if the member is leaving the group or has already left.
     bool leaving() const { return left_ || leave_deadline_ms_ != never_ms; }
-    /// Has left, or it has taken longer than anybody could think of.
+    /// Returns true if the member has left the group, or if the timeout for leaving has expired.
     bool gone() const { return left_ || is_past(leave_deadline_ms_); }
-    /// What the process ends with where this was its one group.
+    /// Returns the exit status that the process would have if this were its only group.
     int exit_code() const;
 
 private:
+    /// A command whose request has not completed yet.
     struct Awaited {
         CommandName name;
-        Duration at{};  ///< request-action: the moment
-        PollId poll{};  ///< vote: which was answered
+        Duration at{};  ///< for request-action: the scheduled time
+        PollId poll{};  ///< for vote: the poll that was voted on
     };
 
     void carry_out(const CommandName& name, const command::Send& command);
@@ -83,7 +92,7 @@ private:
     void carry_out(const CommandName& name, const command::Withdraw& command);
     void carry_out(const CommandName& name, const command::Lock& command);
     void carry_out(const CommandName& name, const command::Unlock& command);
-    /// A change of the registry.
+    /// Executes a registry change: create, set, remove or transaction.
     template <class Change>
     void carry_out(const CommandName& name, const Change& command) {
         reads_.begin(name.seq);
@@ -109,11 +118,13 @@ private:
         expect(Awaited{.name = name}, request);
     }
     void reply(const CommandName& name, const Result<>& done);
-    /// As reply(), to something that reads behind it wait for.
+    /// Returns a callback that calls reply() for this command. Later `get` commands wait for that
+    /// reply.
     RegistryDesk::Told replying(const CommandName& name);
     void write_reply(const CommandName& name, const Json& reply);
     void answer_reads();
-    /// Whatever it waits for.
+    /// Replies to all pending announce, withdraw, unlock and get commands, because the member has
+    /// left.
     void answer_all();
     void answer(const ReadsInTurn::Read& read);
     void reply_when_done(const Awaited& awaited, const RequestDone& done);
@@ -131,10 +142,10 @@ private:
     KnownQuestions questions_;
     RegistryDesk registry_;
     ReadsInTurn reads_;
-    std::string name_;  ///< as the others see it
+    std::string name_;  ///< this member's name, as its peers see it
     std::string metrics_url_;
-    std::int64_t room_deadline_ms_ = never_ms;   ///< then lines are refused
-    std::int64_t leave_deadline_ms_ = never_ms;  ///< backstop only
+    std::int64_t room_deadline_ms_ = never_ms;   ///< when to stop holding input back
+    std::int64_t leave_deadline_ms_ = never_ms;  ///< when to stop waiting for Left
     bool left_ = false;
     bool refused_ = false;
     bool disk_failed_ = false;

@@ -11,7 +11,7 @@ namespace quorate::apps {
 
 namespace {
 
-/// Of tcp://HOST:PORT, without brackets.
+/// Returns the HOST of tcp://HOST:PORT, without the brackets of an IPv6 address.
 std::string host_in(std::string_view endpoint) {
     constexpr std::string_view scheme = "tcp://";
     if (endpoint.starts_with(scheme)) endpoint.remove_prefix(scheme.size());

@@ -1,5 +1,4 @@
-// What to say of an address to listen on that works, and yet is not what somebody wanted. Any
-// thread; never blocks.
+// Warns about a listen address that is valid but probably unintended. Thread-safe; never blocks.
 #pragma once
 
 #include <optional>
@@ -9,9 +8,10 @@
 
 namespace quorate::apps {
 
-/// A sentence where --listen names a host whose name stands for the loopback here, as Debian has it
-/// for a machine's own name: then no other host reaches `endpoint`, which the others are told.
-/// Nothing for `localhost`, digits and interfaces: there it is meant.
+/// Returns a warning if the host name in --listen resolved to a loopback address, as a machine's
+/// own name does on Debian. Other hosts then cannot reach `endpoint`, the address that this member
+/// advertises. Returns nullopt if --advertise is set, or if --listen is `localhost`, `*`, a numeric
+/// address or an interface, because the address is then intended.
 std::optional<std::string> find_unwanted_loopback(const MemberOptions& member,
                                                   const std::string& endpoint);
 

@@ -31,7 +31,8 @@ std::string list_of(const std::vector<MemberInfo>& members) {
     return list.empty() ? "nobody" : list;
 }
 
-/// The only one of `ids` that begins with what was written, or is it. `unknown`: there is none.
+/// Returns `written` if it is a complete id, and otherwise the only entry of `ids` with that
+/// prefix. Fails with the code `unknown` if no entry matches, and with bad_argument if several do.
 template <class SomeId>
 Result<SomeId> find_one(const std::string& written, const std::deque<SomeId>& ids,
                         ErrorCode unknown, const std::string& what) {

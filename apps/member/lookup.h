@@ -1,4 +1,4 @@
-// Whom a command means: members by name, polls and questions by their first digits. Pure.
+// Resolves the names and id prefixes in a command to members, polls and questions. Performs no I/O.
 #pragma once
 
 #include <deque>
@@ -9,20 +9,22 @@
 
 namespace quorate::apps {
 
-/// A member by its whole id, whether it is in `members` or not; else the only one of that name, or
-/// whose id begins so. Error: bad_argument, with a sentence that says who is there.
+/// Returns the id of the member that `written` refers to. A complete id is accepted even if it is
+/// not in `members`. A name or an id prefix must match exactly one member; otherwise the result is
+/// bad_argument, with a message that lists the candidates.
 Result<MemberId> find_member(const std::string& written, const std::vector<MemberInfo>& members);
 
-/// The votes and actions that a member heard of: those that were last open or closed.
+/// The polls (votes and actions) that this member most recently saw open or close.
 class KnownPolls {
 public:
     void opened(PollId poll);
     void closed(PollId poll);
 
-    /// The last that was opened and is not closed. Error: unknown_poll.
+    /// Returns the most recently opened poll that is still open, or unknown_poll if none is open.
     Result<PollId> latest_open() const;
-    /// By its whole id, whether it is known or not, or the only one whose id begins so.
-    /// Errors: unknown_poll; bad_argument where there are several.
+    /// Returns the poll with the id or id prefix `written`. A complete id is accepted even if the
+    /// poll is not known. Fails with unknown_poll if no poll matches, and with bad_argument if
+    /// several do.
     Result<PollId> find(const std::string& written) const;
 
 private:
@@ -35,11 +37,12 @@ private:
     std::deque<Known> polls_;
 };
 
-/// The questions that this member was asked last.
+/// The questions that this member most recently received from other members' `ask` commands.
 class KnownQuestions {
 public:
     void asked(QuestionId question);
-    /// As a poll. Errors: too_late; bad_argument where there are several.
+    /// Returns the question with the id or id prefix `written`. Fails with too_late if no question
+    /// matches the prefix, and with bad_argument if several do.
     Result<QuestionId> find(const std::string& written) const;
 
 private:

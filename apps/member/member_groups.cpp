@@ -34,7 +34,7 @@ std::optional<Error> MemberGroups::join(GroupOptions options) {
     auto joined =
         coordinator_.join_group(options.type, options.instance, options.spec, options.member);
     if (!joined) return Error{joined.error().code, options.locate(joined.error().message)};
-    // What it was before has ended.
+    // Any earlier session for this group has ended, so the new session replaces it.
     std::erase_if(sessions_,
                   [&](const auto& one) { return one->group().name() == joined->name(); });
     sessions_.push_back(std::make_unique<GroupSession>(options, coordinator_, *joined, output_));
@@ -47,7 +47,7 @@ std::optional<Error> MemberGroups::show_metrics() {
     for (const auto& session : sessions_) {
         if (!session->leaving()) groups.push_back(&session->group());
     }
-    metrics_.reset();  // its address is wanted again
+    metrics_.reset();  // frees the address for the new server
     auto started = MetricsServer::start(options_.metrics, groups);
     if (!started) {
         return Error{started.error().code, options_.groups.front().locate(started.error().message)};
@@ -63,7 +63,7 @@ void MemberGroups::change_to(const MemberCommandOptions& wanted) {
     failure_ = exit_ok;
     for (const auto& session : sessions_) {
         const bool stays = std::ranges::any_of(wanted.groups, [&](const GroupOptions& group) {
-            // A file that follows a retime asks for nothing new.
+            // A file that was only updated to match an earlier `retime` command causes no restart.
             const Timing& timing = group.spec.timing;
             return group.says_the_same(session->options()) &&
                    (timing == session->options().spec.timing ||
@@ -119,7 +119,7 @@ bool MemberGroups::started() const {
 }
 
 bool MemberGroups::has_room() const {
-    // Each is asked, as each counts for itself how long it has had none.
+    // No short-circuit: has_room() also updates each session's own timeout.
     bool room = true;
     for (const auto& session : sessions_) room &= session->has_room();
     return room;

@@ -1,5 +1,5 @@
-// The groups that a member's process is in: those of its configuration, at the start and whenever
-// that is read again.
+// Keeps a member process in the groups that its configuration lists, both at startup and after the
+// configuration is reloaded.
 #pragma once
 
 #include <memory>
@@ -16,30 +16,33 @@ class MemberGroups {
 public:
     MemberGroups(MemberCommandOptions options, Coordinator& coordinator, MemberOutput& output);
 
-    /// Joins all of them. Error: the first that can't be joined, and what for.
+    /// Joins all configured groups and starts the metrics server. Returns the first error, or
+    /// nullopt.
     std::optional<Error> join_all();
-    /// From now on these are the groups: who is in another one, or in one by other options, stops
-    /// there; the rest goes on undisturbed.
+    /// Applies a reloaded configuration. Stops the sessions whose group was removed or whose
+    /// options changed, and joins the new and changed groups. Other sessions are not disturbed.
     void change_to(const MemberCommandOptions& wanted);
-    /// Joins those of them that it was stopped in before.
+    /// Joins the groups that change_to() queued, each as soon as its previous session has ended.
     void join_waiting();
-    /// The sign of life that --component-timeout waits for. No handler runs: events are pulled.
+    /// Resets the timer of --component-timeout. dispatch() runs no handlers here, because the
+    /// sessions pull their events.
     void show_life() { coordinator_.dispatch(); }
-    /// Stops in all of them.
+    /// Stops the sessions of all groups.
     void stop();
 
     const std::vector<std::unique_ptr<GroupSession>>& all() const { return sessions_; }
-    /// The one of that name; nullptr: there is none.
+    /// Returns the session of the group called `name`, or nullptr if there is none.
     GroupSession* find(const std::string& name) const;
-    /// The one that a command is for which names none; nullptr: it could be for several.
+    /// Returns the session for commands without an @GROUP prefix, or nullptr if several groups are
+    /// configured.
     GroupSession* only_one() const;
     bool started() const;
     bool has_room() const;
     bool lines_wait() const;
     bool reads_wait() const;
-    /// Stays in none of them.
+    /// Returns true if the process is leaving or has left every group, and has none left to join.
     bool leaving() const;
-    /// Is in none of them any more.
+    /// Returns true if every session has ended, and no group is left to join.
     bool gone() const;
     int exit_code() const;
 
@@ -50,10 +53,10 @@ private:
     MemberCommandOptions options_;
     Coordinator& coordinator_;
     MemberOutput& output_;
-    LogSink log_;  ///< opened when the first of them wants it
+    LogSink log_;  ///< opened when the first group enables logging
     std::vector<std::unique_ptr<GroupSession>> sessions_;
-    std::vector<GroupOptions> waiting_;  ///< to be joined when the former part in them has ended
-    int failure_ = exit_ok;              ///< of joining one of them later
+    std::vector<GroupOptions> waiting_;  ///< groups to join once their old session has ended
+    int failure_ = exit_ok;              ///< exit status of a failed join after a reload
     std::unique_ptr<MetricsServer> metrics_;
 };
 

@@ -11,9 +11,9 @@ namespace quorate::apps {
 
 namespace {
 
-/// How long standard output that failed is left alone.
+/// The delay before writing to standard output is retried after a failure.
 constexpr std::chrono::seconds until_tried_again{1};
-/// How long readers that have stopped reading may hold up the end.
+/// How long shutdown waits for a stalled reader of standard output and of standard error.
 constexpr int last_events_ms = 1000;
 constexpr int last_errors_ms = 100;
 
@@ -36,7 +36,8 @@ void MemberOutput::tell(const std::string& lines) {
     events_.add(lines);
 }
 
-/// A gap among the lines says how long it is, in its place.
+/// Resumes output with an `events_lost` line, which marks the gap and gives the number of lost
+/// lines.
 void MemberOutput::try_again() {
     const std::uint64_t dropped = events_.dropped();
     const std::uint64_t lost = dropped - accounted_;
@@ -44,7 +45,8 @@ void MemberOutput::try_again() {
     events_.add(format_line(style_, group_, {{"event", "events_lost"}, {"count", lost}}));
     events_.flush();
     if (events_.failure() != 0) {
-        // Dropped, that line itself is no loss; begun, it will be there and says what was lost.
+        // If the `events_lost` line was dropped, it does not count as a lost line. If it was partly
+        // written, it will be completed later, so the loss counts as reported.
         accounted_ += events_.dropped() > dropped ? 1 : lost;
         return notice_failure();
     }

@@ -1,5 +1,6 @@
-// What a member tells: events and replies on standard output, sentences on standard error. Neither
-// holds it up, and neither ends it: what becomes of the one is told on the other.
+// A member's output: events and replies go to standard output, and diagnostics to standard error. A
+// slow or broken stream neither blocks nor terminates the member. A failure of standard output is
+// reported on standard error.
 #pragma once
 
 #include <chrono>
@@ -13,22 +14,25 @@ namespace quorate::apps {
 
 class MemberOutput {
 public:
-    /// `group`: whose line tells that lines were lost.
+    /// `group` is the group name that appears in this object's own `events_lost` lines.
     MemberOutput(Style style, std::string group, std::string subcommand = "member");
 
-    /// A line of that group. `members`: whom readable lines name.
+    /// Queues an event or reply of `group`. Readable output uses `members` to show names next to
+    /// ids.
     void write(const std::string& group, const Json& described,
                const std::vector<MemberInfo>& members = {});
-    /// For people, as it is.
+    /// Queues human-readable text for standard output, verbatim.
     void write_text(const std::string& lines) { tell(lines); }
-    /// "quorate SUBCOMMAND: SENTENCE" on standard error.
+    /// Writes "quorate SUBCOMMAND: MESSAGE" to standard error.
     void complain(const std::string& sentence);
 
-    /// Writes what goes without waiting.
+    /// Writes as much queued output as possible without blocking.
     void flush();
-    /// For who can't let events wait: the lines of a reader that is far behind count as lost.
+    /// Drops the queued lines and counts them as lost if the reader is far behind. Intended for
+    /// callers that cannot postpone their events.
     void drop_backlog();
-    /// The last that is written: what waits, for a second at most.
+    /// Writes the remaining output at shutdown. Stops waiting once standard output has accepted
+    /// nothing for one second.
     void finish();
 
     Style style() const { return style_; }
@@ -47,8 +51,8 @@ private:
     const std::string subcommand_;
     LineWriter events_;
     LineWriter errors_;
-    std::uint64_t accounted_ = 0;  ///< of the lines that events_ dropped
-    bool failing_ = false;         ///< and that was told
+    std::uint64_t accounted_ = 0;  ///< dropped lines that need no further report
+    bool failing_ = false;         ///< standard output has failed, and that was reported
     Clock::time_point again_at_;
 };
 

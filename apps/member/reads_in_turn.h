@@ -1,9 +1,9 @@
-// Reads of the registry that stand behind changes in the same input: each waits until what became
-// of those is known, and so shows what they have written. Nothing else waits. Pure.
+// Gives `get` commands read-your-writes consistency. A read waits until all registry changes that
+// precede it in the input have completed. No other command waits. Performs no I/O.
 //
-//   reads.begin(3);               // command 3 changes something
-//   reads.add({name, path}, now); // command 4 reads
-//   reads.end(3);                 // command 3 is answered
+//   reads.begin(3);               // command 3 changes the registry
+//   reads.add({name, path}, now); // command 4 is a read
+//   reads.end(3);                 // command 3 has completed
 //   while (auto read = reads.take(now)) …
 #pragma once
 
@@ -29,9 +29,11 @@ public:
     void add(Read read, std::int64_t now_ms) {
         waiting_.push_back({std::move(read), now_ms + longest_wait_ms});
     }
-    /// The next that waits no longer: for no change before it, or because it has waited too long.
+    /// Removes and returns the oldest read if no earlier change is pending or if the read has timed
+    /// out. Returns nullopt otherwise.
     std::optional<Read> take(std::int64_t now_ms);
-    /// The next, whatever it waits for.
+    /// Removes and returns the oldest read even if changes are pending. Returns nullopt if no read
+    /// is queued.
     std::optional<Read> take_any();
 
     std::size_t size() const { return waiting_.size(); }
@@ -39,7 +41,7 @@ public:
         return waiting_.empty() ? never_ms : waiting_.front().deadline_ms;
     }
 
-    /// The outcome of a request is told within 5 s.
+    /// The timeout of a read. It exceeds the 5 s within which the library completes every request.
     static constexpr std::int64_t longest_wait_ms = 6000;
 
 private:
@@ -47,8 +49,8 @@ private:
         Read read;
         std::int64_t deadline_ms = never_ms;
     };
-    std::set<std::uint64_t> changes_;  ///< those that are not answered yet, by number
-    std::deque<Waiting> waiting_;      ///< in the order of the input
+    std::set<std::uint64_t> changes_;  ///< sequence numbers of the pending changes
+    std::deque<Waiting> waiting_;      ///< the queued reads, in input order
 };
 
 }  // namespace quorate::apps

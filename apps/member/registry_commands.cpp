@@ -17,7 +17,7 @@ std::optional<std::int64_t> read_version(std::string_view word) {
     return version;
 }
 
-/// Takes "--version VERSION" off, if it is there. False: it is, but with no number.
+/// Consumes "--version VERSION" if it comes next. Returns false if VERSION is not a valid number.
 bool take_version(Words& words, std::int64_t& version) {
     Words ahead = words;
     if (ahead.next() != "--version") return true;
@@ -28,7 +28,8 @@ bool take_version(Words& words, std::int64_t& version) {
     return true;
 }
 
-/// No path begins so. Nothing: it is no option.
+/// Returns an error if the next word begins with `--` (which no path does) and is not in `known`.
+/// Returns nullopt otherwise.
 std::optional<command::Bad> refuse_option(Words words, const std::vector<std::string>& known) {
     constexpr std::size_t longest_told = 64;
     const std::string option(words.next().substr(0, longest_told));
@@ -37,7 +38,8 @@ std::optional<command::Bad> refuse_option(Words words, const std::vector<std::st
     return command::Bad{"has no option " + option + did_you_mean(option, known)};
 }
 
-/// -1: whatever it is. Nothing: it is no version.
+/// Returns the "version" field of `part`, any_version (-1) if it is absent, or nullopt if it is
+/// invalid.
 std::optional<std::int64_t> version_in(const Json& part) {
     const auto version = part.find("version");
     if (version == part.end()) return any_version;

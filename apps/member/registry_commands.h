@@ -1,5 +1,4 @@
-// The commands of `quorate member` that are about the group's registry, taken apart and checked.
-// Pure.
+// Parses and validates the registry commands of `quorate member`. Performs no I/O.
 #pragma once
 
 #include "apps/common/words.h"
@@ -12,10 +11,11 @@ MemberCommand parse_set(Words words);
 MemberCommand parse_announce(Words words);
 MemberCommand parse_remove(Words words);
 MemberCommand parse_view(Words words);
-/// A list of {"do": "check"|"create"|"set"|"remove", "path": …, "data": …, "version": …}.
+/// Parses a JSON array of {"do": "check"|"create"|"set"|"remove", "path": …, "data": …, "version":
+/// …}.
 MemberCommand parse_transaction(Words words);
 
-/// What is wrong with one in other ways the group says.
+/// Returns true if `path` begins with a slash. The library checks the remaining rules for paths.
 inline bool is_path(std::string_view path) {
     return path.starts_with('/');
 }

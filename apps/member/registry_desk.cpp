@@ -8,7 +8,8 @@ namespace quorate::apps {
 
 namespace {
 
-/// The group answers each request within that time.
+/// The timeout of announce, withdraw and unlock. The library uses the same timeout for its
+/// requests.
 constexpr std::int64_t told_within_ms = 5000;
 
 Json names_of(const Node& node) {
@@ -35,7 +36,8 @@ Json describe(const Change& change, bool only_changes) {
     return fields;
 }
 
-/// A contender's name, and its number.
+/// A placeholder as long as the longest name of a node in a lock's queue (the contender's name plus
+/// its sequence number). lock() uses it to check that the path leaves room for such a child.
 const std::string longest_in_queue(51, 'x');
 
 }  // namespace
@@ -61,10 +63,11 @@ Result<> RegistryDesk::view(const std::string& path, bool only_changes) {
     if (views_.contains(path)) {
         return Error{ErrorCode::bad_argument, path + " is viewed already"};
     }
-    // Events have none of the children's data: that it has changed is no news to their reader.
+    // A `node` event does not include the children's data, so a change to only that data is
+    // skipped.
     const auto tell = [this, only_changes,
                        seen = std::optional<std::uint64_t>()](const Change& now) mutable {
-        tell_of_those_gone();  // whoever asked for a change is answered before it is told
+        tell_of_those_gone();  // a command's reply precedes the event for its change
         const std::uint64_t changed_at = now.node.changed_at();
         const bool same = std::exchange(seen, changed_at) == changed_at;
         if (same && now.node && now.joined.empty() && now.left.empty()) return;
@@ -92,7 +95,8 @@ void RegistryDesk::announce(const command::Announce& command, Told told) {
         [this, path, known = std::weak_ptr(announced)](const PartDone& done) {
             const auto told_of = known.lock();
             if (!told_of) return;
-            // This member's own former node has the path for a moment more.
+            // node_exists is temporary while this member's previous node at the path is being
+            // removed.
             const bool passing = done.error && done.error->code == ErrorCode::node_exists;
             if (passing && is_leaving(path)) return;
             tell(*told_of, done.error ? Result<>(*done.error) : Result<>(Done{}));
@@ -112,7 +116,7 @@ void RegistryDesk::withdraw(const std::string& path, const Told& told) {
     if (known.empty()) return told(Error{ErrorCode::bad_argument, path + " is not announced"});
     const std::shared_ptr<Announced> announced = known.mapped();
     const auto end = [this, presence = &announced->presence, told] { this->end(*presence, told); };
-    // A node that is being made can't be removed yet.
+    // If the node is still being created, its removal has to wait until `announce` has completed.
     announced->told ? void(announced->then = end) : end();
 }
 
@@ -184,7 +188,7 @@ void RegistryDesk::unlock(const std::string& path, const Told& told) {
     locks_.erase(known);
     const auto granted = tokens_.extract(path);
     if (!granted) return told(Done{});
-    // The token is the number of the change that made the holder's node.
+    // The lock's token is the sequence number of the change that created the holder's node.
     tell_when(
         path,
         [token = granted.mapped()](const Node& queue) {

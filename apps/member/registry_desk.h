@@ -1,5 +1,5 @@
-// What a member's session does with the group's registry: reads, changes, and views that are told
-// as events.
+// Executes the registry commands of `quorate member`: reads, changes, views, announcements and
+// locks. Views and locks report their updates as events.
 #pragma once
 
 #include <functional>
@@ -17,13 +17,14 @@ namespace quorate::apps {
 
 class RegistryDesk {
 public:
-    /// `tell` writes a line.
+    /// `tell` is called with each event that should be printed.
     RegistryDesk(Registry& registry, std::function<void(const Json&)> tell)
         : registry_(registry), tell_(std::move(tell)) {}
     ~RegistryDesk() { registry_.on_session({}); }
     RegistryDesk(const RegistryDesk&) = delete;
     RegistryDesk& operator=(const RegistryDesk&) = delete;
-    /// From now on events tell how this member stands to the registry.
+    /// Starts to print a `registry` event whenever the state of this member's registry session
+    /// changes.
     void tell_session();
 
     Request ask(const command::Create& command) {
@@ -37,41 +38,47 @@ public:
     }
     Request ask(const command::Transaction& command) { return registry_.commit(command.parts); }
 
-    /// The fields of a reply to `get`. Error: no_node.
+    /// Returns the fields of the reply to `get`. Fails with no_node if the node does not exist, or
+    /// with the registry's error if the registry is unavailable.
     Result<Json> get(const std::string& path) const;
-    /// From now on events tell of that node. `only_changes`: they don't name all of its children,
-    /// who may be many. Errors: bad_argument (there is such a view).
+    /// Starts to print `node` events for `path`. With `only_changes`, the events omit the full list
+    /// of children, which may be long. Fails with bad_argument if `path` already has a view.
     Result<> view(const std::string& path, bool only_changes);
     Result<> unview(const std::string& path);
 
-    /// Is told once what became of a command: within 5 s, as that of any request.
+    /// Receives the result of a command. It is called exactly once, within 5 s like any request's
+    /// result.
     using Told = std::function<void(const Result<>&)>;
-    /// Done: the node is there. After an error that time can mend it comes later.
+    /// Keeps an ephemeral node at `command.path`. Succeeds once the node exists. After a
+    /// temporary error, the node is still created as soon as possible.
     void announce(const command::Announce& command, Told told);
-    /// Done: the node is gone.
+    /// Removes the node that announce() created. Succeeds once the node is gone.
     void withdraw(const std::string& path, const Told& told);
-    /// Events tell when it is granted, and when it is lost. `name`: what others read of who queues.
+    /// Queues for the lock at `path`, under `name`, which other members can read. The events
+    /// `lock_granted` and `lock_lost` report the outcome.
     Result<> lock(const std::string& path, const std::string& name);
-    /// Done: the lock is free for others; of a place in the queue: it is given up.
+    /// Releases the lock and succeeds once other members can take it. If the lock was never
+    /// granted, leaves its queue and succeeds at once.
     void unlock(const std::string& path, const Told& told);
 
-    /// Tells who has waited too long.
+    /// Fails the commands whose timeout has expired, with no_quorum.
     void tell_overdue();
     std::int64_t next_deadline_ms() const;
-    /// This member is out of the group, and what went with it is gone.
+    /// Completes all pending commands after the member has left the group. Announcements fail.
+    /// Removals succeed, because the member's ephemeral nodes are gone.
     void tell_all_that_left();
 
 private:
     struct Announced {
-        Told told;  ///< none: it was
+        Told told;  ///< empty once it has been called
         std::int64_t deadline_ms = never_ms;
         Presence presence = {};
-        std::function<void()> then = {};  ///< it was withdrawn before it was told
+        std::function<void()> then = {};  ///< runs a `withdraw` that had to wait
     };
-    /// A node that is on its way out.
+    /// A `withdraw` or `unlock` command that waits for its node to be removed.
     struct Leaving {
         std::string path;
-        std::function<bool(const Node&)> is_gone;  ///< by the node at that path
+        std::function<bool(const Node&)> is_gone;  ///< called with the node at `path`
         Told told;
         std::int64_t deadline_ms = never_ms;
         View view = {};
@@ -88,13 +95,15 @@ private:
     const std::function<void(const Json&)> tell_;
     std::map<std::string, View> views_;
     std::map<std::string, std::shared_ptr<Announced>> presences_;
-    std::vector<std::shared_ptr<Announced>> untold_;  ///< of those, and of such as were withdrawn
+    /// Announcements that have not completed yet, oldest first, including withdrawn ones. They are
+    /// not necessarily in `presences_`.
+    std::vector<std::shared_ptr<Announced>> untold_;
     std::list<Leaving> leaving_;
     std::map<std::string, Lock> locks_;
-    std::map<std::string, std::uint64_t> tokens_;  ///< of those that were granted, by path
+    std::map<std::string, std::uint64_t> tokens_;  ///< tokens of granted locks, by path
 };
 
-/// What became of each part of a transaction.
+/// Returns the `results` array of a transaction's reply, with one object for each operation.
 Json describe_parts(const std::vector<PartDone>& parts);
 
 }  // namespace quorate::apps

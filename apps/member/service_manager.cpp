@@ -37,8 +37,8 @@ bool is_any_of(const Event& event) {
     return (std::holds_alternative<Kinds>(event) || ...);
 }
 
-/// Longer datagrams are ignored whole by systemd. Half a character would be no UTF-8, and ignored
-/// as well.
+/// Truncates `status` to fit a 4096-byte datagram, because systemd ignores longer ones. Cuts at a
+/// character boundary, because systemd also ignores invalid UTF-8.
 std::string cut(std::string status) {
     constexpr std::size_t longest = 4096 - std::string_view("STATUS=\n").size();
     if (status.size() <= longest) return status;
@@ -48,7 +48,7 @@ std::string cut(std::string status) {
     return status;
 }
 
-/// "feeder.A: leader relay-7, 3 members"
+/// Returns a summary of `group`, such as "feeder.A: leader relay-7, 3 members".
 std::string status_line(const Group& group) {
     const GroupStatus status = group.status();
     if (status.members.empty()) return "looking for the others of " + group.name();
@@ -68,8 +68,8 @@ std::string status_line(const Group& group) {
 ServiceManager::ServiceManager() {
     const std::string address = variable("NOTIFY_SOCKET");
     if (address.empty()) return;
-    // Without WATCHDOG_PID, any process may take the watchdog for its own. A coprocess must not:
-    // even its READY=1 would be taken for that of the program that drives it.
+    // Without WATCHDOG_PID, any process may assume that the watchdog is meant for it. A coprocess
+    // must send nothing: even its READY=1 would be attributed to the program that drives it.
     const bool unassigned = !variable("WATCHDOG_USEC").empty() && variable("WATCHDOG_PID").empty();
     if (unassigned && is_coprocess_within("NOTIFY_SOCKET=" + address)) return;
     if (unassigned) keep_alive_ += std::string(member_keep_alive_tag) + '\n';
@@ -90,7 +90,7 @@ void ServiceManager::connect(const std::string& address) {
         return;
     }
     std::memcpy(to.sun_path, address.data(), address.size());
-    // An abstract address begins with a zero, written as @.
+    // A leading @ denotes an abstract socket address, which begins with a NUL byte.
     if (to.sun_path[0] == '@') to.sun_path[0] = '\0';
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + address.size());
     socket_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -106,7 +106,7 @@ void ServiceManager::start_watchdog() {
     const bool meant =
         variable("WATCHDOG_PID").empty() || process == static_cast<std::uint64_t>(getpid());
     if (microseconds == 0 || !meant) return;
-    // Twice in the time that it waits, as sd_watchdog_enabled(3) recommends.
+    // Send keep-alives at half the watchdog timeout, as sd_watchdog_enabled(3) recommends.
     const std::uint64_t half = std::max<std::uint64_t>(microseconds / 2, 1);
     const timespec interval{static_cast<time_t>(half / 1'000'000),
                             static_cast<long>(half % 1'000'000 * 1000)};
@@ -130,7 +130,7 @@ void ServiceManager::tell(const Groups& groups, bool leaving) {
         std::string status;
         bool all_joined = true;
         for (const auto& each : groups) {
-            if (each->leaving()) continue;  // the others go on
+            if (each->leaving()) continue;  // the status covers only the remaining groups
             status += (status.empty() ? "" : "; ") + status_line(each->group());
             all_joined &= joined_.contains(&each->group());
         }
@@ -168,8 +168,8 @@ void ServiceManager::show_life(const std::vector<const Group*>& groups) {
     (void)!::read(timer_, &expirations, sizeof expirations);
     bool all_live = true;
     for (const Group* group : groups) {
-        // Its timers wake the group's thread once a heartbeat and more often, whatever else
-        // happens.
+        // Timers wake a group's thread at least once per heartbeat, so a count that has not changed
+        // means that the thread is stuck.
         const std::uint64_t turns = group->metrics().loop_lateness.count();
         all_live &= std::exchange(turns_[group], turns) != turns;
     }
@@ -178,7 +178,7 @@ void ServiceManager::show_life(const std::vector<const Group*>& groups) {
 
 bool ServiceManager::send(const std::string& state) const {
     const ssize_t sent = ::send(socket_, state.data(), state.size(), MSG_NOSIGNAL);
-    // Of a manager that is gone nothing comes any more, however often it is told.
+    // Only temporary errors are worth a retry. Any other error means that the manager is gone.
     return sent >= 0 || (errno != EAGAIN && errno != EINTR && errno != ENOBUFS);
 }
 

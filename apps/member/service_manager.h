@@ -1,9 +1,8 @@
-// The manager that started this member as a service, systemd or another: told how the member is, by
-// datagrams to $NOTIFY_SOCKET, as sd_notify(3) describes them. Without that there is nobody to
-// tell.
+// Reports a member's state to the service manager (such as systemd) with sd_notify(3) datagrams to
+// $NOTIFY_SOCKET. Sends nothing if that variable is not set.
 //
-// Nothing here waits: what the manager doesn't take at once is told when waits_for() can be
-// written.
+// No method blocks. If the socket is full, the caller polls waits_for() for writability and reports
+// again.
 #pragma once
 
 #include <array>
@@ -19,35 +18,41 @@
 
 namespace quorate::apps {
 
-/// Accompanies WATCHDOG=1 unless WATCHDOG_PID names this process. `quorate run` then ignores the
-/// keep-alive if its program sends its own. Other managers ignore the line.
+/// Sent along with WATCHDOG=1 if WATCHDOG_PID is not set. `quorate run` then ignores this member's
+/// keep-alives if the supervised program sends its own. Other service managers ignore the line.
 inline constexpr std::string_view member_keep_alive_tag = "X_QUORATE_MEMBER=1";
 
 class ServiceManager {
 public:
-    /// From the environment.
+    /// Reads NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID from the environment.
     ServiceManager();
     ~ServiceManager();
     ServiceManager(const ServiceManager&) = delete;
     ServiceManager& operator=(const ServiceManager&) = delete;
 
-    /// Why the manager can't be told anything, though it wants to be; else empty.
+    /// Returns the error message if the notification socket or the watchdog timer could not be set
+    /// up, and an empty string otherwise.
     const std::string& problem() const { return problem_; }
 
     using Groups = std::vector<std::unique_ptr<GroupSession>>;
 
-    /// Ready once the member is in all its groups; events that change who leads or who is there are
-    /// told by the next tell().
+    /// Records whether `event` changes the leader or the membership, so that the next update
+    /// includes a new status line.
     void notice(const Group& group, const Event& event);
+    /// Sends whatever has changed: the status line, READY=1 once the member has joined all its
+    /// groups, or STOPPING=1 if `leaving`.
     void tell(const Groups& groups, bool leaving);
-    /// For a service that is ready by now, and has a status line of its own.
+    /// Sends READY=1 (STOPPING=1 if `leaving`) and `status`, for a service that composes its own
+    /// status line.
     void tell_ready(const std::string& status, bool leaving);
 
-    /// To wait for until more can be told; -1: all is.
+    /// Returns the socket to poll for writability while a notification is unsent, and -1 otherwise.
     int waits_for() const { return told_ == wanted_ ? -1 : socket_; }
-    /// Readable when the manager wants a sign of life; -1: it wants none.
+    /// Returns a timer descriptor that is readable when a keep-alive is due, or -1 if there is no
+    /// watchdog.
     int watchdog() const { return timer_; }
-    /// Gives it, if each group's own thread has done something since the last one.
+    /// Sends a keep-alive (WATCHDOG=1), but only if every group's thread has run since the previous
+    /// call.
     void show_life(const Groups& groups);
     void show_life(const std::vector<const Group*>& groups);
 
@@ -63,12 +68,14 @@ private:
     std::string keep_alive_ = "WATCHDOG=1\n";
     bool ready_ = false;
     std::set<const Group*> joined_;
-    bool changed_ = false;  ///< since the status line was written
+    bool changed_ = false;  ///< the status line is out of date
     std::string status_;
-    /// All that there is to tell: how far the service is, and the status line. Each goes by itself.
+    /// The notifications to send, each in its own datagram: READY=1 or STOPPING=1, and the status
+    /// line.
     std::array<std::string, 2> wanted_;
-    std::array<std::string, 2> told_;
-    std::map<const Group*, std::uint64_t> turns_;  ///< of the groups' threads, when last looked at
+    std::array<std::string, 2> told_;  ///< the entries of `wanted_` as they were last sent
+    /// Each group thread's count of loop wake-ups at the last watchdog check.
+    std::map<const Group*, std::uint64_t> turns_;
 };
 
 }  // namespace quorate::apps

@@ -13,10 +13,12 @@
 
 namespace quorate::apps {
 
-/// Each other member that it talks to takes two of them, and the usual limit is 1024.
+/// The descriptor limit to request. Each peer needs two descriptors, and the usual limit is only
+/// 1024.
 inline constexpr unsigned long wanted_descriptors = 16'384;
 
-/// `make(coordinator, signals)` makes the session.
+/// Sets up signals and the descriptor limit, creates a session with `make(coordinator, signals)`,
+/// and runs it. Returns the exit status.
 template <class Make>
 int run_session(const std::string& subcommand, const std::string& name, const Make& make) {
     const Descriptor signals(take_over_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1}));
