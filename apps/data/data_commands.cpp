@@ -1,4 +1,5 @@
-// quorate inspect, repair and recover: a durable member's data directory, while no member uses it.
+// quorate inspect, repair and recover: the subcommands that work directly on a durable member's
+// data directory. repair and recover require the member to be stopped.
 #include <unistd.h>
 
 #include <iostream>
@@ -21,7 +22,7 @@ struct DataOptions {
     bool yes = false;
 };
 
-/// --help, --data-dir, and what only one of the three looks at.
+/// Returns the options --help and --data-dir, plus --json and --yes if requested.
 OptionGroups data_options(bool json, bool yes) {
     OptionGroups all;
     po::options_description& options = all.add("Options");
@@ -49,7 +50,8 @@ int fail(const char* command, const Error& error) {
     return exit_code_of(error);
 }
 
-/// Reads the options, and leaves the rest to `run`.
+/// Parses the options and returns the exit status of `run(options)`. Handles --help and usage
+/// errors itself.
 template <class Run>
 int with_options(const char* command, Manual (*manual)(), const Arguments& arguments, Run&& run) {
     const auto parsed = parse(arguments);
@@ -134,7 +136,8 @@ void print_recovery_effects(const KeptData& kept) {
     }
 }
 
-/// Whether whoever is there wants it.
+/// Prompts for confirmation and returns true if the user types "yes". Returns false if standard
+/// input is not a terminal.
 bool agrees() {
     if (isatty(STDIN_FILENO) == 0) return false;
     std::cout << "Type yes to recover: " << std::flush;
@@ -211,7 +214,8 @@ int recover_command(const Arguments& arguments) {
     return with_options(
         "recover", recover_manual, arguments, [](const DataOptions& options) -> int {
             const auto kept = inspect_data(options.directory);
-            // One that was interrupted has no label: it was agreed to before.
+            // An interrupted recovery leaves no metadata file, so inspection fails. --yes resumes
+            // that recovery, which the user has already confirmed.
             if (!kept && !options.yes) return fail("recover", kept.error());
             if (kept) print_recovery_effects(*kept);
             if (!options.yes && !agrees()) {

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::uint32_t whole_tree = 64;
 
-/// Whoever answers so never holds a registry.
+/// Returns true if `answer` means that the member never holds a registry, so a retry is pointless.
 bool has_none(const Error& answer) {
     return answer.code == ErrorCode::not_coordinated || answer.code == ErrorCode::bad_argument;
 }
@@ -25,7 +25,7 @@ Json describe(const InspectedNode& node, bool exists) {
 
 std::vector<Json> KnownNodes::look(Inspector& inspector, std::uint64_t commit_index) {
     if (known_at_ == commit_index) return {};
-    // All of it is read only where something has changed.
+    // Check the root first, so that the whole tree is fetched only if something has changed.
     const auto root = inspector.registry("/");
     const bool same = root && looked_ && root->changed_at == changed_at_;
     if (same || (!root && has_none(root.error()))) known_at_ = commit_index;

@@ -1,5 +1,5 @@
-// The nodes of a group's registry as they were when they were looked at last: tells what has
-// changed.
+// Detects changes in a group's registry for `quorate watch`, by comparing it with the previous
+// poll.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,9 @@ namespace quorate::apps {
 
 class KnownNodes {
 public:
-    /// An event `node` for each that came, went or has other data. Nothing the first time, where
-    /// nobody answers, and unless something was decided since somebody did.
+    /// Returns a `node` event for each node that was created, removed or modified since the
+    /// previous call. Returns no events on the first call, if the member does not respond, or if
+    /// `commit_index` has not changed since the last successful poll.
     std::vector<Json> look(Inspector& inspector, std::uint64_t commit_index);
 
 private:
@@ -27,7 +28,7 @@ private:
     std::map<std::string, Known> nodes_;
     std::uint64_t changed_at_ = 0;
     bool looked_ = false;
-    std::optional<std::uint64_t> known_at_;  ///< the commit index at which they were as known
+    std::optional<std::uint64_t> known_at_;  ///< commit index at the last successful poll
 };
 
 }  // namespace quorate::apps

@@ -1,4 +1,4 @@
-// The start-up that all subcommands which query a running member share.
+// The start-up code shared by all subcommands that query a running member.
 #pragma once
 
 #include <iostream>
@@ -11,13 +11,15 @@
 
 namespace quorate::apps {
 
+/// Prints the error in `done`, if there is any, and returns the corresponding exit status.
 inline int end_with(const std::string& name, const Result<>& done) {
     if (done) return exit_ok;
     complain(name, done.error().message);
     return exit_code_of(done.error());
 }
 
-/// Reads the options, and leaves the rest to `run`.
+/// Parses the options and returns the exit status of `run(options)`. Handles --help and usage
+/// errors itself.
 template <class Run>
 int with_inspect_options(const std::string& name, Manual (*manual)(), const Arguments& arguments,
                          Run&& run) {
@@ -34,7 +36,7 @@ int with_inspect_options(const std::string& name, Manual (*manual)(), const Argu
     return run(*options);
 }
 
-/// The same, with an open inspector.
+/// Like with_inspect_options(), but opens an Inspector and calls `run(inspector, options)`.
 template <class Run>
 int inspect(const std::string& name, Manual (*manual)(), const Arguments& arguments, Run&& run) {
     return with_inspect_options(name, manual, arguments, [&](const InspectCommandOptions& options) {

@@ -1,12 +1,13 @@
-// For what goes on telling until nobody reads it.
+// The pause between polls of `quorate watch` and `quorate registry watch`. Both run until their
+// standard output is closed.
 #pragma once
 
 #include "quorate/spec.h"
 
 namespace quorate::apps {
 
-/// Waits. False: the reader of standard output is gone; the process is ended as if it had written
-/// to it, unless SIGPIPE is ignored.
+/// Sleeps for `interval` and returns true if standard output is still usable. If its reader has
+/// gone, raises SIGPIPE as a write would, and returns false if that signal is ignored.
 bool wait_for_next_look(Duration interval);
 
 }  // namespace quorate::apps

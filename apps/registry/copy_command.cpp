@@ -24,7 +24,8 @@ namespace {
 
 volatile std::sig_atomic_t copy_is_to_end = 0;
 
-/// The first signal begins the last pass. A second one ends the process, as it would have.
+/// Makes the first SIGINT or SIGTERM start the copy's final pass. A second signal terminates the
+/// process.
 void end_copy_at_a_signal() {
     struct sigaction action {};
     action.sa_handler = [](int) {
@@ -37,7 +38,8 @@ void end_copy_at_a_signal() {
     sigaction(SIGTERM, &action, nullptr);
 }
 
-/// No sentence shows what was read: it may be a password.
+/// Appends the USER:PASSWORD lines of `input` to `logins`. Error messages never quote the input,
+/// because it may contain a password.
 void read_logins(std::istream& input, const std::string& source, std::vector<std::string>& logins) {
     constexpr std::size_t most_bytes = 64 << 10;
     const std::size_t before = logins.size();
@@ -73,7 +75,8 @@ std::vector<std::string> logins_in(const po::variables_map& map, const std::stri
     return logins;
 }
 
-/// An id may have a = of its own, so the second identity is found by its scheme.
+/// Splits a --map value into its two identities. An id may itself contain `=`, so the separator is
+/// recognized by the scheme that follows it.
 std::pair<std::string, std::string> identities_in(const std::string& text) {
     std::size_t at = std::string::npos;
     for (const char* scheme : {"=digest:", "=ip:", "=sasl:", "=world:", "=x509:"}) {

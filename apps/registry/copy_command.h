@@ -1,4 +1,5 @@
-// `quorate registry copy`: its options, and what it writes. The copy itself is the library's.
+// The options and output of `quorate registry copy`. The library's copy_registry() does the
+// copying.
 #pragma once
 
 #include <boost/program_options.hpp>
@@ -15,13 +16,13 @@ struct CopyCommandOptions {
     bool json = false;
 };
 
-/// Those that only `copy` takes.
+/// Adds the options that only `registry copy` accepts.
 void add_copy_options(boost::program_options::options_description& described);
-/// `words`: copy, FROM, TO and perhaps PATH. Reads the files and variables with logins. Throws
-/// Unusable.
+/// Builds the options from `map` and from `words` (copy FROM TO [PATH]). Also reads credentials
+/// from files and environment variables. Throws Unusable for invalid input.
 CopyCommandOptions take_copy_options(const boost::program_options::variables_map& map,
                                      const std::vector<std::string>& words);
-/// Returns the exit status.
+/// Runs the copy, prints its report, and returns the exit status.
 int run_copy(CopyCommandOptions options);
 
 }  // namespace quorate::apps

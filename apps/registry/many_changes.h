@@ -1,5 +1,5 @@
-// Changes of a running member's registry that are too many for one transaction. They are collected
-// first, then sent in as few as hold them, in their order. A dry run says what they would do
+// Applies a list of registry changes that may be too long for one transaction. The changes are
+// collected first and then sent in order, in batches of one transaction each. A dry run prints them
 // instead.
 #pragma once
 
@@ -18,28 +18,30 @@ public:
     ManyChanges(Inspector& inspector, const InspectCommandOptions& options)
         : inspector_(inspector), options_(options) {}
 
-    /// With the parents that are missing.
+    /// Queues the creation of a node and of its missing parents.
     void create(const std::string& path, const std::string& data);
     void set(const std::string& path, const std::string& data);
     void remove(const std::string& path);
-    /// Ends at the first that fails, and says how many were made before it.
+    /// Sends the batches and stops at the first failure. If there are several batches, the error
+    /// states how many changes were already applied.
     Result<> send();
 
 private:
     struct Batch {
         Transaction parts;
-        std::size_t count = 0;  ///< of them
-        std::size_t bytes = 0;  ///< of their paths and data
+        std::size_t count = 0;  ///< the number of operations in `parts`
+        std::size_t bytes = 0;  ///< the total size of their paths and data
     };
-    /// Where one more goes.
+    /// Returns the transaction for the next change, and starts a new batch if the last batch is
+    /// full.
     Transaction& next(const char* deed, const std::string& path, std::size_t data_bytes);
     void say_all() const;
 
     Inspector& inspector_;
     const InspectCommandOptions& options_;
     std::vector<Batch> batches_;
-    std::size_t count_ = 0;                                   ///< in all of them
-    std::vector<std::pair<const char*, std::string>> would_;  ///< dry run: the deeds, and to whom
+    std::size_t count_ = 0;                                   ///< changes in all batches
+    std::vector<std::pair<const char*, std::string>> would_;  ///< dry run: each verb and its path
 };
 
 }  // namespace quorate::apps

@@ -23,14 +23,15 @@ struct ImportedNode {
     std::optional<std::string> data;  ///< if absent, an existing node keeps its data
 };
 
-/// A full registry's export: it is longer than its data, which may be written in base64.
+/// The input limit. It leaves room for the export of a full registry, which base64 makes larger
+/// than its data.
 constexpr std::uint64_t most_bytes_read = std::uint64_t{16} << 30;
-/// No node has so much data, however they are written.
+/// The line limit. It exceeds the largest node's data in any JSON encoding.
 constexpr std::size_t longest_node_line = std::size_t{100} << 20;
 
-/// Returns whether `line` has all fields that `tree -o json` and `get -o json` write. In such a
-/// line the metadata describes the source; in any other it would be a request that import cannot
-/// honor.
+/// Returns true if `line` has exactly the fields that `tree -o json` and `get -o json` print. The
+/// metadata in such a line only describes the source node and can be ignored. In any other line, it
+/// would be a request that import cannot honor.
 bool is_node_description(const Json& line) {
     constexpr std::array fields = {"path",       "data",       "version",
                                    "ephemeral",  "children",   "created_at",
@@ -67,7 +68,7 @@ Result<ImportedNode> parse_node(const std::string& line) {
     return node;
 }
 
-/// The root's is the root.
+/// Returns the path of the parent node. For the root, returns the root.
 std::string path_above(const std::string& path) {
     return path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
 }
@@ -88,7 +89,7 @@ public:
         }
         for (const ImportedNode& node : nodes_) put(node);
         if (options_.trim) trim(*there);
-        // Only when all of the input was understood.
+        // Changes are sent only after the entire input has been parsed.
         if (auto sent = changes_.send(); !sent) return sent;
         if (options_.json || options_.dry_run) return Done{};
         std::cout << changed_ << " nodes made or changed";
@@ -119,8 +120,9 @@ private:
         }
         return Done{};
     }
-    /// What the registry has of it. A few nodes are asked for one by one, and others with all that
-    /// is below the path that they share.
+    /// Fetches the existing nodes that the import may affect. For a short input without --trim,
+    /// each node is queried separately. Otherwise the whole subtree of their common ancestor is
+    /// fetched.
     Result<std::vector<InspectedNode>> find_there() {
         constexpr std::size_t few = 32;
         std::vector<InspectedNode> there;
@@ -161,8 +163,8 @@ private:
         }
         known_[path] = data;
     }
-    /// Of what is below the nodes of the input, it removes what the input doesn't have, but for
-    /// what goes with somebody who is there, and what stands above that. `nodes`: parents first.
+    /// Queues the removal of each node that is below an imported node but is not in the input.
+    /// Ephemeral nodes and their ancestors are kept. `nodes` must list parents before children.
     void trim(const std::vector<InspectedNode>& nodes) {
         for (const auto& [path, data] : nodes_) {
             named_.insert(path);
@@ -190,11 +192,12 @@ private:
 
     Inspector& inspector_;
     const InspectCommandOptions& options_;
-    std::vector<ImportedNode> nodes_;  ///< of the input
-    /// Data by path, as they will be; none where they are withheld.
+    std::vector<ImportedNode> nodes_;  ///< the parsed input
+    /// The data that each path will have after the import; nullopt if an ACL hides the existing
+    /// data.
     std::map<std::string, std::optional<std::string>> known_;
-    std::set<std::string> named_;   ///< by the input
-    std::set<std::string> needed_;  ///< those, and what stands above what stays
+    std::set<std::string> named_;   ///< the paths in the input
+    std::set<std::string> needed_;  ///< the input's paths and the ancestors of all kept nodes
     ManyChanges changes_;
     std::size_t changed_ = 0;
     std::size_t removed_ = 0;

@@ -1,5 +1,5 @@
-// `quorate registry import`: makes a group's registry hold what standard input has, as `export`
-// wrote it.
+// `quorate registry import`: creates and updates registry nodes from standard input, which has the
+// format that `export` writes.
 #pragma once
 
 #include "apps/query/query_options.h"

@@ -8,15 +8,16 @@ namespace quorate::apps {
 
 namespace {
 
-/// Of others who go on putting nodes there.
+/// The maximum number of attempts while other clients keep changing the subtree.
 constexpr int most_looks = 100;
 
-/// Somebody else has changed what was seen.
+/// Returns true if `error` means that another client changed the subtree after it was read.
 bool was_overtaken(const Error& error) {
     return error.code == ErrorCode::no_node || error.code == ErrorCode::not_empty;
 }
 
-/// `nodes`: parents first.
+/// Removes `nodes` in reverse order, except for the root. `nodes` must list parents before
+/// children.
 Result<> remove_all_of(const std::vector<InspectedNode>& nodes, Inspector& inspector,
                        const InspectCommandOptions& options) {
     ManyChanges changes(inspector, options);
@@ -34,7 +35,7 @@ Result<> remove_with_all_below(Inspector& inspector, const InspectCommandOptions
     for (int looks = 0; looks < most_looks; ++looks) {
         const auto there = inspector.registry(path, all_levels);
         if (!there) return there.error();
-        // Whoever overtook this one may have removed the rest.
+        // On a retry, a missing node means that another client finished the removal.
         if (there->nodes.empty()) return looks == 0 ? removed : Result<>(Done{});
         removed = remove_all_of(there->nodes, inspector, options);
         if (removed || !was_overtaken(removed.error())) return removed;

@@ -1,4 +1,4 @@
-// `quorate registry rm --recursive`: a node with everything below it.
+// `quorate registry rm --recursive`: removes a node and all its descendants.
 #pragma once
 
 #include <string>
@@ -8,8 +8,9 @@
 
 namespace quorate::apps {
 
-/// What others put there meanwhile goes, too. The root itself stays. Errors: no_node, and those of
-/// a change.
+/// Removes the subtree at `path`, including nodes that other clients add in the meantime. The root
+/// node `/` is never removed. Returns no_node if `path` does not exist, or the error of a failed
+/// change.
 Result<> remove_with_all_below(Inspector& inspector, const InspectCommandOptions& options,
                                const std::string& path);
 

@@ -49,7 +49,8 @@ Json describe(const InspectedNode& node) {
             {"changed_ms", node.changed_ms}};
 }
 
-/// The node itself first; an error if there is none.
+/// Returns the node at `tool.path`, followed by `levels` levels of descendants. Fails with no_node
+/// if the node does not exist.
 Result<std::vector<InspectedNode>> read(const Tool& tool, std::uint32_t levels) {
     auto registry = tool.inspector.registry(tool.path, levels);
     if (!registry) return registry.error();
@@ -111,10 +112,10 @@ Result<> tree(const Tool& tool) {
             std::cout << json_line(describe(node));
             continue;
         }
-        // As much of it as is one line of text.
+        // Show only the first line of the data, and at most 60 bytes of it.
         std::string shown = node.data.substr(0, std::min(node.data.find('\n'), std::size_t{60}));
         const bool cut = shown.size() < node.data.size();
-        for (int i = 0; cut && i < 3 && !is_utf8(shown); ++i) shown.pop_back();  // half a character
+        for (int i = 0; cut && i < 3 && !is_utf8(shown); ++i) shown.pop_back();  // partial UTF-8
         if (!is_utf8(shown)) shown = std::to_string(node.data.size()) + " bytes";
         if (node.withheld) shown = "(withheld)";
         std::cout << without_controls(node.path + (shown.empty() ? "" : "  ") + shown) << '\n';
@@ -152,13 +153,13 @@ Result<> remove(const Tool& tool) {
     return change(tool, Transaction{}.remove(tool.path, tool.options.version));
 }
 
-/// All or nothing of what import_nodes() reads. Ephemeral nodes belong to whoever runs now, and are
-/// left out.
+/// Prints the subtree in the format that import_nodes() reads, or prints nothing if it fails.
+/// Ephemeral nodes are omitted, because they belong to running sessions.
 Result<> write_out(const Tool& tool) {
     auto nodes = read(tool, all_levels);
     if (!nodes) return nodes.error();
     std::erase_if(*nodes, [](const InspectedNode& node) { return node.ephemeral; });
-    // Written as empty, it would be empty where it is imported.
+    // Fail if an ACL hides a node's data: an import would otherwise restore that node as empty.
     const auto withheld = std::find_if(nodes->begin(), nodes->end(),
                                        [](const InspectedNode& node) { return node.withheld; });
     if (withheld != nodes->end()) return no_access(withheld->path);
@@ -176,13 +177,14 @@ Result<> watch(const Tool& tool) {
     return watch_node(tool.inspector, tool.options, tool.path);
 }
 
+/// An operation of `quorate registry`, such as `ls`.
 struct Deed {
     const char* word;
     const char* words;
     const char* what;
-    std::size_t least;  ///< words behind it
+    std::size_t least;  ///< the minimum number of arguments
     std::size_t most;
-    Result<> (*run)(const Tool&);  ///< null: it asks no member
+    Result<> (*run)(const Tool&);  ///< null for `copy`, which contacts no member
 };
 constexpr Deed deeds[] = {
     {"ls", "[PATH]", "the names of its children", 0, 1, list},
@@ -200,7 +202,7 @@ constexpr Deed deeds[] = {
      nullptr},
 };
 
-/// Null: there is none.
+/// Returns the operation called `word`, or nullptr if there is none.
 const Deed* find_deed(const std::string& word) {
     const auto deed = std::find_if(std::begin(deeds), std::end(deeds),
                                    [&](const Deed& each) { return word == each.word; });

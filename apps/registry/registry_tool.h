@@ -1,4 +1,4 @@
-// What `quorate registry` can do, asked of a running member.
+// The operations of `quorate registry` (ls, get, set, ...), which are sent to a running member.
 #pragma once
 
 #include <optional>
@@ -10,14 +10,16 @@
 
 namespace quorate::apps {
 
-/// What is wrong with the words that say what to do, if anything: nobody needs to be asked.
+/// Checks the operation and its arguments without contacting a member. Returns an error message, or
+/// nullopt if `words` is valid.
 std::optional<std::string> find_problem_in(const std::vector<std::string>& words);
-/// Does what options.words say: once, but for `watch`. Not for `copy` (copy_command.h).
+/// Runs the operation in `options.words`, which must be valid. `copy` is handled by copy_command.h
+/// instead.
 Result<> use_registry(Inspector& inspector, const InspectCommandOptions& options);
 
-/// A line for each thing that it can do.
+/// Returns the help text for the operations, with one line for each.
 std::string registry_help();
-/// Their first words.
+/// Returns the names of the operations.
 std::vector<std::string> registry_words();
 
 }  // namespace quorate::apps

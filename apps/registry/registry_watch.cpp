@@ -15,10 +15,10 @@ namespace quorate::apps {
 
 namespace {
 
-/// How a node and its children are, to be compared.
+/// The state of a node and its children at one poll.
 struct Seen {
     std::optional<InspectedNode> node;
-    std::map<std::string, std::uint64_t> children;  ///< by name, when each was made
+    std::map<std::string, std::uint64_t> children;  ///< each child's created_at, by name
 
     static Seen of(const std::vector<InspectedNode>& nodes) {
         Seen seen;
@@ -31,7 +31,8 @@ struct Seen {
         }
         return seen;
     }
-    /// Those that are here, and not in `other`, or made anew since.
+    /// Returns the names of the children that are absent from `other` or have a different creation
+    /// number there.
     Json beyond(const Seen& other) const {
         Json names = Json::array();
         for (const auto& [name, made] : children) {
@@ -40,7 +41,8 @@ struct Seen {
         }
         return names;
     }
-    /// By the node alone: nothing there has changed.
+    /// Returns true if `alone`, the node fetched without its children, proves that neither the node
+    /// nor its list of children has changed.
     bool is_as_known(const std::vector<InspectedNode>& alone) const {
         if (!node || alone.empty()) return !node && alone.empty();
         const InspectedNode& now = alone.front();
@@ -72,7 +74,7 @@ Json describe(const std::string& path, const Seen& before, const Seen& now) {
 
 Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
                     const std::string& path) {
-    // Answers about nodes don't say which group they are of.
+    // Registry responses do not name the group, so the name comes from a status query.
     const auto whom = inspector.status();
     if (!whom) return whom.error();
     const auto tell = [&](const Seen& before, const Seen& now) {
@@ -88,7 +90,7 @@ Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
         const auto alone = inspector.registry(path);
         if (!alone || known.is_as_known(alone->nodes)) continue;
         const auto nodes = inspector.registry(path, 1);
-        if (!nodes) continue;  // a member that restarts answers again
+        if (!nodes) continue;  // the member may be restarting, so keep polling
         Seen now = Seen::of(nodes->nodes);
         if (!now.is(known)) tell(known, now);
         known = std::move(now);

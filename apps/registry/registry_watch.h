@@ -1,4 +1,4 @@
-// `quorate registry watch`: asks again and again how a node is, and tells what has changed.
+// `quorate registry watch`: polls a node and prints an event whenever it has changed.
 #pragma once
 
 #include <string>
@@ -8,7 +8,8 @@
 
 namespace quorate::apps {
 
-/// Until the reader of standard output is gone. An error if nobody answers the first time.
+/// Watches `path` until standard output is closed. Returns an error only if the initial queries
+/// fail.
 Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
                     const std::string& path);
 
