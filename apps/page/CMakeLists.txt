@@ -1,4 +1,5 @@
-# The live page of `quorate page` and `quorate demo --page` (docs/how-to/page.md). The files of web/ go into the executable.
+# The live page of `quorate page` and `quorate demo --page` (docs/how-to/page.md). The files in web/ are embedded in the
+# executable.
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sources EXCLUDE REGEX "/page_command\\.cpp$")
 file(GLOB web CONFIGURE_DEPENDS web/*)

@@ -1,5 +1,5 @@
-// What the page shows: one JSON object, put together from parts that change at their own times. A
-// browser costs no more than a copy of its text. Any thread.
+// Holds the JSON object that is served at /data. The object is assembled from parts that are
+// updated independently. Its text is cached, so a browser's request costs only a copy. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -14,20 +14,24 @@ namespace quorate::apps::page {
 
 class Board {
 public:
-    /// Replaces a part. `fields` is an object that isn't empty, and no other part has one of them.
+    /// Replaces the named part. `fields` must be a non-empty object whose keys occur in no other
+    /// part.
     void show(const std::string& part, const Json& fields);
 
     struct Shown {
         std::string text;
-        std::string tag;  ///< differs where the texts differ, also between two boards
+        std::string tag;  ///< the HTTP ETag: a hash of `text`, so it is valid across restarts
     };
+    /// Returns the current JSON text with its ETag.
     std::shared_ptr<const Shown> read();
     bool was_read() const { return was_read_; }
 
 private:
     std::mutex mutex_;
-    std::map<std::string, std::string> parts_;  ///< without their braces; guarded by mutex_
-    std::shared_ptr<const Shown> shown_;        ///< null: a part has changed; guarded by mutex_
+    /// Each part's JSON without the outer braces. Guarded by mutex_.
+    std::map<std::string, std::string> parts_;
+    /// The cached result of read(); null after a part has changed. Guarded by mutex_.
+    std::shared_ptr<const Shown> shown_;
     std::atomic<bool> was_read_ = false;
 };
 

@@ -1,4 +1,4 @@
-# Puts the files of web/ into a source, as they are (files.h). It is written again when one of them changes.
+# Generates a C++ source that embeds the files in web/ verbatim (files.h). The build reruns it when a file changes.
 #   cmake -DOUTPUT=FILE -P embed.cmake
 file(GLOB names RELATIVE ${CMAKE_CURRENT_LIST_DIR}/web ${CMAKE_CURRENT_LIST_DIR}/web/*)
 set(source "#include \"apps/page/files.h\"\n\nstd::span<const quorate::apps::page::File> quorate::apps::page::files() {\n")

@@ -12,14 +12,15 @@ namespace quorate::apps::page {
 namespace {
 
 constexpr std::size_t most_nodes = 500;
-/// Of one node, in a registry that isn't shown as a whole.
+/// The most children shown per node when the registry is too large to show completely.
 constexpr std::size_t most_children = 50;
 constexpr int most_questions = 40;
 constexpr std::size_t shown_data = 120;
-/// Any bytes are enough: a member is asked for one answer, which has 256 KiB or one node.
+/// An `enough_bytes` of 1 makes Inspector::registry() stop after the first response, which holds up
+/// to 256 KiB or a single larger node.
 constexpr std::uint64_t one_answer = 1;
 
-/// Sorts as a tree is written: a node's descendants come before its next sibling.
+/// Returns a sort key for depth-first order: a node's descendants come before its next sibling.
 std::string order_of(std::string path) {
     std::ranges::replace(path, '/', '\0');
     return path;

@@ -1,5 +1,5 @@
-// As much of a group's registry as a page shows. A large one is read from the top, so that no
-// crowded node hides its neighbours.
+// Reads the part of a group's registry that the page shows. A large registry is read breadth-first,
+// so that a node with many children does not crowd out its siblings.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,12 @@
 namespace quorate::apps::page {
 
 struct Excerpt {
-    Json nodes;                    ///< each behind its parent, sorted by name
-    std::uint64_t changed_at = 0;  ///< of the whole registry, when the reading began
+    Json nodes;                    ///< in depth-first order, with siblings sorted by name
+    std::uint64_t changed_at = 0;  ///< the registry's last change when the read began
 };
 
-/// Asks a few dozen questions at most, while `goes_on`. The errors are the inspector's.
+/// Reads the excerpt with at most a few dozen requests. Stops early if `goes_on` returns false.
+/// Returns the inspector's error if a request fails.
 Result<Excerpt> read_excerpt(Inspector& inspector, const std::function<bool()>& goes_on);
 
 }  // namespace quorate::apps::page

@@ -1,4 +1,4 @@
-// The files of web/, which the build puts into the executable (embed.cmake).
+// Gives access to the files in web/, which the build embeds in the executable (embed.cmake).
 #pragma once
 
 #include <span>

@@ -9,7 +9,7 @@ namespace quorate::apps::page {
 
 namespace {
 
-/// Of votes, and of actions.
+/// The page shows up to this many votes, and up to this many timed actions.
 constexpr std::size_t shown_polls = 16;
 constexpr std::int64_t worrying_ms = 600'000;
 constexpr std::int64_t ns_per_ms = 1'000'000;
@@ -71,13 +71,15 @@ Json describe_poll(const PollRecord& poll) {
             {"ballots", std::move(ballots)}};
 }
 
-/// Of two records of one poll, the greater tells more.
+/// Returns a key for comparing two records of the same poll. The record with the greater key is
+/// more complete.
 auto progress_of(const PollRecord& poll) {
     return std::tuple(poll.outcome && poll.outcome != Outcome::lost, poll.outcome.has_value(),
                       !poll.topic.empty(), poll.yes_votes + poll.no_votes, poll.ballots.size());
 }
 
-/// An action's moment where its clock is like ours, and else when it was asked for.
+/// Returns the action's scheduled time if it uses a wall clock (realtime or tai), or else the time
+/// at which it was requested. Both are in milliseconds since 1970.
 std::int64_t moment_ms(const PollRecord& action) {
     const bool like_ours =
         action.clock == ActionClock::realtime || action.clock == ActionClock::tai;
@@ -127,7 +129,7 @@ void History::take(const InspectedPolls& told, bool is_latest) {
     }
     if (is_latest) {
         if (std::exchange(agreed_, agreed) != agreed) ++actions_version_;
-        // What was under way, and is not known to the group any more, has ended with its members.
+        // A pending poll that the group no longer knows was lost with the members that knew it.
         for (auto& [id, known] : polls_) {
             if (std::ranges::count(told.polls, id, &PollRecord::poll) > 0) continue;
             if (!known.record.outcome) known.record.outcome = Outcome::lost;
@@ -161,7 +163,7 @@ std::vector<const History::Poll*> History::polls_about(Subject subject) const {
         if (poll.record.subject == subject) all.push_back(&poll);
     }
     std::ranges::sort(all, std::greater(), [](const Poll* poll) {
-        // What is still to come stays in sight.
+        // Pending polls sort first, so that newer polls do not displace them.
         const bool under_way = !poll->record.outcome || poll->fate() == ActionFate::armed;
         return std::tuple(under_way, poll->record.opened_ns, poll->record.number);
     });
@@ -216,7 +218,7 @@ std::vector<std::string> History::worries(std::int64_t now_ms) const {
         sentences.push_back("The leader was not heard " + std::to_string(unheard) +
                             " times in ten minutes: the network or a machine is overloaded.");
     }
-    // The latest action that has ended tells how things are.
+    // Warn only about the most recent action that has finished.
     for (const Poll* poll : polls_about(Subject::action)) {
         if (!poll->record.outcome || poll->fate() == ActionFate::armed) continue;
         if (moment_ms(poll->record) < now_ms - worrying_ms) break;

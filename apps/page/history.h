@@ -1,6 +1,6 @@
-// The elections, votes and timed actions that members have told of, put together. Each member saw
-// its own part: a winner knows its votes, and each knows how late it was itself. What was told
-// stays when its teller is gone. Pure.
+// Merges the elections, votes and timed actions that the members report. Each member has a partial
+// view: an election's winner knows the votes it received, and each member knows only its own
+// lateness. A record is kept after the member that reported it is gone. This class does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -17,30 +17,31 @@ namespace quorate::apps::page {
 class History {
 public:
     void take(const InspectedElections& told);
-    /// `is_latest`: no member knows more than this one.
+    /// Merges one member's polls. `is_latest` is true if that member has the most recent state.
     void take(const InspectedPolls& told, bool is_latest);
 
-    /// Grows when an action is agreed on, or its moment comes: then each member has news.
+    /// Returns a counter that increases when an action is agreed on or becomes due. Every member
+    /// then has new data to report.
     std::uint64_t actions_version() const { return actions_version_; }
-    /// Whether others have told how an action ended, and this member hasn't yet.
+    /// Returns true if other members have reported how an action ended, but `member` has not yet.
     bool awaits(MemberId member) const;
-    /// Grows whenever describe() may have changed.
+    /// Returns a counter that increases whenever the result of describe() may have changed.
     std::uint64_t version() const { return version_; }
 
-    /// `elections`, `votes` and `actions`, the latest first.
+    /// Returns the fields `elections`, `votes` and `actions` of /data, each sorted newest first.
     Json describe() const;
-    /// What has gone wrong in the minutes before `now_ms` (CLOCK_REALTIME), as sentences.
+    /// Returns warnings about the ten minutes before `now_ms` (CLOCK_REALTIME).
     std::vector<std::string> worries(std::int64_t now_ms) const;
 
 private:
     struct Election {
         ElectionRecord record;
-        int worth = 0;  ///< of this teller's record, against another's
+        int worth = 0;  ///< ranks the members' records of one election; the highest is kept
     };
-    /// A member's part in an action.
+    /// One member's result for a timed action.
     struct Part {
         std::string name;
-        bool open = false;  ///< it didn't know the outcome yet
+        bool open = false;  ///< the member did not know the vote's outcome yet
         ActionFate fate = ActionFate::none;
         std::optional<Duration> lateness;
         std::string reason;
@@ -48,17 +49,19 @@ private:
     struct Poll {
         PollRecord record;
         std::map<MemberId, Part> parts;
-        /// Of the action as a whole; missed if anybody has missed it.
+        /// Returns the action's overall result, which is `missed` if any member missed it.
         ActionFate fate() const;
     };
-    /// The latest first.
+    /// Returns the votes or the actions: pending polls first, then newest first.
     std::vector<const Poll*> polls_about(Subject subject) const;
     std::vector<const ElectionRecord*> elections() const;
 
-    /// By winner, or else by the leader before; and by term.
+    /// Keyed by the winner (or the previous leader if there is no winner), the term and the
+    /// outcome.
     std::map<std::tuple<MemberId, std::uint64_t, ElectionOutcome>, Election> elections_;
     std::map<PollId, Poll> polls_;
-    std::vector<std::pair<PollId, ActionFate>> agreed_;  ///< as the latest teller has them
+    /// The agreed actions, as reported by the member with the most recent state.
+    std::vector<std::pair<PollId, ActionFate>> agreed_;
     std::uint64_t actions_version_ = 1;
     std::uint64_t version_ = 1;
 };

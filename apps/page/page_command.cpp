@@ -1,4 +1,4 @@
-// quorate page: serves a live page of a group until a signal ends it.
+// quorate page: serves a live web page of a group until a signal terminates the process.
 #include <poll.h>
 #include <signal.h>
 #include <unistd.h>
@@ -17,11 +17,11 @@ namespace quorate::apps {
 
 namespace {
 
-/// Returns only if it can't begin.
+/// Serves the page, and exits the process on a signal. Returns only if startup fails.
 Result<> serve_page(const InspectCommandOptions& options) {
     pollfd signals{take_over_signals({SIGINT, SIGTERM, SIGHUP}), POLLIN, 0};
-    (void)allow_descriptors(4096);  // some for each member
-    // A wrong option ends it. A group that isn't there doesn't: it may come later than its page.
+    (void)allow_descriptors(4096);  // each member needs a few descriptors
+    // An invalid option is fatal. An unreachable group is not, because it may start later.
     InspectorOptions trial = options.inspector;
     trial.search_time = std::chrono::milliseconds(1);
     if (const auto opened = Inspector::open(trial);
@@ -32,10 +32,11 @@ Result<> serve_page(const InspectCommandOptions& options) {
     const auto server = page::Server::start(options.page_address, board);
     if (!server) return server.error();
     const page::Watch watch(options.inspector, board);
-    if (!(std::cout << (*server)->url() << '\n' << std::flush)) return Done{};  // main() says why
+    if (!(std::cout << (*server)->url() << '\n' << std::flush)) return Done{};  // main() reports it
     while (poll(&signals, 1, -1) <= 0) {
     }
-    // Nothing is to be kept, and the threads may wait long for a member that doesn't answer.
+    // Skip the destructors: there is no state to save, and the threads may block for a long time on
+    // an unresponsive member.
     _exit(exit_ok);
 }
 

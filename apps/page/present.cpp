@@ -10,18 +10,20 @@ namespace quorate::apps::page {
 
 namespace {
 
-/// A lease is short: what its holder said earlier than this tells nothing.
+/// A lease is short, so a leader's response that is older than this does not show whether the
+/// leader still holds it.
 constexpr Duration lease_is_known = std::chrono::milliseconds(500);
 constexpr std::size_t longest_sentence = 400;
 
-/// What is wrong, the worst first.
+/// Collects the group's problems, most severe first. The first problem sets the health and the
+/// headline.
 class Findings {
 public:
-    /// The group can't do its work. The first headline stands.
+    /// Adds a problem that prevents the group from working.
     void critical(const char* headline, const std::string& sentence) {
         add("critical", headline, sentence);
     }
-    /// After all that is critical.
+    /// Adds a warning. Must be called after all critical problems have been added.
     void warning(const std::string& sentence) { add("warning", "Needs attention", sentence); }
     void add(const char* severity, const char* headline, const std::string& sentence) {
         if (all_.empty()) {
@@ -42,7 +44,7 @@ private:
     Json all_ = Json::array();
 };
 
-/// The group as its best-informed member sees it, and what the others have answered.
+/// The status from the member with the most recent state, and the latest responses of all members.
 struct View {
     const std::vector<Sighting>& sightings;
     const GroupStatus& status;
@@ -55,12 +57,14 @@ struct View {
         });
         return found == sightings.end() ? nullptr : &*found;
     }
-    /// Empty: it answers, or wasn't asked.
+    /// Returns the error from querying `member`, or an empty string if it responded or was not
+    /// queried.
     std::string why_no_answer(const MemberInfo& member) const {
         const auto at = std::ranges::find(sightings, member.endpoint, &Sighting::endpoint);
         return at == sightings.end() || answer_of(member.id) != nullptr ? "" : at->why_not;
     }
-    /// Before there is a group: those that wait for it.
+    /// Returns the group's members or, before the group is founded, the responding members that
+    /// wait for it.
     std::vector<MemberInfo> members() const {
         if (is_formed()) return status.members;
         std::vector<MemberInfo> waiting;
@@ -72,7 +76,7 @@ struct View {
         }
         return waiting;
     }
-    /// Null: the leader hasn't said so just now.
+    /// Returns whether the leader holds its lease, or null if it has not responded recently.
     Json may_act() const {
         const Sighting* leader = answer_of(status.leader);
         if (leader == nullptr || leader->age > lease_is_known) return nullptr;
@@ -176,7 +180,7 @@ void find_what_members_say(const View& view, Findings& findings) {
 void find_what_is_at_risk(const View& view, Findings& findings) {
     const GroupStatus& status = view.status;
     if (!status.quorum || !status.leader) return;
-    // One or two members never have one to spare.
+    // A group of one or two members can never tolerate a failure, so a warning would be permanent.
     if (status.may_fail == 0 && status.size > 2) {
         findings.warning("One more failure can stop the group.");
     }
@@ -234,7 +238,7 @@ void Present::remember(const std::vector<MemberInfo>& members, std::size_t missi
 Json Present::describe(const std::string& group, const std::vector<Sighting>& sightings,
                        const std::vector<std::string>& worries, std::int64_t now_ms) {
     const Sighting* best = best_of(sightings);
-    // In whole seconds, so that a calm group's data change once a second.
+    // Round to whole seconds, so that the data of an idle group changes once per second.
     Json now{{"updated_ms", now_ms / 1000 * 1000},
              {"group", as_text(group)},
              {"live", best != nullptr},

@@ -1,5 +1,5 @@
-// How a group is now, from what its members have just said: who is in, who leads, and what is
-// wrong. Pure.
+// Derives a group's current state from its members' latest responses: the members, the leader and
+// any problems. This code does no I/O.
 #pragma once
 
 #include <chrono>
@@ -14,22 +14,24 @@
 
 namespace quorate::apps::page {
 
-/// What came of asking at one endpoint.
+/// The result of the latest status query to one endpoint.
 struct Sighting {
     std::string endpoint;
-    std::shared_ptr<const InspectedStatus> told;  ///< null: no answer, or none that is new enough
-    Duration age{};                               ///< of that answer
-    std::string why_not;  ///< there is none; empty: the first question is on its way
+    /// The response; null if there is none or it is too old.
+    std::shared_ptr<const InspectedStatus> told;
+    Duration age{};       ///< the age of the response
+    std::string why_not;  ///< the error if there is no response; empty during the first query
 };
 
-/// The answer that tells most about the group: from a quorum, of the latest term, by its leader.
-/// Null: there is none. `with_data`: not a witness's.
+/// Returns the most authoritative response, preferring a member with a quorum, then the latest
+/// epoch and term, then the leader. Returns null if there is no response. If `with_data` is true,
+/// skips witnesses, which store no data.
 const Sighting* best_of(const std::vector<Sighting>& sightings, bool with_data = false);
 
 class Present {
 public:
-    /// All fields of /data but those of the history and the registry. The first sighting is where
-    /// the user has said to ask. `worries`: further sentences of what is wrong.
+    /// Returns the fields of /data, except those of the history and the registry. `sightings`
+    /// begins with the endpoint that the user specified. `worries` holds additional warnings.
     Json describe(const std::string& group, const std::vector<Sighting>& sightings,
                   const std::vector<std::string>& worries, std::int64_t now_ms);
 
@@ -41,8 +43,8 @@ public:
 private:
     void remember(const std::vector<MemberInfo>& members, std::size_t missing, std::int64_t now_ms);
 
-    std::vector<MemberInfo> members_;  ///< as they were told last
-    std::vector<Gone> gone_;           ///< whose places are still free, the latest last
+    std::vector<MemberInfo> members_;  ///< the member list from the latest response
+    std::vector<Gone> gone_;           ///< departed members not yet replaced, oldest first
     bool coordinated_ = true;
     bool was_formed_ = false;
 };

@@ -19,7 +19,8 @@ namespace quorate::apps::page {
 
 namespace {
 
-/// The page may load its own files and data, and nothing else. Markup can't be made of a string.
+/// The Content-Security-Policy. The page may load only its own files and data, and scripts cannot
+/// turn a string into markup.
 constexpr const char* policy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
@@ -31,7 +32,8 @@ std::string type_of(std::string_view name) {
     return name.ends_with(".svg") ? "image/svg+xml" : "text/javascript; charset=utf-8";
 }
 
-/// `headers`: whole lines. Returns the status, as civetweb's handlers do.
+/// Sends an HTTP response. `headers` holds additional header lines, each ending in CRLF. Returns
+/// `status`, as civetweb expects from a handler.
 int respond(mg_connection* connection, int status, std::string_view body,
             const std::string& type = "text/plain; charset=utf-8",
             const std::string& headers = "") {
@@ -52,14 +54,15 @@ std::string without_brackets(const std::string& host) {
     return host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
 }
 
-/// `host` in digits.
+/// Returns true if `host`, a numeric address, is a loopback address.
 bool is_loopback(const std::string& host) {
     in_addr four{};
     if (inet_pton(AF_INET, host.c_str(), &four) == 1) return ntohl(four.s_addr) >> 24 == 127;
     return host == "::1";
 }
 
-/// Why civetweb can't listen there: it doesn't tell.
+/// Returns the reason why binding to `where` fails. It repeats the bind, because civetweb does not
+/// report the error.
 std::string find_why_not(const addrinfo& where) {
     const int fd = socket(where.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const int why = fd >= 0 && bind(fd, where.ai_addr, where.ai_addrlen) == 0 ? 0 : errno;
@@ -96,7 +99,7 @@ Result<std::unique_ptr<Server>> Server::start(const std::string& address, Board&
 
     const bool six = found->ai_family == AF_INET6;
     const std::string where = (six ? '[' + std::string(digits) + ']' : digits) + ':' + port;
-    // A connection has a thread until its one answer is out, or it has been silent for that time.
+    // A connection occupies a thread until its single response is sent or the request times out.
     const char* options[] = {
         "listening_ports", where.c_str(), "num_threads", "16", "request_timeout_ms", "2000",
         "tcp_nodelay",     "1",           nullptr};
@@ -117,8 +120,9 @@ Server::~Server() {
     if (context_ != nullptr) mg_stop(context_);
 }
 
-/// A foreign site can let its own name stand for 127.0.0.1, and then read here through a visitor's
-/// browser (DNS rebinding). That browser sends the foreign name.
+/// Returns false if the server listens on loopback and the Host header names another host. This
+/// prevents DNS rebinding, in which a malicious site resolves its own name to 127.0.0.1 and reads
+/// this page through a visitor's browser.
 bool Server::is_meant(const char* host_header) const {
     if (!on_loopback_ || host_header == nullptr) return true;
     std::string host = host_header;

@@ -1,9 +1,9 @@
-// The page's HTTP server: its files at /, and a board at /data. It only reads.
+// The page's read-only HTTP server. It serves the embedded files at /, and a Board's JSON at /data.
 //
 //   auto server = page::Server::start("127.0.0.1:8800", board);
 //   if (server) std::cout << (*server)->url() << '\n';
 //
-// civetweb's threads answer. They inherit the signals that the starting thread blocks.
+// Requests are handled on civetweb's threads, which inherit the signal mask of the starting thread.
 #pragma once
 
 #include <memory>
@@ -21,10 +21,11 @@ inline constexpr const char* default_address = "127.0.0.1:8800";
 
 class Server {
 public:
-    /// `address` is HOST:PORT: port 0 picks one, and the host * is all of IPv4. The board outlives
-    /// the server. Errors name the option --listen: bad_argument, cannot_bind.
+    /// Starts a server on `address`, which is HOST:PORT. Port 0 picks a free port, and the host *
+    /// means all IPv4 addresses. `board` must outlive the server. Errors: bad_argument and
+    /// cannot_bind, whose messages name the option --listen.
     static Result<std::unique_ptr<Server>> start(const std::string& address, Board& board);
-    /// Takes up to two seconds.
+    /// Stops the server, which takes up to two seconds.
     ~Server();
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
@@ -37,7 +38,7 @@ private:
     bool is_meant(const char* host_header) const;
 
     Board& board_;
-    std::string host_;  ///< as it was given
+    std::string host_;  ///< the host part of the address, unresolved
     int port_ = 0;
     bool on_loopback_ = false;
     mg_context* context_ = nullptr;

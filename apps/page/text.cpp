@@ -10,7 +10,8 @@ namespace quorate::apps::page {
 
 namespace {
 
-/// The character that `bytes` begin with; empty if they begin with none.
+/// Returns the first UTF-8 character of `bytes`, or an empty view if they do not start with a valid
+/// character.
 std::string_view first_character(std::string_view bytes) {
     for (std::size_t size = 1; size <= std::min<std::size_t>(4, bytes.size()); ++size) {
         if (is_utf8(bytes.substr(0, size))) return bytes.substr(0, size);
@@ -28,7 +29,8 @@ bool is_invisible(std::string_view character) {
         return static_cast<unsigned char>(character[1]) == second && first <= third &&
                third <= last;
     };
-    // C0; DEL and C1; U+2028 to U+202E; U+2066 to U+2069.
+    // C0 controls; DEL and C1 controls; line separators and bidirectional controls (U+2028 to
+    // U+202E, U+2066 to U+2069).
     return character < " " || within("\x7f", "\xc2\x9f") || turns(0x80, 0xa8, 0xae) ||
            turns(0x81, 0xa6, 0xa9);
 }

@@ -1,4 +1,4 @@
-// What members say, as text that a page can show. Pure.
+// Converts names and data from members to text that is safe to display on the page.
 #pragma once
 
 #include <cstddef>
@@ -10,14 +10,14 @@
 
 namespace quorate::apps::page {
 
-/// Valid UTF-8 that shows all of `bytes`, up to `longest` of them and "…". What is no UTF-8, a
-/// control character, or would turn the direction of the text around it, is written as \x1b is.
+/// Returns `bytes` as valid UTF-8, truncated with "…" after `longest` bytes. Invalid UTF-8, control
+/// characters and bidirectional controls are escaped, as in \x1b.
 std::string as_text(std::string_view bytes, std::size_t longest = 256);
 
-/// A member's name as text; its id's first digits where the name isn't known.
+/// Returns a member's name as displayable text, or the first digits of its id if the name is empty.
 std::string name_of(const std::string& name, MemberId id);
 
-/// "ada", "ada and bob", "ada, bob, cleo and 7 more".
+/// Joins names into a short list: "ada", "ada and bob", "ada, bob, cleo and 7 more".
 std::string some_of(const std::vector<std::string>& names);
 
 }  // namespace quorate::apps::page

@@ -16,17 +16,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Voters are near: the next leader is one of them.
+/// The polling interval for voters. It is short because the next leader will be a voter.
 constexpr Duration near_pace = 100ms;
 constexpr Duration far_pace = 1s;
 constexpr Duration composing_pace = 40ms;
 constexpr Duration history_pace = 200ms;
-/// An answer that is overdue by so much counts as none.
+/// A response is discarded once the next response is overdue by this much.
 constexpr Duration overdue = 1s;
-/// Members beyond so many are shown as the others see them.
+/// The most members that are polled directly. Further members are shown as the group reports them.
 constexpr std::size_t most_lookouts = 128;
 
-/// False: it is to stop.
+/// Sleeps for `time` or until a stop is requested. Returns false if a stop was requested.
 bool rest(const std::stop_token& stop, Duration time) {
     std::mutex mutex;
     std::unique_lock lock(mutex);
@@ -34,7 +34,7 @@ bool rest(const std::stop_token& stop, Duration time) {
     return !stop.stop_requested();
 }
 
-/// Null: there is one to read.
+/// Returns the reason why `teller` has no registry to read, or null if it has a registry.
 const char* find_why_no_registry(const Sighting* teller) {
     if (teller == nullptr) return "Only a witness answers, and it keeps no data.";
     const GroupStatus& status = teller->told->status;
@@ -58,7 +58,7 @@ Watch::Watch(InspectorOptions first, Board& board)
 }
 
 Watch::~Watch() {
-    composer_ = {};  // from now on the lookouts stay the same
+    composer_ = {};  // join the only thread that modifies `lookouts_`
     for (Lookout& lookout : lookouts_) {
         lookout.thread.request_stop();
         lookout.reader.request_stop();
@@ -75,7 +75,8 @@ Result<std::unique_ptr<Inspector>> Watch::open(const std::string& endpoint) {
     return Inspector::open(options);
 }
 
-/// With the mutex held.
+/// Starts a thread that runs `task`. On failure, records the error in `lookout` and returns an
+/// empty thread. The caller must hold mutex_.
 std::jthread Watch::start(Task task, Lookout& lookout) {
     try {
         std::jthread thread([this, task, &lookout](const std::stop_token& stop) {
@@ -133,13 +134,13 @@ void Watch::keep_lookout(const std::stop_token& stop, Lookout& lookout) {
         if (told) {
             ask_history(*inspector, lookout, told->status, asked);
         } else {
-            inspector.reset();  // this machine may have another address by now
+            inspector.reset();  // reconnect next time: this host's address may have changed
             pace = std::max(pace, 3 * near_pace);
         }
     } while (rest(stop, pace));
 }
 
-/// Asks for what the status says may have changed, and for nothing else.
+/// Queries the member's elections and polls, but only if they may have changed.
 void Watch::ask_history(Inspector& inspector, const Lookout& lookout, const GroupStatus& status,
                         Asked& asked) {
     if (asked.member != status.id) asked = {};
@@ -177,7 +178,7 @@ void Watch::ask_history(Inspector& inspector, const Lookout& lookout, const Grou
     }
 }
 
-/// With the mutex held.
+/// Shows the message `why` instead of the registry. The caller must hold mutex_.
 void Watch::show_no_registry(const std::string& why) {
     shown_registry_.reset();
     board_.show("registry", {{"registry", {{"nodes", Json::array()}, {"problem", why}}}});
@@ -202,19 +203,22 @@ void Watch::keep_registry(const std::stop_token& stop, Lookout& lookout) {
         const auto began = Clock::now();
         if (const Result<> read = read_registry(stop, lookout, teller, inspector)) {
             has_failed = false;
-            // A large registry that changes all the time is read less often.
+            // Pause in proportion to the read time, so that a large, busy registry is read less
+            // often.
             pause = std::clamp<Duration>(10 * (Clock::now() - began), history_pace, 3s);
         } else {
             inspector.reset();
             lock.lock();
-            // The first failure may be the member's death, and then the next one is about to tell.
+            // Ignore the first failure: the member may have died, and another member will then
+            // supply the registry.
             if (!std::exchange(has_failed, true) || !lookout.is_teller) continue;
             show_no_registry("It can't be read: " + as_text(in_options(read.error().message), 400));
         }
     }
 }
 
-/// Shows the teller's registry, unless that is the one shown.
+/// Reads the registry from the member in `teller` and publishes it, unless the page already shows
+/// that version.
 Result<> Watch::read_registry(const std::stop_token& stop, const Lookout& lookout,
                               const Sighting& teller, std::unique_ptr<Inspector>& inspector) {
     if (!inspector || inspector->endpoint() != teller.endpoint) {
@@ -235,7 +239,8 @@ Result<> Watch::read_registry(const std::stop_token& stop, const Lookout& lookou
     auto excerpt = read_excerpt(*inspector, [&stop] { return !stop.stop_requested(); });
     if (!excerpt) return excerpt.error();
     lock.lock();
-    if (!lookout.is_teller) return Done{};  // another may have shown a later one meanwhile
+    // Discard the result: another member is now the source, and may have supplied a newer version.
+    if (!lookout.is_teller) return Done{};
     found.state.second = excerpt->changed_at;
     shown_registry_ = found;
     board_.show("registry",
@@ -257,7 +262,9 @@ std::vector<Sighting> Watch::sightings() const {
     return all;
 }
 
-/// `all` has one sighting for each lookout. While nobody answers, all stay as they are.
+/// Starts and stops `Lookout` threads to match the group's members, and chooses the member that
+/// supplies the registry. `all` has one entry for each element of `lookouts_`. The threads stay
+/// unchanged while no member responds.
 void Watch::assign_lookouts(const std::vector<Sighting>& all) {
     const Sighting* teller = best_of(all, true);
     const Sighting* best = best_of(all);
@@ -265,7 +272,7 @@ void Watch::assign_lookouts(const std::vector<Sighting>& all) {
     if (best == nullptr) return;
     if (const char* why = find_why_no_registry(teller)) show_no_registry(why);
     const GroupStatus& status = best->told->status;
-    // The first lookout may know its member by another name than the group does.
+    // The user's endpoint may differ from the endpoint that the member advertises, so match by id.
     const MemberId at_first = all.front().told ? all.front().told->status.id : MemberId{};
     std::vector<MemberInfo> wanted = status.members;
     std::erase_if(wanted, [at_first](const MemberInfo& member) {
@@ -284,7 +291,8 @@ void Watch::assign_lookouts(const std::vector<Sighting>& all) {
         const bool is_wanted = member != wanted.end();
         lookout.is_near =
             is_first || &its == best || &its == teller || (is_wanted && member->voter);
-        // Who is out of the group and still answers is worth a word.
+        // Keep polling a member that is outside the group but still responds, so that the page can
+        // warn about it.
         const bool is_of_interest =
             its.told ? its.told->status.id != at_first : status.state == State::outside;
         if (!is_first && !is_wanted && !is_of_interest) {

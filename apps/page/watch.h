@@ -1,11 +1,12 @@
-// Watches a group from outside, and keeps a board up to date (docs/decisions/016-live-page.md).
+// Polls a group's members without joining the group, and keeps a Board up to date
+// (docs/decisions/016-live-page.md).
 //
 //   page::Board board;
 //   const page::Watch watch({.endpoint = "tcp://10.0.0.7:5600"}, board);
 //
-// Each member is asked by a thread of its own, so that one that doesn't answer holds up nothing.
-// The leader's registry is read by another, and one thread puts it all together. They go at their
-// own pace, whoever reads the board.
+// Each member is polled by its own thread, so that an unresponsive member delays no other query. A
+// further thread reads the leader's registry, and another combines the results. The polling rate
+// does not depend on how many browsers read the Board.
 #pragma once
 
 #include <chrono>
@@ -23,10 +24,10 @@ namespace quorate::apps::page {
 
 class Watch {
 public:
-    /// `first` tells where to begin: at an endpoint, or by looking for a group. The board outlives
-    /// this, and has all its fields from now on.
+    /// Starts polling. `first` specifies an endpoint to query, or a group to discover. `board` must
+    /// outlive this object, and has all of its fields when the constructor returns.
     Watch(InspectorOptions first, Board& board);
-    /// Waits for the questions that are under way.
+    /// Stops the threads, and waits for pending queries.
     ~Watch();
     Watch(const Watch&) = delete;
     Watch& operator=(const Watch&) = delete;
@@ -35,19 +36,22 @@ private:
     using Clock = std::chrono::steady_clock;
     using Lock = std::unique_lock<std::mutex>;
 
-    /// Who asks at one endpoint. Guarded by mutex_.
+    /// The threads and state for polling one endpoint. Guarded by mutex_.
     struct Lookout {
-        std::string endpoint;  ///< empty: a member is looked for. It never changes
+        std::string endpoint;  ///< constant; if empty, a member is found by discovery
         Sighting last;
         Clock::time_point heard_at;
-        bool is_near = true;     ///< asked often
-        bool is_teller = false;  ///< knows most, and is asked for votes and the registry
+        bool is_near = true;  ///< true if polled at the short interval
+        /// True if this member has the most recent state, and so is the source of the votes and the
+        /// registry.
+        bool is_teller = false;
         bool is_retired = false;
-        int running = 0;  ///< of these threads
+        int running = 0;  ///< how many of the two threads below are running
         std::jthread thread;
-        std::jthread reader;  ///< of the registry, from when it first is the teller
+        std::jthread reader;  ///< reads the registry; started when `is_teller` is first set
     };
-    /// What a lookout's thread has asked for, and need not ask again.
+    /// The member's state at a polling thread's last history queries, used to skip redundant
+    /// queries.
     struct Asked {
         MemberId member;
         MemberId leader;
@@ -59,8 +63,9 @@ private:
     };
 
     struct ShownRegistry {
-        std::pair<IncarnationId, std::uint64_t> state;  ///< with its `changed_at`
-        std::pair<MemberId, std::uint64_t> seen_at;     ///< who had it last, and its commit index
+        std::pair<IncarnationId, std::uint64_t> state;  ///< the incarnation and `changed_at`
+        /// The member that last confirmed this version, and its commit index at that time.
+        std::pair<MemberId, std::uint64_t> seen_at;
     };
 
     using Task = void (Watch::*)(const std::stop_token&, Lookout&);
@@ -82,15 +87,17 @@ private:
 
     const InspectorOptions first_;
     Board& board_;
-    // The composing thread's.
+    // Used only by `composer_` once that thread has started:
     Present present_;
     std::uint64_t shown_history_ = 0;
 
-    std::mutex mutex_;   ///< guards what follows, and is never held while a member is asked
-    std::string group_;  ///< the first to answer, from then on
+    std::mutex mutex_;   ///< Guards the fields below. Never held during a query to a member.
+    std::string group_;  ///< the group's name; if not given, set by the first response
     History history_;
-    std::optional<ShownRegistry> shown_registry_;  ///< nothing: the board says why there is none
-    std::list<Lookout> lookouts_;  ///< the first one asks where `first_` says, and stays
+    /// Empty while the page shows a message instead of the registry.
+    std::optional<ShownRegistry> shown_registry_;
+    /// The first element polls the target of `first_`, and is never removed.
+    std::list<Lookout> lookouts_;
     std::jthread composer_;
 };
 

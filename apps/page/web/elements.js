@@ -1,17 +1,18 @@
-// Elements of the page, and how they are kept up to date. What members say reaches the page through el() alone, which
-// makes text nodes of it: nothing here parses markup.
+// Creates and updates DOM elements. Text from members reaches the page only through el(), which creates text nodes, so
+// it is never parsed as markup.
 
 function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === false || value == null) continue;
-    if (name === "style") element.style.cssText = value;  // the page's policy forbids the attribute
+    if (name === "style") element.style.cssText = value;  // the CSP forbids setting the style attribute
     else element.setAttribute(name, value === true ? "" : value);
   }
   element.append(...children.flat(Infinity).filter((child) => child !== false && child != null));
   return element;
 }
 
-/** el("td.number", {title: "…"}, "text", child, [more]). Attributes are optional; false and null are left out. */
+/** Creates an element: el("td.number", {title: "…"}, "text", child, [more]). Skips false and null values. The
+ *  attributes object is optional. */
 export function el(what, ...children) {
   const [tag, ...classes] = what.split(".");
   const attributes = children[0]?.constructor === Object ? children.shift() : {};
@@ -27,7 +28,7 @@ const strokes = {
   leader: "M4.5 18L3.5 7l5.5 4.5L12 5l3 6.5L20.5 7l-1 11z",
 };
 
-/** A shape that says what a colour says. Words stand beside it, so it is hidden from screen readers. */
+/** Returns an icon, so that a state is not shown by colour alone. Screen readers skip it and read the adjacent text. */
 export function icon(name) {
   const make = (tag) => document.createElementNS("http://www.w3.org/2000/svg", tag);
   return fill(make("svg"), {class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true"},
@@ -41,7 +42,7 @@ function patch(old, fresh) {
   }
   for (const name of new Set([...old.getAttributeNames(), ...fresh.getAttributeNames()])) {
     const value = fresh.getAttribute(name);
-    if (name === "open" || value === old.getAttribute(name)) continue;  // what is unfolded is the reader's choice
+    if (name === "open" || value === old.getAttribute(name)) continue;  // keep the user's expanded sections
     if (value === null) old.removeAttribute(name);
     else if (name === "style") old.style.cssText = fresh.style.cssText;
     else old.setAttribute(name, value);
@@ -49,7 +50,7 @@ function patch(old, fresh) {
   patchChildren(old, [...fresh.childNodes]);
 }
 
-/** Nodes by what they are: their data-key, or else their tag and its count so far. */
+/** Returns a map of `nodes`, keyed by tag name, data-key and position among the nodes that share both. */
 function byIdentity(nodes) {
   const counts = new Map();
   return new Map(nodes.map((node) => {
@@ -62,7 +63,7 @@ function byIdentity(nodes) {
 function patchChildren(parent, children) {
   const before = byIdentity([...parent.childNodes]);
   const wanted = byIdentity(children);
-  // Those that go, go first: a node that stays is then not moved, which would take the focus from it.
+  // Remove obsolete nodes first. The remaining nodes then need not be moved, which would make them lose the focus.
   for (const [identity, node] of before) if (!wanted.has(identity)) node.remove();
   let next = parent.firstChild;
   for (const [identity, fresh] of wanted) {
@@ -73,12 +74,12 @@ function patchChildren(parent, children) {
   }
 }
 
-/** Makes the content of the element with that id like `children`. Focus, selection and what is unfolded stay. */
+/** Updates the content of element `id` to match `children`. Preserves focus, selection and expanded sections. */
 export function show(id, ...children) {
   patchChildren(document.getElementById(id), [...el("div", children).childNodes]);
 }
 
-/** "41 µs", "0.6 ms", "12 s", "3 h". */
+/** Formats a duration, such as "41 µs", "1.6 ms", "12 s" or "3 h". */
 export function span(microseconds) {
   const units = [[86400e6, "d", 2], [3600e6, "h", 2], [60e6, "min", 2], [1e6, "s", 1], [1e3, "ms", 1]];
   const [size, unit] = units.find(([size, , least]) => Math.abs(microseconds) >= size * least) ?? [1, "µs"];
@@ -89,14 +90,14 @@ export function span(microseconds) {
 const timeOfDay = new Intl.DateTimeFormat("en-GB", {timeStyle: "medium"});
 const day = new Intl.DateTimeFormat("en-GB", {day: "numeric", month: "short"});
 
-/** The time of day where the browser is, and the day unless it is today. */
+/** Formats a timestamp in the browser's time zone, with the date unless it is today. */
 export function moment(milliseconds) {
   const date = new Date(milliseconds);
   const today = date.toDateString() === new Date().toDateString();
   return (today ? "" : `${day.format(date)} `) + timeOfDay.format(date);
 }
 
-/** A bar of that share of its room, from 0 to 1. Its number stands beside it. */
+/** Returns a bar that fills `share` (0 to 1) of its width. Screen readers skip it and read the adjacent number. */
 export function bar(share) {
   return el("span.bar", {"aria-hidden": "true"}, el("span", {style: `width: ${Math.min(100, share * 100)}%`}));
 }

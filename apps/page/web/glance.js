@@ -1,4 +1,4 @@
-// What is to be seen from across the room: whether all is well, who leads, how many may fail, and who is in.
+// Renders the summary at the top of the page: the group's health, leader, failure tolerance and members.
 import {el, icon, moment} from "./elements.js";
 
 export function verdict({health, headline, problems}) {
@@ -41,7 +41,7 @@ export function figures(now) {
   return [leadership(now), figure("alive", "Members", now.alive, note, short ? "warning" : "plain"), reserve(now)];
 }
 
-/** A member's tone, its icon, and the words for both. */
+/** Returns a member's colour class, icon name and status text. */
 function standing(member, leader, coordinated) {
   const part = member.role !== "member" ? member.role : !coordinated ? "member" : member.voter ? "voter" : "no seat";
   switch (member.condition) {
@@ -57,7 +57,7 @@ function standing(member, leader, coordinated) {
 
 export function members(all, leader, coordinated) {
   const crowd = all.length > 16;
-  // In a crowd, those that matter come first.
+  // In a large group, list the leader first, then members with a problem, then the voters.
   const rank = (member) => (member.leader ? 0 : member.condition !== "well" ? 1 : member.voter ? 2 : 3);
   const order = (a, b) => (crowd && rank(a) - rank(b)) || a.name.localeCompare(b.name, "en", {numeric: true});
   return el(crowd ? "ul.crowd" : "ul", all.toSorted(order).map((member) => {

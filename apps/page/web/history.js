@@ -1,4 +1,4 @@
-// What has happened, the latest first: elections, votes and timed actions.
+// Renders the recent elections, votes and timed actions, newest first.
 import {bar, el, icon, moment, nothing, span} from "./elements.js";
 
 const leaderless = "A group of kind membership has none.";
@@ -8,7 +8,7 @@ const table = (caption, headings, rows, headed = true) =>
      el(headed ? "thead" : "thead.unseen", el("tr", headings.map((heading) => el("th", {scope: "col"}, heading)))),
      el("tbody", rows));
 
-/** The last few leaders from left to right, with how long each has led. A longer time is wider, but not to scale. */
+/** Renders the last four leaders from left to right, with how long each led. The widths are logarithmic. */
 function timeline(all, leader, now) {
   const steps = all.slice(0, 4).map((election, i) => {
     const until = i > 0 ? all[i - 1].began_ms : now;
@@ -66,7 +66,7 @@ export function votes(all, coordinated) {
 const states = {armed: ["unknown", "agreed"], done: ["good", "done"], missed: ["critical", "missed"],
                 cancelled: ["refused", "called off"]};
 
-/** How late each member was, the worst first. */
+/** Renders how late each member ran a timed action, worst first. */
 function lateness(action) {
   const badness = (each) => (each.fate === "missed" ? Infinity : each.lateness_us ?? -1);
   const all = action.members.toSorted((a, b) => badness(b) - badness(a) || 0);

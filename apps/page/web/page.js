@@ -1,17 +1,17 @@
-// Fetches the data again and again, and shows them. It never lets old data look live.
+// Polls /data and renders it. Stale data is always marked as not live.
 import {el, moment, show} from "./elements.js";
 import {figures, members, story, verdict} from "./glance.js";
 import {actions, elections, votes} from "./history.js";
 import {registry} from "./registry.js";
 
 const betweenLooks = 80;  // ms
-/** The server's data change every second. So data that stay the same for longer are old, whatever has stopped. */
+/** The server's data changes every second, so data that is unchanged for this many ms is stale. */
 const longestSame = 3000;
-/** A screen reader is told of a state that has lasted so long, and not of each step of an election. */
+/** A state is announced to screen readers only after this many ms, which skips the transient steps of an election. */
 const untilSpoken = 1500;
 
 let data = {};
-let tag = null;  // by which the server knows that we have its data
+let tag = null;  // the ETag of `data`
 let changedAt = performance.now();
 let failures = 0;
 
@@ -32,7 +32,7 @@ async function look() {
   render();
 }
 
-/** What is known while the server doesn't answer, or after the demo's end. */
+/** Returns the data to show while the server does not respond, or after the demo has ended. */
 function notLive() {
   const since = data.updated_ms ? ` What is shown is from ${moment(data.updated_ms)}, and may be wrong by now.` : "";
   const [headline, text] = data.story?.ended
@@ -43,7 +43,7 @@ function notLive() {
 }
 
 const shownFrom = new Map();
-/** Shows `view(...facts)`, unless the facts are those of last time. */
+/** Renders `view(...facts)` into element `id`, unless `facts` is unchanged since the last call. */
 function part(id, view, ...facts) {
   const text = JSON.stringify(facts);
   if (shownFrom.get(id) !== text) show(id, view(...facts));
@@ -78,14 +78,14 @@ function render() {
   part("story", story, now.story);
   part("members", members, now.members ?? [], now.leader, now.coordinated);
   part("elections", elections, now.elections ?? [], now.coordinated, now.leader?.id, now.updated_ms);
-  const today = new Date().toDateString();  // at midnight, times get a day
+  const today = new Date().toDateString();  // forces a render at midnight, when the times need a date
   part("votes", votes, now.votes ?? [], now.coordinated, today);
   part("actions", actions, now.actions ?? [], now.coordinated, today);
   part("registry", registry, now.registry);
   speak(now);
 }
 
-// Dark or light: as the address says (?theme=dark), else as the system does, until the button is pressed.
+// The theme comes from the URL (?theme=dark), or else from the system setting. The button updates the URL.
 const button = document.getElementById("theme");
 const system = matchMedia("(prefers-color-scheme: dark)");
 function paint() {
@@ -102,4 +102,4 @@ system.addEventListener("change", paint);
 
 paint();
 look();
-setInterval(render, 250);  // also while a request hangs
+setInterval(render, 250);  // detects stale data even while a request hangs

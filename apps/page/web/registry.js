@@ -1,7 +1,7 @@
-// The registry as a tree. Its branches are <details>, which keyboards and screen readers know.
+// Renders the registry as a tree. Branches are <details> elements, which work with keyboards and screen readers.
 import {el, nothing} from "./elements.js";
 
-/** Up to so many nodes, all are unfolded at first. */
+/** A tree of up to this many nodes is initially fully expanded. */
 const few = 40;
 
 function label(node) {
@@ -23,7 +23,7 @@ function branches(parent, open) {
 
 export function registry(read) {
   if (!read || read.problem) return nothing(read?.problem ?? "Not read yet.");
-  // Each node comes behind its parent.
+  // The nodes are in depth-first order, so `line` holds the path from the root to the current node.
   const line = [];
   for (const node of read.nodes) {
     line[node.depth] = {...node, below: []};
