@@ -1,4 +1,5 @@
-// Who may do what with a node: as ZooKeeper has it, rights for each of some identities.
+// Access control for registry nodes. As in ZooKeeper, each node has an access control list (ACL)
+// that grants permissions to identities.
 #pragma once
 
 #include <cstdint>
@@ -11,24 +12,25 @@
 
 namespace quorate::registry {
 
-/// Bits, with ZooKeeper's values.
+/// Permission bits, with the same values as in ZooKeeper.
 enum Right : std::uint8_t {
     may_read = 1,
     may_write = 2,
-    may_create = 4,  ///< children
-    may_remove = 8,  ///< children
+    may_create = 4,  ///< Permission to create children of the node.
+    may_remove = 8,  ///< Permission to remove children of the node.
     may_administer = 16,
     may_do_all = 31,
 };
 
 inline constexpr std::string_view anyone = "world:anyone";
-/// Whoever asks in the session that the node goes with.
+/// In an ACL entry, matches any request from the session that owns the node.
 inline constexpr std::string_view own_session = "session:own";
 
-/// As an identity: may do anything, whatever a list says.
+/// The identity that has every permission, regardless of the ACL.
 inline constexpr std::string_view super_user = "super:";
 
-/// Whoever can show that it is `who`: SCHEME:ID, such as "digest:ann:kd8…"; or one of the above.
+/// An ACL entry, which grants `rights` to the identity `who`. The identity is `anyone`,
+/// `own_session`, or SCHEME:ID, such as "digest:ann:kd8…".
 struct Access {
     std::string who;
     std::uint8_t rights = may_do_all;
@@ -41,8 +43,8 @@ struct AccessList : Counted {
     std::vector<Access> entries;
 };
 
-/// Whether one of `identities` may do that; `owns`: the node goes with the session of who asks. No
-/// list: anyone may do anything.
+/// Returns true if `list` grants all of `rights` to a caller with these `identities`. `owns` is
+/// true if the caller's session owns the node. A null list permits everything.
 inline bool permits(const Shared<AccessList>& list, std::uint8_t rights,
                     std::span<const std::string_view> identities, bool owns = false) {
     if (!list) return true;

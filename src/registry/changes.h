@@ -1,5 +1,5 @@
-// What can be asked of a registry, as plain values: a transaction is some of them, of which all are
-// done or none.
+// The operations on a registry and their results, as plain values. A transaction is a list of
+// operations ("parts") that is applied atomically.
 #pragma once
 
 #include <cstdint>
@@ -18,10 +18,10 @@
 
 namespace quorate::registry {
 
-/// As a condition: whatever the version.
+/// An expected version that matches every version.
 inline constexpr std::int64_t any_version = -1;
 
-/// Only if the node is there, with that version.
+/// Fails the transaction unless the node exists and has the expected version.
 struct Check {
     std::string path;
     std::int64_t version = any_version;
@@ -30,32 +30,34 @@ struct Create {
     std::string path;
     Payload data = {};
     Lifetime lifetime = Lifetime::persistent;
-    bool numbered = false;      ///< its name ends with how many were made below its parent before
-    bool make_parents = false;  ///< those that are missing
+    /// Appends the parent's sequence number to the name, like a sequential node in ZooKeeper.
+    bool numbered = false;
+    bool make_parents = false;  ///< Also creates any missing ancestors.
     std::uint64_t expires_after_ms = 0;
-    std::vector<Access> access = {};  ///< none: anyone may do anything
-    bool lacks_data = false;          ///< node.h
+    std::vector<Access> access = {};  ///< The ACL. An empty list permits everything.
+    bool lacks_data = false;          ///< See Node::lacks_data.
 };
 struct Set {
     std::string path;
     Payload data = {};
     std::int64_t version = any_version;
-    bool lacks_data = false;  ///< node.h
+    bool lacks_data = false;  ///< See Node::lacks_data.
 };
 struct SetAccess {
     std::string path;
     std::vector<Access> access = {};
-    std::int64_t version = any_version;  ///< of the access list
+    std::int64_t version = any_version;  ///< The expected version of the ACL.
 };
 struct Remove {
     std::string path;
     std::int64_t version = any_version;
 };
-/// Gives a node the counters and times that it has in another tree, of which this one is a copy.
-/// The numbers of its changes stay, so nobody who watches it is told.
+/// Overwrites a node's counters and timestamps, so that a copied node matches its original in
+/// another tree. The node's change numbers stay the same, so no watch fires.
 struct SetStat {
     std::string path;
-    std::int64_t children_ever = 0;  ///< never lowered: no number is given to two children
+    /// Can only raise the counter, so that no sequence number is used twice.
+    std::int64_t children_ever = 0;
     std::uint32_t data_version = 0;
     std::uint32_t access_version = 0;
     std::int64_t created_ms = 0;
@@ -63,39 +65,46 @@ struct SetStat {
 };
 using Part = std::variant<Check, Create, Set, SetAccess, Remove, SetStat>;
 
-/// Never done, whatever the tree holds: no version is below 0.
+/// Returns an operation that always fails, because no node has a negative version.
 inline Part impossible_part() {
     return Check{"/", -2};
 }
 
-/// More than that no transaction has.
+/// The maximum number of operations in a transaction.
 inline constexpr std::size_t max_parts = 1024;
-/// Of its path, its data and its access list.
+/// Returns the combined size of the operation's path, data and ACL, in bytes.
 std::size_t bytes_of(const Part& part);
-/// Why nobody may hand in such a transaction, whatever the tree holds.
+/// Checks a transaction's limits and arguments without consulting the tree. Returns the first
+/// error, or nullopt if there is none.
 std::optional<Error> find_problem_in(std::span<const Part> parts);
 
-/// Who asks, and when.
+/// The context of a transaction: the caller's session and identities, and the time of the change.
 struct Asker {
-    std::uint64_t session = 0;  ///< 0: none, which can't make what goes with it
-    std::span<const std::string_view> identities = {};  ///< SCHEME:ID each (access.h)
-    std::uint64_t at = 0;     ///< the number of this change: greater than any before
-    std::int64_t now_ms = 0;  ///< since 1970
-    std::size_t most_data_bytes = max_data_bytes;  ///< that it may give a node
+    /// The caller's session, or 0 if it has none and so cannot create ephemeral or lock nodes.
+    std::uint64_t session = 0;
+    /// The caller's identities, each in the form SCHEME:ID (see access.h).
+    std::span<const std::string_view> identities = {};
+    /// The change number (ZooKeeper's zxid), greater than all earlier change numbers.
+    std::uint64_t at = 0;
+    std::int64_t now_ms = 0;  ///< The time of the change, in milliseconds since 1970.
+    std::size_t most_data_bytes = max_data_bytes;  ///< The limit on the size of a node's data.
 };
 
-/// What became of one part.
+/// The result of one successful operation.
 struct PartDone {
-    base::RecyclingString path;    ///< as it was made
-    std::uint32_t version = 0;     ///< that it has now
-    std::uint64_t created_at = 0;  ///< of the node: a token for whoever waits in a queue
-    Stat stat = {};  ///< the node right behind that part, where it was made or changed
+    /// For Create, the path of the new node, including any sequence number.
+    base::RecyclingString path;
+    std::uint32_t version = 0;  ///< The node's data version after the operation.
+    /// The change number that created the node. Clients that wait in a queue use it as a token.
+    std::uint64_t created_at = 0;
+    /// The node's metadata right after the operation, if the operation created or changed the node.
+    Stat stat = {};
 };
 
 struct Outcome {
-    std::optional<Error> error;  ///< then nothing was done
-    std::size_t failed = 0;      ///< the part whose error it is
-    std::size_t count = 0;       ///< of all parts
+    std::optional<Error> error;  ///< If set, the transaction failed and changed nothing.
+    std::size_t failed = 0;      ///< The index of the operation that caused `error`.
+    std::size_t count = 0;       ///< The number of operations in the transaction.
     base::RecyclingVector<PartDone> parts;
 };
 

@@ -1,5 +1,5 @@
-// A weight-balanced tree that is never changed: "Balancing weight-balanced trees" (Hirai, Yamamoto,
-// 2011), with their parameters 3 and 2.
+// Implements Children as an immutable weight-balanced search tree. See "Balancing weight-balanced
+// trees" (Hirai, Yamamoto, 2011), whose parameters delta = 3 and gamma = 2 are used here.
 #include "base/check.h"
 #include "registry/image.h"
 #include "registry/node.h"
@@ -25,7 +25,7 @@ Branch join(const Branch& before, const ChildEntry& middle, const Branch& after)
     return Branch::make(before, middle.name, middle.node, after);
 }
 
-/// As join(), where one side may have become too heavy by one more or one less.
+/// Like join(), but rotates to restore the balance after one side gained or lost a single entry.
 Branch balance(const Branch& before, const ChildEntry& middle, const Branch& after) {
     if (weight(after) > most_uneven * weight(before)) {
         const ChildEntry& heavy = *after;
@@ -48,7 +48,7 @@ Branch balance(const Branch& before, const ChildEntry& middle, const Branch& aft
     return join(before, middle, after);
 }
 
-/// As even as can be.
+/// Builds a perfectly balanced tree from children that are sorted by name.
 Branch built_of(std::span<const Child> sorted) {
     if (sorted.empty()) return {};
     const std::size_t middle = sorted.size() / 2;
@@ -56,7 +56,7 @@ Branch built_of(std::span<const Child> sorted) {
                         built_of(sorted.subspan(middle + 1)));
 }
 
-/// As join(), however uneven both sides are.
+/// Like join(), but returns a balanced tree however much the two sides differ in weight.
 Branch link(const Branch& before, const Child& middle, const Branch& after) {
     if (weight(after) > most_uneven * weight(before)) {
         return balance(link(before, middle, after->before), *after, after->after);
@@ -96,7 +96,7 @@ Branch without(const Branch& branch, std::string_view name) {
     if (order > 0) return balance(branch->before, *branch, without(branch->after, name));
     if (!branch->before) return branch->after;
     if (!branch->after) return branch->before;
-    // Its neighbour on the heavier side takes its place.
+    // Replace the removed entry with its in-order neighbour from the heavier side.
     if (weight(branch->before) > weight(branch->after)) {
         const ChildEntry& next = outermost(branch->before, &ChildEntry::after);
         return balance(without(branch->before, view(next.name)), next, branch->after);

@@ -4,7 +4,8 @@ namespace quorate::registry {
 
 namespace {
 
-/// Siblings that are still to be looked at, the first of them on top: a whole branch, or one alone.
+/// The stack of an in-order traversal: the siblings that remain to be compared, with the smallest
+/// name on top. Each item is either a whole subtree or, if `alone` is set, a single entry.
 class Rest {
 public:
     explicit Rest(const Children& children) { add(children.first().get()); }
@@ -17,7 +18,8 @@ public:
     bool empty() const { return items_.empty(); }
     const Item& top() const { return items_.back(); }
     void drop() { items_.pop_back(); }
-    /// Takes a branch apart.
+    /// Replaces the subtree on top of the stack with its left subtree, root entry and right
+    /// subtree.
     void open() {
         const ChildEntry* entry = items_.back().entry;
         items_.pop_back();

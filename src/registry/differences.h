@@ -1,5 +1,5 @@
-// What came and went among the children of a node, between two trees. What both share isn't looked
-// at: it costs as much as has changed.
+// Compares the direct children of a node in two versions of a tree. Subtrees that both versions
+// share are skipped, so the cost is proportional to the size of the change.
 #pragma once
 
 #include <string_view>
@@ -9,18 +9,21 @@
 
 namespace quorate::registry {
 
+/// Lists of child names, each sorted. The names in `went` point into the earlier tree and all
+/// others into the later tree, so the trees must outlive the lists.
 struct Differences {
-    std::vector<std::string_view>
-        came;  ///< names, in their order; as long as the later tree is there
-    std::vector<std::string_view> went;           ///< likewise; the earlier one
-    std::vector<std::string_view> changed;        ///< those that have other data, in the later tree
-    std::vector<std::string_view> changed_below;  ///< those that have other children, likewise
+    std::vector<std::string_view> came;           ///< Children that were added.
+    std::vector<std::string_view> went;           ///< Children that were removed.
+    std::vector<std::string_view> changed;        ///< Children whose data was written.
+    std::vector<std::string_view> changed_below;  ///< Children whose descendants changed.
 
-    /// Below them may be some all the same.
+    /// Returns true if no direct child was added, removed or written. Deeper nodes may still
+    /// differ.
     bool none() const { return came.empty() && went.empty() && changed.empty(); }
 };
 
-/// One that was removed and made anew came and went.
+/// Returns the differences from `before` to `after`. A child that was removed and created again is
+/// listed in both `went` and `came`.
 Differences differences(const Children& before, const Children& after);
 
 }  // namespace quorate::registry

@@ -6,7 +6,7 @@ namespace quorate::registry {
 
 namespace {
 
-// They call themselves once for each level; a tree has max_depth of them.
+// These functions recurse once per tree level, so at most max_depth times.
 
 void list(const std::string& path, const Node& node, std::vector<std::string>& paths) {
     paths.push_back(path);

@@ -1,5 +1,5 @@
-// What came and went below a node, however far, between two trees. What both share isn't looked at:
-// it costs as much as has changed.
+// Compares all descendants of a node in two versions of a tree. Subtrees that both versions share
+// are skipped, so the cost is proportional to the size of the change.
 #pragma once
 
 #include <string>
@@ -9,16 +9,18 @@
 
 namespace quorate::registry {
 
-/// Paths from that node on, such as "db/host". Each stands behind its parent.
+/// Paths relative to the compared node, such as "db/host". In each list, a parent precedes its
+/// children.
 struct DifferencesBelow {
     std::vector<std::string> came;
     std::vector<std::string> went;
-    std::vector<std::string> changed;  ///< those that have other data
+    std::vector<std::string> changed;  ///< Nodes whose data was written.
 
     bool none() const { return came.empty() && went.empty() && changed.empty(); }
 };
 
-/// One that was removed and made anew came and went, and so did all that is below it.
+/// Returns the differences from `before` to `after`. A node that was removed and created again is
+/// listed in both `went` (with its old descendants) and `came` (with its new descendants).
 DifferencesBelow differences_below(const Children& before, const Children& after);
 
 }  // namespace quorate::registry

@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::size_t numbers_bytes = 8 * 4 + 8 * 8;
 constexpr std::size_t access_numbers_bytes = 1 + 4;
-/// Children that are read go into their parent together: each time a way down is copied.
+/// ImageReader inserts children into their parent in batches of this size, because each insertion
+/// copies a path of the search tree.
 constexpr std::size_t added_at_once = 64;
 
 template <class Number>
@@ -30,7 +31,7 @@ void take(std::string_view& bytes, Number& number) {
     bytes.remove_prefix(sizeof(Number));
 }
 
-/// What a node begins with. read_numbers() has the same order.
+/// Encodes the fixed-size header of a node's record. The field order must match read_numbers().
 std::string_view write_numbers(std::string_view name, const Node& node,
                                std::span<char, numbers_bytes> into) {
     char* at = into.data();
@@ -99,7 +100,7 @@ Numbers read_numbers(std::string_view bytes, Node& node) {
     return numbers;
 }
 
-/// False: these are no access list.
+/// Decodes an ACL into `list`. Returns false if `bytes` is malformed or exceeds the limits.
 bool read_access(std::string_view bytes, Shared<AccessList>& list) {
     if (bytes.empty()) return true;
     std::vector<Access> entries;
@@ -120,13 +121,13 @@ bool read_access(std::string_view bytes, Shared<AccessList>& list) {
     return true;
 }
 
-/// Copies what falls into a window of all that passes by.
+/// Receives the bytes of an image in order, and copies only the requested range into a buffer.
 class Window {
 public:
     Window(std::uint64_t offset, std::span<char> into) : offset_(offset), into_(into) {}
 
     bool full() const { return into_.empty(); }
-    /// True: the next so many bytes lie before the window, and are passed.
+    /// Skips the next `bytes` bytes and returns true if they all precede the requested range.
     bool pass(std::uint64_t bytes) {
         if (bytes > offset_) return false;
         offset_ -= bytes;
@@ -195,7 +196,8 @@ void read_image(const Node& root, std::uint64_t offset, std::span<char> into) {
 }
 
 bool ImageReader::add(std::string_view piece) {
-    // What is left of the piece before is the beginning of one node: that one is read from a copy.
+    // If the previous piece ended within a record, append this piece to the buffered start of that
+    // record and parse from the buffer.
     const bool copied = !rest_.empty();
     if (copied) rest_ += piece;
     std::string_view bytes = copied ? std::string_view(rest_) : piece;
@@ -204,12 +206,14 @@ bool ImageReader::add(std::string_view piece) {
         if (taken == 0) break;
         bytes.remove_prefix(taken);
     }
-    // A long node comes in many pieces: what is there of it is not copied again with each.
+    // Buffer the unparsed bytes. A large record spans many pieces, so avoid copying the buffer
+    // again while nothing has been consumed from it.
     if (!copied || bytes.size() < rest_.size()) rest_ = std::string(bytes);
     return !failed_;
 }
 
-/// Returns how many bytes it was; 0: there have to be more, or it is none.
+/// Parses one record from the front of `bytes` and returns its size. Returns 0 if the record is
+/// incomplete or invalid; an invalid record also sets failed_.
 std::size_t ImageReader::read_node(std::string_view bytes) {
     if (complete()) failed_ = true;
     if (failed_ || bytes.size() < numbers_bytes) return 0;
@@ -265,7 +269,7 @@ void ImageReader::close_whole_ones() {
             return;
         }
         Open& parent = open_.back();
-        parent.last = view(whole.name);  // the child keeps it
+        parent.last = view(whole.name);  // stays valid, because the child owns the name
         parent.whole.push_back({std::move(whole.name), std::move(node)});
         if (parent.whole.size() < added_at_once) continue;
         parent.node.children = parent.node.children.with_last(parent.whole);

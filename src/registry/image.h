@@ -1,6 +1,7 @@
-// A tree as bytes, for members that come later and for disks. Nothing has to be written as a whole:
-// each node knows how long it and all below it are, so that any piece is made when it is asked for,
-// and read when it comes.
+// Serializes a tree to an "image", the form used in snapshots that are sent to members or written
+// to disk. The image never has to be built in full. The tree tracks the encoded size of every
+// subtree, so any byte range can be produced on demand, and ImageReader parses pieces as they
+// arrive.
 //
 //   read_image(tree.root(), offset, {piece, sizeof piece});
 //
@@ -8,10 +9,9 @@
 //   while (!reader.complete()) if (!reader.add(next_piece())) return refuse();
 //   Tree tree(reader.take());
 //
-// Format 1: nodes one after the other, each before its children, these sorted by their names. A
-// node has eight numbers of 4 bytes, eight of 8 bytes, the lowest first (image.cpp lists them), its
-// name, its data and its access list: of each entry the rights in 1 byte, the length of who has
-// them in 4, and who.
+// Format 1 has one record per node, in pre-order, with siblings sorted by name. A record consists
+// of eight 4-byte and eight 8-byte little-endian integers (listed in image.cpp), the name, the data
+// and the ACL. Each ACL entry has 1 byte of permissions, a 4-byte length, and the identity.
 #pragma once
 
 #include <cstddef>
@@ -25,46 +25,47 @@
 
 namespace quorate::registry {
 
-/// How long an access list is; none: 0.
+/// Returns the encoded size of an ACL, or 0 if `list` is null.
 std::size_t access_bytes(const Shared<AccessList>& list);
-/// How long a node is without what is below it.
+/// Returns the encoded size of a node, excluding its descendants.
 std::size_t record_bytes(std::string_view name, const Node& node);
-/// How long a tree is.
+/// Returns the encoded size of the whole tree.
 std::uint64_t image_bytes(const Node& root);
-/// Its bytes from `offset` on. There must be as many.
+/// Fills `into` with the bytes of the tree's image, starting at `offset`. The range must lie within
+/// the image.
 void read_image(const Node& root, std::uint64_t offset, std::span<char> into);
 
-/// Takes an image in pieces of any length, and trusts none of it. What a piece costs depends on its
-/// length alone.
+/// Parses and validates an untrusted image that arrives in pieces of any size. The cost of adding a
+/// piece depends only on the size of that piece.
 class ImageReader {
 public:
-    /// False: this is no image of a tree; nothing more is to be added.
+    /// Parses the next piece. Returns false if the image is invalid; do not call add() again then.
     bool add(std::string_view piece);
-    /// The last node was read.
+    /// Returns true once the last node has been parsed.
     bool complete() const { return static_cast<bool>(root_); }
     Shared<Node> take() { return std::move(root_); }
-    /// Which of the nodes don't stay for ever.
+    /// Moves out the index of the image's non-persistent nodes.
     Lifetimes take_lifetimes() { return std::move(lifetimes_); }
-    /// The greatest number of a change in it.
+    /// Returns the highest change number in the image.
     std::uint64_t changed_at() const { return changed_at_; }
 
 private:
-    /// A node whose children are still to come.
+    /// A node whose children have not all been parsed yet.
     struct Open {
         Shared<Text> name;
         Node node;
-        std::uint32_t missing = 0;  ///< children
-        std::vector<Child> whole;   ///< children that are not in the node yet
-        std::string_view last;      ///< name of the last one
+        std::uint32_t missing = 0;  ///< The number of children not yet seen.
+        std::vector<Child> whole;   ///< Completed children not yet inserted into `node`.
+        std::string_view last;      ///< The name of the most recently completed child.
     };
     std::size_t read_node(std::string_view bytes);
     bool open(std::string_view name, Node node, std::uint32_t children);
     void note(std::string_view name, const Node& node);
     void close_whole_ones();
 
-    std::string rest_;  ///< the beginning of a node
+    std::string rest_;  ///< The received bytes of an incomplete record.
     bool failed_ = false;
-    std::vector<Open> open_;  ///< from the root on
+    std::vector<Open> open_;  ///< The unfinished nodes, from the root downwards.
     Shared<Node> root_;
     Lifetimes lifetimes_;
     std::uint64_t changed_at_ = 0;

@@ -1,5 +1,5 @@
-// The nodes of a tree that don't stay for ever: those that go with a session, and those that go by
-// themselves.
+// An index of a tree's non-persistent nodes: ephemeral and lock nodes by owning session, and the
+// nodes that expire automatically.
 #pragma once
 
 #include <cstdint>
@@ -11,28 +11,28 @@
 
 namespace quorate::registry {
 
-/// What doesn't stay for ever, and came or went.
+/// The creation or removal of a non-persistent node.
 struct Noted {
     std::uint64_t session = 0;
     std::string path;
     Lifetime lifetime = Lifetime::ephemeral;
-    bool made = false;  ///< else it was removed
+    bool made = false;  ///< True if the node was created, false if it was removed.
 };
 
 class Lifetimes {
 public:
     using Paths = std::set<std::string, std::less<>>;
-    /// By session. None has none.
+    /// Paths by owning session. A session that owns no nodes has no entry.
     using Owned = std::map<std::uint64_t, Paths>;
 
     void note(const Noted& change);
-    /// What goes with a session, of that kind: from now on it is nobody's.
+    /// Removes the session's nodes of the given lifetime from the index, and returns their paths.
     Paths end(std::uint64_t session, Lifetime lifetime);
     void expired(const std::string& path) { mortal_.erase(path); }
 
     const Owned& ephemerals() const { return ephemerals_; }
     const Owned& locks() const { return locks_; }
-    /// Containers, and nodes with a time to live.
+    /// Returns the paths of container nodes and of nodes with a time to live.
     const Paths& mortal() const { return mortal_; }
 
 private:

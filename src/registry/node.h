@@ -1,5 +1,5 @@
-// A node of the tree, and the children below it: values that do not change. A changed tree has new
-// ones on the way from its root to the change, and shares all others with the tree before.
+// The immutable nodes of the registry's tree. A change copies the nodes on the path from the root
+// to the changed node, and shares all other nodes with the previous version of the tree.
 #pragma once
 
 #include <array>
@@ -16,47 +16,48 @@ namespace quorate::registry {
 struct Node;
 struct ChildEntry;
 
-/// Of a node and all below it.
+/// The node count and size of a set of nodes, including all their descendants.
 struct Totals {
     std::uint64_t nodes = 0;
-    std::uint64_t bytes = 0;  ///< as they are written (image.h)
+    std::uint64_t bytes = 0;  ///< The encoded size (see image.h).
 };
 
-/// A node, and the name that it has in its parent.
+/// A node and its name within its parent.
 struct Child {
     Shared<Text> name;
     Shared<Node> node;
 };
 
-/// Nodes by their names, sorted by bytes.
+/// The children of a node: an immutable map from name to node, sorted bytewise by name.
 class Children {
 public:
-    /// As far below as ways lead: a tree of this many levels has more nodes than memory.
+    /// An upper bound on the height of the search tree. A balanced tree of this height would not
+    /// fit in memory.
     static constexpr std::size_t max_levels = 72;
 
     Children() = default;
     std::size_t size() const;
     bool empty() const { return !first_; }
     Totals totals() const;
-    /// Null: none of that name.
+    /// Returns the child called `name`, or null if there is no such child.
     const Node* find(std::string_view name) const;
     const ChildEntry* entry(std::string_view name) const;
-    /// How many have a smaller name.
+    /// Returns the number of children whose names sort before `name`.
     std::size_t count_before(std::string_view name) const;
-    /// The one that so many come before; there are more than that.
+    /// Returns the child at position `index` in name order. `index` must be less than size().
     const ChildEntry& at(std::size_t index) const;
 
-    /// The same with that one, in place of one of the same name.
+    /// Returns a copy with `node` added as `name`, replacing any child of that name.
     Children with(const Shared<Text>& name, const Shared<Node>& node) const;
-    /// The same with all those behind the others: sorted, and greater than any that is there. Costs
-    /// less than one after the other.
+    /// Returns a copy with the children in `last` appended, which is cheaper than adding each in
+    /// turn. Their names must be sorted and greater than all existing names.
     Children with_last(std::span<const Child> last) const;
-    /// The same with another node of that name. One must be there.
+    /// Returns a copy in which `node` replaces the child called `name`, which must exist.
     Children replaced(std::string_view name, const Shared<Node>& node) const;
-    /// The same without it. It must be there.
+    /// Returns a copy without the child called `name`, which must exist.
     Children without(std::string_view name) const;
 
-    /// Walks through them in their order: `for (const ChildEntry& child : children)`.
+    /// An iterator in name order, for `for (const ChildEntry& child : children)`.
     class Walk;
     struct End {};
     Walk begin() const;
@@ -70,36 +71,41 @@ private:
     Shared<ChildEntry> first_;
 };
 
-/// To whom a node owes its life.
+/// Determines when a node is removed automatically.
 enum class Lifetime : std::uint8_t {
     persistent,
-    ephemeral,  ///< goes with its session
-    lock,       ///< likewise, but not before whose it is must have noticed
-    container,  ///< goes once the last of its children is gone
-    expiring,   ///< goes where it has no children, and nobody changed it for a time
+    ephemeral,  ///< Removed when its session ends.
+    lock,  ///< Removed after its session ends, but only once the owner must have noticed the loss.
+    container,  ///< Removed after its last child has been removed.
+    expiring,   ///< Removed when it has no children and has not changed for expires_after_ms.
 };
 
 struct Node : Counted {
     std::size_t room() const;
 
     Shared<Text> data;
-    Shared<AccessList> access;  ///< none: anyone may do anything
+    Shared<AccessList> access;  ///< The ACL. Null permits everything.
     Children children;
-    std::uint64_t created_at = 0;   ///< the number of the change that made it; they only grow
-    std::uint64_t changed_at = 0;   ///< its data
-    std::uint64_t children_at = 0;  ///< when a child came or went last
-    std::int64_t created_ms = 0;    ///< since 1970, by the leader's clock
+    /// The change number (ZooKeeper's zxid) that created the node. Change numbers only increase.
+    std::uint64_t created_at = 0;
+    std::uint64_t changed_at = 0;  ///< The change number of the last write to the data.
+    /// The change number of the last creation or removal of a child.
+    std::uint64_t children_at = 0;
+    /// The creation time in milliseconds since 1970, by the leader's clock.
+    std::int64_t created_ms = 0;
     std::int64_t changed_ms = 0;
-    std::uint64_t session = 0;        ///< with which it goes; 0: with none
-    std::uint64_t children_ever = 0;  ///< how many were made below it
+    std::uint64_t session = 0;  ///< The owning session of an ephemeral or lock node, otherwise 0.
+    std::uint64_t children_ever = 0;  ///< The number of children ever created under this node.
     std::uint64_t expires_after_ms = 0;
-    std::uint32_t version = 0;         ///< how often its data was changed
-    std::uint32_t access_version = 0;  ///< likewise
+    std::uint32_t version = 0;         ///< The number of writes to the data.
+    std::uint32_t access_version = 0;  ///< The number of writes to the ACL.
     Lifetime lifetime = Lifetime::persistent;
-    bool lacks_data = false;  ///< it has none, which ZooKeeper's clients tell from empty data
+    /// True if the data is null, which ZooKeeper clients distinguish from empty data.
+    bool lacks_data = false;
 };
 
-/// One child of a node, with those of its siblings that are found through it.
+/// A vertex of the search tree that stores a node's children. It holds one child, and the subtrees
+/// of the siblings with smaller (`before`) and greater (`after`) names.
 struct ChildEntry : Counted {
     ChildEntry(Shared<ChildEntry> smaller, Shared<Text> named, Shared<Node> child,
                Shared<ChildEntry> greater);
@@ -109,8 +115,8 @@ struct ChildEntry : Counted {
     Shared<Node> node;
     Shared<ChildEntry> before;
     Shared<ChildEntry> after;
-    std::uint32_t siblings;  ///< found through it, itself included
-    Totals totals;           ///< of all those, and of what is below them
+    std::uint32_t siblings;  ///< The number of entries in this subtree, including this entry.
+    Totals totals;  ///< The totals of the children in this subtree and of their descendants.
 };
 
 inline std::size_t Node::room() const {

@@ -6,7 +6,8 @@ namespace quorate::registry {
 
 namespace {
 
-/// Of those whose names are not below `name`, the first; how many there are, if none is.
+/// Returns the index of the first child whose name is not less than `name`, or children.size() if
+/// there is no such child.
 std::size_t first_from(const Children& children, std::string_view name) {
     std::size_t low = 0;
     std::size_t high = children.size();
@@ -27,7 +28,7 @@ public:
          const std::function<void(const std::string& path, const Node& node)>& found)
         : wanted_(wanted), found_(found), path_(wanted.path == "/" ? "" : wanted.path) {}
 
-    /// False: it is full.
+    /// Adds `node` to the page. Returns false, without adding it, if the page is full.
     bool add(const Node& node) {
         const std::size_t size = node.data ? view(node.data).size() : 0;
         const bool full = nodes_ == wanted_.most_nodes || bytes_ + size > wanted_.most_bytes;
@@ -37,7 +38,8 @@ public:
         found_(path_.empty() ? "/" : path_, node);
         return true;
     }
-    /// What is below `node`, behind `after`, which begins there. False: full.
+    /// Adds up to `levels` levels of the descendants of `node`, resuming after the path `after`,
+    /// which is relative to `node`. Returns false if the page filled up first.
     bool add_below(const Node& node, std::uint32_t levels, std::string_view after) {
         if (levels == 0) return true;
         std::size_t i = 0;
@@ -84,7 +86,8 @@ bool read_page(const Tree& tree, const PageWanted& wanted,
     if (first == nullptr) return false;
     Page page(wanted, found);
     std::string_view after = wanted.after;
-    if (!after.empty() && !after.starts_with(wanted.path)) return false;  // not below it
+    // `after` is outside the subtree
+    if (!after.empty() && !after.starts_with(wanted.path)) return false;
     if (after.empty() && !page.add(*first)) return true;
     after.remove_prefix(after.empty() || wanted.path == "/" ? 0 : wanted.path.size());
     if (after == "/") after = {};

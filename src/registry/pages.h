@@ -1,4 +1,4 @@
-// Reads a tree in pieces: nodes in the order of their paths, part by part, each behind its parent.
+// Paginated reads of a subtree. Nodes are listed in pre-order, with siblings sorted by name.
 #pragma once
 
 #include <cstddef>
@@ -13,13 +13,17 @@ namespace quorate::registry {
 
 struct PageWanted {
     std::string_view path;
-    std::uint32_t levels = 0;     ///< how many below it
-    std::string_view after = {};  ///< goes on behind that one, which needn't be there any more
+    std::uint32_t levels = 0;  ///< The number of levels to list below `path`.
+    /// The path after which to resume, if any. That node need not exist any more.
+    std::string_view after = {};
     std::size_t most_nodes = 0;
-    std::size_t most_bytes = 0;  ///< of data; one node has its place, however long it is
+    /// The limit on the page's total data size. The first node is included even if it exceeds the
+    /// limit.
+    std::size_t most_bytes = 0;
 };
 
-/// Calls `found` with each node and its path. True: there are more.
+/// Calls `found` with each node of the page and its path. Returns true if more nodes follow, and
+/// false at the end or if `wanted.path` does not exist.
 bool read_page(const Tree& tree, const PageWanted& wanted,
                const std::function<void(const std::string& path, const Node& node)>& found);
 

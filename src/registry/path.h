@@ -1,5 +1,5 @@
-// Paths of nodes: "/" is the root, "/web/10.0.0.7:8080" a node two below it. What may stand in them
-// is ZooKeeper's.
+// Validates and splits node paths. "/" is the root, and "/web/10.0.0.7:8080" is a node two levels
+// below it. The allowed characters follow ZooKeeper's rules.
 #pragma once
 
 #include <cstddef>
@@ -13,18 +13,20 @@ namespace quorate::registry {
 inline constexpr std::size_t max_path_bytes = 4096;
 inline constexpr std::size_t max_depth = 64;
 
-/// Why no path is so long, as a sentence.
+/// Returns an error if `path` exceeds max_path_bytes or max_depth, otherwise nullopt.
 std::optional<Error> find_excess_in_path(std::string_view path);
-/// Why there can be no node at `path`, as a sentence.
+/// Returns an error if `path` is malformed or exceeds the limits, otherwise nullopt.
 std::optional<Error> find_problem_in_path(std::string_view path);
-/// Whether a part of a path can be called that.
+/// Returns true if `name` is a valid path component.
 bool is_part(std::string_view name);
 
-/// Of a path that has no problem, and isn't the root's.
+/// These return the parent's path and the last component of `path`, which must be valid and not the
+/// root.
 std::string_view parent_of(std::string_view path);
 std::string_view name_in(std::string_view path);
 
-/// Takes the first part off "/a/b", which leaves "/b". None: this was the last one, or the root.
+/// Removes and returns the first component of `path`: for "/a/b", returns "a" and leaves "/b".
+/// Returns an empty view if `path` is empty or the root.
 std::string_view take_part(std::string_view& path);
 
 }  // namespace quorate::registry

@@ -1,4 +1,5 @@
-// What happened to a node, for whoever has to tell of each change and not only of what lasts.
+// A record of one change to a node, for consumers that must report every change and not only the
+// resulting state.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +13,9 @@ namespace quorate::registry {
 struct Recorded {
     enum class What : std::uint8_t { created, data_changed, removed } what = What::created;
     std::string path;
-    std::uint64_t at = 0;             ///< the number of the change
-    std::vector<Access> access = {};  ///< the node's, as it is now or was last; none: anyone's
+    std::uint64_t at = 0;  ///< The change number.
+    /// The node's ACL at the time of the change. An empty list permits everything.
+    std::vector<Access> access = {};
 };
 
 inline Recorded record_of(Recorded::What what, std::string_view path, std::uint64_t at,

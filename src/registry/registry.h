@@ -1,13 +1,12 @@
-// What a group holds: a tree of named data, and the rules by which it changes, which are
-// ZooKeeper's. Deterministic: the same changes give the same tree and the same outcomes at every
-// member.
+// A group's registry: a tree of named data that changes by ZooKeeper's rules. It is deterministic,
+// so the same changes produce the same tree and the same outcomes on every member.
 //
 //   Registry registry;
 //   const Part parts[] = {Check{"/a", 3}, Create{.path = "/b"}, Remove{"/c"}};
 //   Outcome outcome = registry.apply({.session = 7, .at = index, .now_ms = now}, parts);
-//   const Tree as_it_is = registry.tree();       // costs nothing, and stays as it is
+//   const Tree snapshot = registry.tree();       // O(1), and unaffected by later changes
 //
-// Not thread-safe; never blocks. What else may read a tree: shared.h.
+// Not thread-safe; never blocks. See shared.h for when other threads may read a tree.
 #pragma once
 
 #include <algorithm>
@@ -29,33 +28,38 @@ namespace quorate::registry {
 class Registry {
 public:
     Registry() = default;
-    /// Whose tree may get no longer than that (image.h): the same at all members.
+    /// Limits the tree's encoded size (see image.h) to `max_bytes`. All members must use the same
+    /// limit.
     explicit Registry(std::uint64_t max_bytes) : max_bytes_(max_bytes) {}
-    /// As another has written it: the image is complete.
+    /// Restores a registry from `image`, which must be complete.
     explicit Registry(ImageReader image);
 
-    /// Does all parts, in their order, or none. A part sees what those before it did.
+    /// Applies `parts` in order, atomically: if any operation fails, nothing changes. Each
+    /// operation sees the effects of the earlier operations.
     Outcome apply(const Asker& asker, std::span<const Part> parts);
 
-    /// A session is over: what goes with it goes. Its locks stay until end_locks(), as whoever held
-    /// them may not know yet.
+    /// Removes the ephemeral nodes of a session that has ended. Its lock nodes remain until
+    /// end_locks(), because their holder may not know yet that the session has ended.
     void end_session(std::uint64_t session, std::uint64_t at);
     void end_locks(std::uint64_t session, std::uint64_t at);
 
     const Tree& tree() const { return tree_; }
-    /// The number of the last change.
+    /// Returns the change number of the last change.
     std::uint64_t changed_at() const { return changed_at_; }
-    /// Its last change has that number at least: not each leaves a trace in the tree.
+    /// Raises changed_at() to at least `at`. A restored registry needs this, because not every
+    /// change leaves its number in the tree.
     void changed_before(std::uint64_t at) { changed_at_ = std::max(changed_at_, at); }
-    /// What goes with a session, and what goes by itself.
+    /// These return the indexes of the nodes that sessions own and of the nodes that expire
+    /// automatically.
     const Lifetimes::Owned& ephemerals() const { return lifetimes_.ephemerals(); }
     const Lifetimes::Owned& locks() const { return lifetimes_.locks(); }
     const Lifetimes::Paths& mortal() const { return lifetimes_.mortal(); }
-    /// The time of one is over, unless it has changed since, or has children.
+    /// Removes the expired container or time-to-live node at `path`. Does nothing if the node has
+    /// children or no longer matches `changed_at` and `children_at`.
     void expire(const std::string& path, std::uint64_t changed_at, std::uint64_t children_at,
                 std::uint64_t at);
 
-    /// From now on, what happens to each node is added there, in its order; null: nowhere.
+    /// Appends all later node changes to `records`, in order. Null turns recording off.
     void record_into(std::vector<Recorded>* records) { records_ = records; }
 
 private:

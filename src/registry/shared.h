@@ -1,12 +1,12 @@
-// Parts that do not change, shared by all trees in which they stand, and freed with the last of
-// them.
+// Reference-counted pointers to immutable objects. All versions of a tree that contain an object
+// share it, and it is freed with the last reference.
 //
 //   Shared<Text> text = make_text("hello");
-//   Shared<Text> same = text;         // one more refers to it
+//   Shared<Text> same = text;         // a second reference to the same object
 //
-// Counting takes no atomics: one thread at a time makes, copies and drops references to the parts
-// of a tree, and of all trees that share some with it. Others may read meanwhile what a reference
-// that outlives their reading stands for.
+// The counts are not atomic. Only one thread at a time may create, copy or drop references within a
+// tree and all trees that share objects with it. Other threads may read an object concurrently,
+// provided that a reference keeps it alive until they finish.
 #pragma once
 
 #include <cstddef>
@@ -19,10 +19,11 @@
 
 namespace quorate::registry {
 
-/// What a Shared can refer to. `room()`: the bytes that it takes in memory.
+/// The base class of objects that Shared can point to. A derived class must define `room()`, which
+/// returns the size of its allocation in bytes.
 struct Counted {
     Counted() = default;
-    Counted(const Counted&) {}  ///< nobody refers to the copy yet
+    Counted(const Counted&) {}  ///< A copy starts with no references.
     Counted& operator=(const Counted&) { return *this; }
 
     mutable std::uint32_t references = 0;
@@ -47,7 +48,7 @@ public:
         base::give_block_back(const_cast<T*>(part_), room);
     }
 
-    /// In a block of `room` bytes.
+    /// Constructs a T in a new block of `room` bytes.
     template <class... Arguments>
     static Shared make_in(std::size_t room, Arguments&&... arguments) {
         void* block = base::take_block(room);
@@ -62,7 +63,7 @@ public:
     const T& operator*() const { return *part_; }
     const T* operator->() const { return part_; }
     explicit operator bool() const { return part_ != nullptr; }
-    /// The same part, not an equal one.
+    /// Compares the pointers, not the values.
     bool operator==(const Shared& other) const { return part_ == other.part_; }
 
 private:
@@ -71,7 +72,7 @@ private:
     const T* part_ = nullptr;
 };
 
-/// Bytes, in the block of their count.
+/// An immutable byte string, stored in the same allocation as its reference count.
 class Text : public Counted {
 public:
     explicit Text(std::string_view bytes) : size_(static_cast<std::uint32_t>(bytes.size())) {
@@ -84,7 +85,7 @@ private:
     std::uint32_t size_;
 };
 
-/// None for no bytes.
+/// Returns a copy of `bytes` as a Text, or null if `bytes` is empty.
 inline Shared<Text> make_text(std::string_view bytes) {
     if (bytes.empty()) return {};
     return Shared<Text>::make_in(sizeof(Text) + bytes.size(), bytes);

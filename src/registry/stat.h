@@ -1,4 +1,4 @@
-// A node as it was right behind a change, without its data: what ZooKeeper calls its Stat.
+// A node's metadata at one point in time, the equivalent of ZooKeeper's Stat.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,9 @@ struct Stat {
     std::int64_t created_ms = 0;
     std::int64_t changed_ms = 0;
     std::uint32_t version = 0;
-    std::uint32_t children_version = 0;  ///< how often a child came or went
+    std::uint32_t children_version = 0;  ///< The number of child creations and removals.
     std::uint32_t access_version = 0;
-    std::uint64_t session = 0;  ///< with which it goes; 0: with none
+    std::uint64_t session = 0;  ///< The owning session, or 0 if the node has no owner.
     std::uint32_t data_bytes = 0;
     std::uint32_t children = 0;
 };
@@ -29,7 +29,7 @@ inline Stat stat_of(const Node& node) {
             .created_ms = node.created_ms,
             .changed_ms = node.changed_ms,
             .version = node.version,
-            // Those that are gone came, and went.
+            // A removed child counts twice (created, removed), and an existing child once.
             .children_version = static_cast<std::uint32_t>(2 * node.children_ever - children),
             .access_version = node.access_version,
             .session = node.session,

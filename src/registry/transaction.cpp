@@ -46,7 +46,7 @@ std::optional<Error> find_problem_in(const std::vector<Access>& access) {
     return std::nullopt;
 }
 
-/// Ten digits at least, so that up to 9,999,999,999 the names are sorted as the numbers are.
+/// Appends `number`, zero-padded to ten digits so that names sort numerically up to 9,999,999,999.
 void append_number(std::uint64_t number, std::string& path) {
     constexpr std::size_t least_digits = 10;
     const std::string digits = std::to_string(number);
@@ -60,13 +60,14 @@ std::string with_number(std::string_view name, std::uint64_t number) {
     return numbered;
 }
 
-/// From `number` on, the first one that makes `name` a name that no child has. Names that follow
-/// each other are passed in strides: there may be a million of them.
+/// Returns the first sequence number, starting at `number`, that gives an unused child name when
+/// appended to `name`. A run of used numbers may be a million long, so it is skipped by binary
+/// search.
 std::uint64_t find_free_number(const Children& children, std::string_view name,
                                std::uint64_t number) {
     while (children.find(with_number(name, number)) != nullptr) {
         const std::size_t first = children.count_before(with_number(name, number));
-        // So many that follow are as many places further behind.
+        // Find the end of the run: within it, the child at first + k has the suffix number + k.
         std::size_t taken = 0;
         std::size_t beyond = children.size() - first;
         while (beyond - taken > 1) {
@@ -249,7 +250,7 @@ bool Transaction::has_room(std::size_t bytes, std::size_t former) const {
 
 std::optional<Error> Transaction::make(std::string_view path, const Create& how, Node node,
                                        PartDone& done) {
-    // Of "/queue/" the name is the number alone.
+    // For a path with a trailing slash, such as "/queue/", the sequence number is the whole name.
     std::string numbered(how.numbered ? path : "");
     if (how.numbered && path.starts_with('/')) {
         const Node* parent = tree_.find(parent_of(path));
@@ -301,7 +302,7 @@ std::optional<Error> Transaction::make(std::string_view path, const Create& how,
     return std::nullopt;
 }
 
-/// The first one that is missing, and those below it down to `path`.
+/// Creates `path` and its missing ancestors as empty persistent nodes with the ACL of `how`.
 std::optional<Error> Transaction::make_parents(std::string_view path, const Create& how) {
     if (tree_.find(path) != nullptr) return std::nullopt;
     if (auto wrong = make_parents(parent_of(path), how)) return wrong;

@@ -1,4 +1,5 @@
-// The parts of one transaction, done one after the other on a tree of its own.
+// Applies the operations of one transaction to a private copy of the tree. The caller adopts the
+// copy if all operations succeed.
 #pragma once
 
 #include <cstddef>
@@ -18,11 +19,12 @@ namespace quorate::registry {
 
 class Transaction {
 public:
-    /// `max_bytes`: how long the tree may get (image.h).
+    /// `max_bytes` limits the tree's encoded size (see image.h).
     Transaction(const Asker& asker, const Tree& tree, std::uint64_t max_bytes = max_image_bytes)
         : asker_(asker), max_bytes_(max_bytes), tree_(tree) {}
 
-    /// Nothing: it is done.
+    /// Each overload applies one operation. It returns nullopt on success, with the result in
+    /// `done`.
     std::optional<Error> take(const Check& part, PartDone& done);
     std::optional<Error> take(const Create& part, PartDone& done);
     std::optional<Error> take(const Set& part, PartDone& done);
@@ -34,14 +36,16 @@ public:
 
     const std::vector<Noted>& noted() const { return noted_; }
 
-    /// What happens to nodes is added there; null: nowhere.
+    /// Appends all later node changes to `records`. Null turns recording off.
     void record_into(std::vector<Recorded>* records) { records_ = records; }
 
 private:
-    /// The node, if it is there and the asker may do that with it.
+    /// Sets `node` to the node at `path`. Returns an error if the path is invalid, the node does
+    /// not exist, or the caller lacks the permission `right`.
     std::optional<Error> look_up(std::string_view path, Right right, const Node*& node) const;
     std::optional<Error> find_excess_in_data(std::string_view path, const Payload& data) const;
-    /// Whether a node may take so many bytes where it took `former`.
+    /// Returns true if replacing `former` bytes with `bytes` bytes keeps the tree within
+    /// max_bytes_, or does not enlarge it.
     bool has_room(std::size_t bytes, std::size_t former = 0) const;
     std::optional<Error> make(std::string_view path, const Create& how, Node node, PartDone& done);
     std::optional<Error> make_parents(std::string_view path, const Create& how);
@@ -56,7 +60,7 @@ private:
     std::vector<Recorded>* records_ = nullptr;
 };
 
-/// Takes out a node that has no children.
+/// Removes the childless node at `path`, and records the change number `at` in its parent.
 void take_out(Tree& tree, std::string_view path, std::uint64_t at);
 
 }  // namespace quorate::registry

@@ -1,4 +1,4 @@
-// What a quorate::Transaction holds.
+// The private contents of the public class quorate::Transaction.
 #pragma once
 
 #include <vector>

@@ -5,7 +5,7 @@
 
 namespace quorate::registry {
 
-/// The versions alone don't tell: SetStat may have put them back.
+/// Checking the version counters is not enough, because SetStat can reset them to 0.
 bool Tree::is_untouched() const {
     const Node& root = *root_;
     return root.children_ever == 0 && root.version == 0 && root.access_version == 0 &&
@@ -30,7 +30,7 @@ bool Tree::differs_at(std::string_view path, const Tree& other) const {
         return false;
     const Node* here = root_.get();
     const Node* there = other.root_.get();
-    // What both share is the same all the way down.
+    // Stop at a node that both trees share, because its whole subtree is identical.
     while (here != there && !path.empty()) {
         const std::string_view part = take_part(path);
         here = here != nullptr ? here->children.find(part) : nullptr;

@@ -1,12 +1,12 @@
-// The tree of named data: a value. Copying it copies a pointer, and changing it leaves copies as
-// they are.
+// The registry's tree of named data, with value semantics. Copying a tree copies one pointer, and
+// changing a tree does not affect its copies.
 //
 //   Tree tree;
-//   tree.change("/", [&](Node& root) { root.children = root.children.with(make_text("a"), node);
-//   }); const Tree as_it_was = tree; const Node* a = as_it_was.find("/a");      // valid as long as
-//   as_it_was
+//   tree.change("/", [&](Node& n) { n.children = n.children.with(make_text("a"), node); });
+//   const Tree snapshot = tree;
+//   const Node* a = snapshot.find("/a");  // valid as long as `snapshot` exists
 //
-// Threads: shared.h.
+// See shared.h for the threading rules.
 #pragma once
 
 #include <array>
@@ -24,14 +24,15 @@ public:
     explicit Tree(Shared<Node> root) : root_(std::move(root)) {}
 
     const Node& root() const { return *root_; }
-    /// It is like a new one in all respects.
+    /// Returns true if the tree is indistinguishable from a newly constructed tree.
     bool is_untouched() const;
-    /// As it is written (image.h); 0 for one that is untouched, which needn't be.
+    /// Returns the encoded size (see image.h), or 0 for an untouched tree, which snapshots omit.
     std::size_t bytes() const;
-    /// Null: there is none.
+    /// Returns the node at `path`, or null if it does not exist.
     const Node* find(std::string_view path) const;
 
-    /// `edit` is given a copy of the node at `path`, which is there, and which the copy replaces.
+    /// Calls `edit` on a copy of the node at `path`, then replaces the node with the copy. The node
+    /// must exist.
     template <class Edit>
     void change(std::string_view path, Edit&& edit) {
         Way way(*root_, path);
@@ -41,17 +42,17 @@ public:
     }
 
     bool operator==(const Tree& other) const = default;
-    /// Whether one of the two has something at `path`, or below it, that the other hasn't. Costs no
-    /// more than to find it.
+    /// Returns true if the subtree at `path` is not shared with `other`, which means that the node
+    /// or a descendant may differ. Costs no more than looking up `path` in both trees.
     bool differs_at(std::string_view path, const Tree& other) const;
 
 private:
-    /// From the root to a node.
+    /// The chain of nodes from the root down to one node.
     class Way {
     public:
         Way(const Node& root, std::string_view path);
         const Node& node() const { return *steps_[depth_]; }
-        /// The root of a tree in which that stands at the end of the way.
+        /// Returns the root of a new tree in which `changed` replaces the last node of the chain.
         Shared<Node> with(Node changed) const;
 
     private:
