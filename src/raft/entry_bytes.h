@@ -1,4 +1,4 @@
-// What an entry counts for in the bounds of a leader's log and pipelines.
+// The size that an entry counts for in the leader's limits on its log and on data in flight.
 #pragma once
 
 #include <cstddef>
@@ -7,8 +7,8 @@
 
 namespace quorate::raft {
 
-/// Its data and the entry itself. That is not sizeof(Entry), so that a leader decides alike, and a
-/// seed of the simulator tells the same story, on every machine.
+/// Returns the size of the entry's data plus a fixed overhead. The overhead is a constant rather
+/// than sizeof(Entry), so that leaders and seeded simulations behave identically on every platform.
 inline std::size_t counted_bytes(const Entry& entry) {
     constexpr std::size_t itself = 72;
     static_assert(sizeof(Entry) <= itself);

@@ -5,7 +5,8 @@
 namespace quorate::raft {
 
 namespace {
-/// More leaders than this within one election timeout are as good as one without a name.
+/// The maximum number of leaders tracked by id. Beyond that, the lease that expires first is merged
+/// into heard_until_, which has no leader id.
 constexpr std::size_t most_by_name = 8;
 }  // namespace
 

@@ -1,12 +1,15 @@
-// Leases of other leaders that may still run, as far as one member knows (design rule 5).
+// Tracks the leases of earlier leaders that may still be valid, as far as this member knows. It
+// upholds the invariant "no stale leader" (docs/internals/protocol.md).
 //
-// Whoever backs a leader promises it election_min, and the leader's lease ends before the promise.
-// A refused connection is no proof that a leader is gone: a firewall can refuse for a process that
-// lives. So a new leader may be elected, and commit, while the old lease still runs; what it lacks
-// until then is a lease of its own. Its voters tell it how long that is. It tells its followers,
-// since those who knew may have given their seats away by the next election.
+// A follower that acknowledges a leader promises not to support another for election_min, and the
+// leader's lease expires before that promise does. A refused connection releases the promise early,
+// but does not prove that the leader is dead: a firewall can refuse connections to a live process.
+// A new leader may therefore be elected, and commit entries, while the old lease is still valid. It
+// must not claim its own lease until the old lease expires. Voters report the remaining lease time
+// to the candidate. The new leader forwards it to its followers, because the original voters may
+// have lost their seats by the next election.
 //
-// Times are Moment::raw of the member that asks.
+// All times are on this member's Moment::raw clock.
 #pragma once
 
 #include <vector>
@@ -17,21 +20,22 @@ namespace quorate::raft {
 
 class FormerLeases {
 public:
-    /// This member backs `leader`, which leads `term`, until then.
+    /// Records that this member's promise supports a lease of `leader`, in `term`, until `until`.
     void back(MemberId leader, Term term, Nanos until);
-    /// Somebody says that a lease may run until then.
+    /// Records another member's report that some lease may be valid until `until`.
     void hear(Nanos until) { heard_until_ = std::max(heard_until_, until); }
 
-    // Nothing but time and these two ends one.
-    /// The leader of `term` has handed leadership on, and with it given up its lease.
+    // A recorded lease ends only by expiry or through one of the next two calls.
+    /// Forgets the lease of `term`, whose leader released it by transferring leadership.
     void handed_on(Term term);
-    /// `leader` has said farewell.
+    /// Forgets the lease of `leader`, which has announced that it is leaving.
     void said_farewell(MemberId leader);
 
-    /// Until when others than `candidate` may hold a lease; long_ago: nobody does.
+    /// Returns the time until which a member other than `candidate` may hold a lease, or long_ago
+    /// if no lease is recorded.
     Nanos until(MemberId candidate) const;
-    /// Calls see(leader, term, until) for all that is known, for the exploration; no leader:
-    /// somebody said so.
+    /// Calls see(leader, term, until) for each recorded lease, for the state-space exploration in
+    /// tests. The lease reported through hear() has an empty leader id.
     template <class See>
     void show(See&& see) const {
         see(MemberId{}, Term{0}, heard_until_);
@@ -44,7 +48,7 @@ private:
         Term term = 0;
         Nanos until{};
     };
-    std::vector<Backed> backed_;  ///< one for each leader, a few at most
+    std::vector<Backed> backed_;  ///< One entry per leader, at most most_by_name in total.
     Nanos heard_until_ = base::long_ago;
 };
 

@@ -1,5 +1,5 @@
-// Another timing for a node that runs, while others still go by the former one
-// (docs/internals/protocol.md, Retiming). What keeps leases apart meanwhile is in promise.cpp.
+// Changes the timeouts of a running node while other nodes may still use the old timeouts
+// (docs/internals/protocol.md, Retiming). promise.cpp keeps leases from overlapping meanwhile.
 #include <algorithm>
 
 #include "base/check.h"
@@ -15,7 +15,7 @@ void Raft::retime(Moment now, Nanos heartbeat, Nanos election_min, Nanos electio
     options_.heartbeat = heartbeat;
     options_.election_min = election_min;
     options_.election_max = election_max;
-    // Nobody was silent for too long who kept to the former timing.
+    // Restart the timers, so that a peer that follows the old timing does not time out at once.
     if (role_ != Role::leader) return arm_election_timer(now);
     leading_.round_due = true;
     leading_.heartbeat_deadline = now.monotonic + between_rounds(now);
@@ -28,8 +28,9 @@ void Raft::expect_leases_of(Moment now, Nanos longest) {
     if (role_ == Role::leader) await_former_leases(now);
 }
 
-/// Who promises for less than election_min goes by a faster timing, and must not miss its leader.
-/// Anybody may have said so: rounds don't follow each other without a pause.
+/// Returns the interval between heartbeat rounds. A responsive follower that promises less than
+/// election_min uses a faster timing, so it gets three heartbeats per promise. The reported
+/// duration is untrusted, so it cannot push the interval below 1 ms.
 Nanos Raft::between_rounds(Moment now) const {
     Nanos pause = options_.heartbeat;
     for (const auto& [id, progress] : leading_.progress) {

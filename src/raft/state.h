@@ -1,10 +1,11 @@
-// What the entries up to an index come to (chapter 5), while the state machine goes on: a value
-// that doesn't change, copied for the price of a pointer.
+// The contents of a snapshot (Raft thesis, chapter 5): the state machine's state at one log index.
+// A State is immutable and cheap to copy, so the state machine can keep applying entries.
 //
-//   raft.compact(index, State(frozen), keep);             // no byte of it is made yet
-//   const Payload piece = state.read(offset, 64 * 1024);  // by whoever needs it: a peer, the disk
+//   raft.compact(index, State(frozen), keep);             // serializes nothing yet
+//   const Payload piece = state.read(offset, 64 * 1024);  // on demand, for a peer or the disk
 //
-// Its first part is what the group is made of. Witnesses are given that one alone.
+// The bytes start with the group's metadata, such as its roster. Witnesses receive only that
+// prefix.
 #pragma once
 
 #include <algorithm>
@@ -21,19 +22,20 @@ namespace quorate::raft {
 
 class State {
 public:
-    /// What a state machine hands over. It stays as it is, and any thread may read it. The same
-    /// content has the same bytes.
+    /// An immutable view of a state machine that serializes byte ranges on demand. Any thread may
+    /// read it. Equal states must produce equal bytes.
     class Frozen {
     public:
         virtual ~Frozen() = default;
         virtual std::size_t size() const = 0;
-        virtual std::size_t size_for_witnesses() const = 0;  ///< from the beginning on
-        /// `bytes` of them from `offset` on. Both together are at most size().
+        /// Returns the size of the prefix that witnesses receive.
+        virtual std::size_t size_for_witnesses() const = 0;
+        /// Returns `bytes` bytes starting at `offset`. Requires offset + bytes <= size().
         virtual Payload read(std::size_t offset, std::size_t bytes) const = 0;
     };
 
     State() = default;
-    /// Bytes that are there already; a witness is given all of them.
+    /// Wraps an already serialized state. Witnesses receive all of it.
     State(Payload bytes) : bytes_(std::move(bytes)) {}
     explicit State(std::shared_ptr<const Frozen> frozen) : frozen_(std::move(frozen)) {}
 
@@ -41,7 +43,7 @@ public:
     std::size_t size_for_witnesses() const {
         return frozen_ ? frozen_->size_for_witnesses() : bytes_.size();
     }
-    /// At most `bytes` from `offset` on; fewer at the end alone.
+    /// Returns `bytes` bytes starting at `offset`, or fewer if the state ends first.
     Payload read(std::size_t offset, std::size_t bytes) const {
         offset = std::min(offset, size());
         bytes = std::min(bytes, size() - offset);
@@ -50,7 +52,7 @@ public:
     }
     Payload read_all() const { return read(0, size()); }
 
-    /// Null: bytes alone.
+    /// Returns the Frozen object, or null if this State wraps plain bytes.
     const std::shared_ptr<const Frozen>& frozen() const { return frozen_; }
 
 private:
@@ -60,13 +62,14 @@ private:
 
 struct Snapshot;
 
-/// Makes a state that arrives in pieces into one that the state machine can go on from.
+/// Parses a snapshot that arrives in pieces into a State from which the state machine can resume.
 class StateReader {
 public:
     virtual ~StateReader() = default;
-    /// The next bytes of it. False: this is no state.
+    /// Parses the next piece. Returns false if the data is invalid.
     virtual bool add(std::string_view piece) = 0;
-    /// All of it has come: it is that of `snapshot`. Nothing: that can't be.
+    /// Returns the state after the last piece of `snapshot` has been added, or nullopt if the data
+    /// is incomplete or inconsistent with `snapshot`.
     virtual std::optional<State> finish(const Snapshot& snapshot) = 0;
 };
 using MakeStateReader = std::function<std::shared_ptr<StateReader>()>;
