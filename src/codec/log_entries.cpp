@@ -13,7 +13,7 @@ namespace {
 using Ids = capnp::List<schema::log::Id>;
 
 constexpr std::size_t entry_words = 4;
-/// Seats: --max-voters is at most this.
+/// The maximum number of seats, which is the upper limit of GroupSpec::max_voters.
 constexpr std::size_t max_seats = 15;
 
 void write_ids(Ids::Builder builder, const std::vector<MemberId>& ids) {

@@ -1,8 +1,9 @@
-// Entries and configurations of Raft's log to Cap'n Proto and back: as they go over the wire, and
-// as they stand on a disk.
+// Converts Raft log entries and configurations to and from Cap'n Proto. The network and the disk
+// use the same encoding.
 //
-// read_…() trusts nothing: it says false for what is not within the limits, and may throw
-// kj::Exception. Includes Cap'n Proto: for the files that encode and decode, not for headers.
+// The read functions treat their input as untrusted: they return false if it exceeds the limits,
+// and may throw kj::Exception. This header includes Cap'n Proto, so include it only from source
+// files that encode or decode, not from other headers.
 #pragma once
 
 #include <wire.capnp.h>
@@ -16,19 +17,19 @@ namespace quorate::codec {
 
 namespace capn = schema::wire;
 
-/// How many words such a one takes in a message: an upper bound.
+/// Returns an upper bound on the encoded size, in 8-byte words.
 std::size_t words_of(const raft::Configuration& configuration);
 std::size_t words_of(const raft::Entry& entry);
 
 void write_configuration(capn::Configuration::Builder builder,
                          const raft::Configuration& configuration);
-/// `members`: of each kind at most.
+/// Decodes a configuration. `members` limits the length of each of its lists of member ids.
 bool read_configuration(capn::Configuration::Reader reader, std::size_t members,
                         raft::Configuration& configuration);
 
 void write_entry(capn::Entry::Builder builder, const raft::Entry& entry);
-/// `entry.index` is the caller's: where it stands says it. `owner` keeps the bytes alive that its
-/// data refers to.
+/// Decodes an entry. The index is not encoded, so the caller sets `entry.index` from the entry's
+/// position. `entry.data` points into the message, which `owner` keeps alive.
 bool read_entry(capn::Entry::Reader reader, const std::shared_ptr<const void>& owner,
                 std::size_t members, raft::Entry& entry);
 

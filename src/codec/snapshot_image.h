@@ -1,6 +1,6 @@
-// The agreed state as Raft keeps it and hands it on: what is short is written at once; topics,
-// which may be long, are those of the polls; and the registry's tree is written piece by piece,
-// when somebody asks for one.
+// Presents the replicated state machine as a snapshot that Raft can store and send. The small
+// metadata is serialized immediately. The topics of polls and actions, which may be large, are
+// shared with the state machine. The registry's tree is serialized piece by piece on demand.
 #pragma once
 
 #include <algorithm>
@@ -63,16 +63,17 @@ private:
         before_tree_ += size;
     }
 
-    std::vector<Part> parts_;  ///< none is empty
+    std::vector<Part> parts_;  ///< The bytes that precede the tree. No part is empty.
     std::size_t before_tree_ = 0;
     std::size_t size_for_witnesses_ = 0;
     const registry::Tree tree_;
 };
 
-/// One that was read, with the state machine that came of it.
+/// A snapshot that was parsed from bytes, together with the state machine restored from it.
 class LoadedImage final : public SnapshotImage {
 public:
-    /// The one in a snapshot that a StoredImageReader has read, or the group's ReceivedStateReader.
+    /// Returns the image in `snapshot`, which must have been read by a StoredImageReader or by the
+    /// group's ReceivedStateReader.
     static const LoadedImage& in(const raft::Snapshot& snapshot) {
         return static_cast<const LoadedImage&>(*snapshot.state.frozen());
     }
@@ -86,7 +87,7 @@ private:
     const consensus::StateMachine machine_;
 };
 
-/// Reads one that this member has kept itself.
+/// Parses a snapshot that this member stored itself.
 class StoredImageReader final : public raft::StateReader {
 public:
     bool add(std::string_view piece) override { return parser_.add(piece); }
@@ -100,9 +101,9 @@ private:
     consensus::StateParser parser_;
 };
 
-/// Whether the agreed state of a member of that role changes by this entry.
+/// Returns true if a member with the given role applies `entry` to its state machine.
 inline bool changes_state(const raft::Entry& entry, Role role) {
-    // Before it has a seat, a witness is given what it does without.
+    // A witness receives application entries until it has a seat, but it must not apply them.
     return entry.kind == raft::EntryKind::command || (entry.kind == raft::EntryKind::application &&
                                                       role != Role::witness && !entry.withheld());
 }

@@ -7,7 +7,8 @@ namespace quorate::codec {
 
 namespace {
 
-/// What a disk holds, this member has accepted before.
+/// Effectively no limit on the number of members: this member validated the configuration before
+/// storing it.
 constexpr std::size_t any_number = 1 << 20;
 
 template <class Schema, class Read>

@@ -1,4 +1,5 @@
-// Configurations as bytes that a disk keeps: whole words, the same for equal values.
+// Encodes Raft configurations for storage on disk. The encoding is a whole number of 8-byte words,
+// and equal configurations produce equal bytes.
 #pragma once
 
 #include <optional>
@@ -8,7 +9,7 @@
 namespace quorate::codec {
 
 Payload to_bytes(const raft::Configuration& configuration);
-/// Nothing: those bytes are none.
+/// Decodes the result of to_bytes(). Returns nullopt if `bytes` is not a valid configuration.
 std::optional<raft::Configuration> configuration_of(const Payload& bytes);
 
 }  // namespace quorate::codec
