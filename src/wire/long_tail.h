@@ -2,7 +2,7 @@
 // payload, so it is the last object in its Cap'n Proto message: the frame is built without it, and
 // the payload follows on the wire. The bytes are the same as if it had been copied.
 //
-// Pure; any thread.
+// These functions have no shared state and may be called from any thread.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// Pages of a registry's nodes, and what became of changes, to Cap'n Proto: answers to questions
-// from outside. For src/wire's writers alone.
+// Encodes registry pages and transaction results in Cap'n Proto, for responses to Inspect requests
+// from outside the group. Internal to src/wire.
 #pragma once
 
 #include <wire.capnp.h>
