@@ -1,5 +1,5 @@
-// What the group's decisions mean to clients outside of it: whose session goes on, and what is done
-// for whom.
+// Applies the log commands of external clients: opens, resumes and closes their sessions, and
+// applies their registry transactions.
 #include "consensus/state_machine.h"
 
 namespace quorate::consensus {
@@ -16,7 +16,7 @@ void StateMachine::take(std::uint64_t index, const OpenClient& command, Effects&
         if (known == nullptr || known->password != command.password) {
             opened.session = 0;
         } else if (known->server == command.from && known->request == command.request) {
-            return;  // it was proposed twice
+            return;  // a duplicate proposal
         } else {
             opened.former_server = known->server;
         }
@@ -26,8 +26,8 @@ void StateMachine::take(std::uint64_t index, const OpenClient& command, Effects&
     effects.push_back(opened);
 }
 
-/// By its owner's wish, in its turn; or by the leader's word, unless it has gone on elsewhere
-/// since.
+/// Closes a session, either at the client's request (in sequence with its other requests) or
+/// because the leader expired it. Does nothing if the client has reconnected since.
 void StateMachine::take(std::uint64_t index, const CloseClient& command, Effects& effects) {
     const Client* client = clients_.find(command.turn.session);
     if (client == nullptr || client->link != command.turn.link) return;

@@ -1,10 +1,11 @@
-// Clients: whoever has a session in the group without being in it, by way of a member that serves
-// them. What they ask for is done once and in their order, whichever members lead meanwhile.
+// The replicated sessions of external clients. A client is not a member of the group; it connects
+// to a member that serves it. Each client's requests are applied at most once and in the client's
+// order, even across leader changes.
 //
 //   clients.open(session, {…, .link = index});
-//   if (clients.take_turn({session, link, 1})) …            // done, and never again
+//   if (clients.take_turn({session, link, 1})) …            // true only the first time
 //
-// A value, deterministic; not thread-safe.
+// A deterministic value type. Not thread-safe.
 #pragma once
 
 #include <array>
@@ -18,49 +19,57 @@
 
 namespace quorate::consensus {
 
-/// Shown by a client whose session is to go on elsewhere.
+/// The secret that a client presents to resume its session on a new connection.
 using Password = std::array<char, 16>;
 
-/// One change of a client among all that it asked for.
+/// Identifies a request by its position in a client's sequence of requests.
 struct Turn {
     std::uint64_t session = 0;
-    std::uint64_t link = 0;    ///< Client::link when it asked
-    std::uint64_t number = 0;  ///< counts up from 1 by that link; 0: the leader's, in no turn
+    std::uint64_t link = 0;  ///< The value of Client::link when the client sent the request.
+    /// The sequence number, starting at 1 for each `link`. 0 marks a command from the leader, which
+    /// is outside the sequence.
+    std::uint64_t number = 0;
     bool operator==(const Turn&) const = default;
 };
 
 struct Client {
     Password password = {};
     std::uint32_t timeout_ms = 0;
-    MemberId server;            ///< serves it, or did last
-    std::uint64_t request = 0;  ///< of the server's, with which it came there
-    std::uint64_t link = 0;     ///< index of the entry with which it came there
-    std::uint64_t done = 0;     ///< the number of its last change by that link
+    MemberId server;  ///< The member that serves the client, or last served it.
+    /// The number of the server's OpenClient request, used to detect duplicates.
+    std::uint64_t request = 0;
+    /// The log index of that OpenClient entry, which identifies the client's current connection.
+    std::uint64_t link = 0;
+    /// The sequence number of the last request applied on this connection.
+    std::uint64_t done = 0;
     bool operator==(const Client&) const = default;
 };
 
 class Clients {
 public:
     static constexpr std::size_t most = 65'536;
-    /// Numbers of their sessions have this bit, and those of members never.
+    /// This bit is set in the session id of every client, and never in that of a member.
     static constexpr std::uint64_t session_bit = std::uint64_t{1} << 54;
 
     const Client* find(std::uint64_t session) const;
     bool is_full() const { return clients_.size() >= most; }
     std::size_t size() const { return clients_.size(); }
-    /// By session.
+    /// Returns all clients, keyed by session id.
     const std::map<std::uint64_t, Client>& all() const { return clients_; }
 
-    /// A new one, or one that is known and goes on by another link.
+    /// Adds a new session, or updates an existing session that resumes on a new connection.
     void open(std::uint64_t session, const Client& client) { clients_[session] = client; }
-    /// False: it was done already, others come first, or that link is over.
+    /// Advances the client's sequence number and returns true if `turn` is its next request.
+    /// Returns false for a duplicate, an out-of-order request, an old connection or an unknown
+    /// session.
     bool take_turn(const Turn& turn);
     bool close(std::uint64_t session) { return clients_.erase(session) > 0; }
 
-    // ---- as bytes: one record a client, each of the same length ----
+    // ---- serialization: one fixed-size record per client, sorted by session id ----
     static constexpr std::size_t record_bytes = 5 * 8 + 8 + 16 + 4;
     std::string write() const;
-    /// The next one in their order. False: it can't be.
+    /// Adds the client in the next record. Returns false if the record is invalid or out of order,
+    /// or if the table is full.
     bool read(std::string_view record);
 
 private:

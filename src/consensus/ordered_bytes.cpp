@@ -12,21 +12,22 @@ namespace {
 
 using Word = std::uint64_t;
 
-/// To a structure that follows at once.
+/// Returns a Cap'n Proto pointer to a struct that immediately follows the pointer. The struct has
+/// `numbers` data words and `pointers` pointers.
 constexpr Word pointer_to(Word numbers, Word pointers) {
     return numbers << 32 | pointers << 48;
 }
-/// To bytes that follow at once.
+/// Returns a Cap'n Proto pointer to `count` bytes that immediately follow the pointer.
 constexpr Word pointer_to_bytes(std::size_t count) {
     constexpr Word list = 1;
     constexpr Word of_bytes = 2;
     return list | of_bytes << 32 | Word{count} << 35;
 }
 
-// What schema/log.capnp makes of `Command`, with version 1 and `ordered`.
+// The encoding of a `Command` (schema/log.capnp) with version 1 and the union member `ordered`.
 constexpr Word version_and_kind = 1 | 2 << 16;
 constexpr std::array<Word, 4> beginning = {pointer_to(2, 1), version_and_kind, 0, pointer_to(6, 1)};
-/// … and of `OrderedMessage`.
+/// The encoded layout of the `OrderedMessage` struct in schema/log.capnp.
 struct Fields {
     Word from_high;
     Word from_low;
@@ -61,7 +62,7 @@ Payload to_bytes(const OrderedMessage& message) {
     const std::size_t count = words_for(head_bytes + data.size());
     auto words =
         std::allocate_shared_for_overwrite<Word[]>(base::RecyclingAllocator<Word>{}, count);
-    words[count - 1] = 0;  // the data may end within it
+    words[count - 1] = 0;  // zero the padding after the data
     char* const at = reinterpret_cast<char*>(words.get());
     write_ordered_head(message, at);
     if (!data.empty()) std::memcpy(at + head_bytes, data.data(), data.size());

@@ -1,7 +1,8 @@
-// An ordered message to the bytes that Cap'n Proto would make of it, and back, at a third of the
-// time. Most of a busy group's log are ordered messages, and all of them lie alike.
+// A fast path for encoding and decoding ordered messages. It produces the same bytes as Cap'n Proto
+// in a third of the time. Ordered messages make up most of a busy group's log, and all have the
+// same layout.
 //
-// Pure; any thread.
+// These functions have no shared state and may be called from any thread.
 #pragma once
 
 #include <bit>
@@ -10,15 +11,17 @@
 
 namespace quorate::consensus {
 
-/// Elsewhere Cap'n Proto has to turn each number round.
+/// True if the fast path is available. Big-endian hosts need Cap'n Proto to swap the bytes.
 inline constexpr bool has_ordered_bytes = std::endian::native == std::endian::little;
 
 Payload to_bytes(const OrderedMessage& message);
-/// An encoded message is a head of this size, the data, and zeros up to a whole word.
+/// The size of the header. An encoded message consists of the header, the data, and zero padding to
+/// a multiple of 8 bytes.
 inline constexpr std::size_t ordered_head_bytes = 88;
-/// Writes that head, for a caller that has put the data in place itself.
+/// Writes only the header to `at`, for a caller that has already placed the data after it.
 void write_ordered_head(const OrderedMessage& message, char* at);
-/// False: they are another command, a faulty one, or written in another way; commands.h says which.
+/// Decodes an ordered message. Returns false if `bytes` is another command, is malformed, or has a
+/// different layout; decode() in commands.h distinguishes these cases.
 bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message);
 
 }  // namespace quorate::consensus

@@ -1,4 +1,5 @@
-// What the group's decisions mean to its registry: who may change it, and whose nodes go when.
+// Applies the log commands that change the registry, and removes a member's ephemeral and lock
+// nodes when its session ends.
 #include <algorithm>
 
 #include "consensus/state_machine.h"
@@ -7,7 +8,8 @@ namespace quorate::consensus {
 
 namespace {
 
-/// As the longest message. Encoded, it still fits into a frame of the log.
+/// The size limit of a transaction, equal to that of the largest message. An encoded transaction of
+/// this size still fits into a replication frame.
 constexpr std::size_t max_change_bytes = std::size_t{32} << 20;
 
 Error of_a_later_level() {
@@ -46,7 +48,8 @@ std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change,
 }
 
 void StateMachine::take(std::uint64_t index, const ChangeRegistry& command, Effects& effects) {
-    // Nobody proposes that. Members of this level would see no command in it, and so does this one.
+    // A correct member never proposes an operation above the group's protocol level. Older members
+    // could not decode such an entry, so treat it as malformed here too.
     if (!std::ranges::all_of(command.parts,
                              [this](const auto& part) { return is_known_at(level_, part); })) {
         effects.push_back(Malformed{of_a_later_level()});
@@ -54,7 +57,7 @@ void StateMachine::take(std::uint64_t index, const ChangeRegistry& command, Effe
     }
     if (command.client) return change_for_client(index, command, effects);
     const auto session = sessions_.find(command.from);
-    // Proposed while its sender was in, appended after it was evicted: as with ordered messages.
+    // Ignore a command that was appended after its sender's eviction, as for ordered messages.
     if (session == sessions_.end()) return;
     const bool visits = command.visit != 0;
     if (!visits && is_repeated(index, command, effects)) return;
@@ -64,7 +67,7 @@ void StateMachine::take(std::uint64_t index, const ChangeRegistry& command, Effe
         RegistryChanged{command.from, command.request, index, std::move(outcome), command.visit});
 }
 
-/// `session`: of who asks; 0: it has none.
+/// Applies the transaction on behalf of `session`, which is 0 if the caller has no session.
 registry::Outcome StateMachine::change_registry(std::uint64_t index, const ChangeRegistry& command,
                                                 std::uint64_t session) {
     const std::vector<std::string_view> identities(command.identities.begin(),
@@ -75,7 +78,8 @@ registry::Outcome StateMachine::change_registry(std::uint64_t index, const Chang
                                 .now_ms = command.now_ms,
                                 .most_data_bytes = max_data_bytes_at(level_)};
     registry::Outcome outcome = registry_.apply(asker, command.parts);
-    // Whoever held them may have said itself that it doesn't any more.
+    // Forget the orphaned sessions that have no locks left: the former holder may have removed its
+    // lock nodes in this transaction.
     std::erase_if(orphaned_locks_,
                   [this](std::uint64_t ended) { return !registry_.locks().contains(ended); });
     return outcome;
@@ -94,9 +98,10 @@ bool StateMachine::is_repeated(std::uint64_t index, const ChangeRegistry& comman
     return false;
 }
 
-/// Epochs grow by the seconds between two foundings at least, and no group commits 2^22 entries a
-/// second. Less the seconds until 2017, what comes of it is below 2^53 until 2085, so that programs
-/// that know no other numbers than a double's can compare them.
+/// The result increases across incarnations, because the epoch grows by at least the number of
+/// seconds between two foundings, and no group commits 2^22 entries per second. Subtracting
+/// first_epoch (July 2017) keeps the result below 2^53 until 2085, so programs that store all
+/// numbers as doubles can compare it exactly.
 std::uint64_t StateMachine::change_number(std::uint64_t index) const {
     constexpr std::uint64_t first_epoch = 1'500'000'000;
     constexpr int bits_a_second = 22;
@@ -108,7 +113,8 @@ void StateMachine::begin_session(MemberId member) {
     sessions_[member] = change_number(++sessions_ever_);
 }
 
-/// All that its member had goes at once, but for the locks of one that didn't say so itself.
+/// Removes the member's ephemeral nodes. Its locks are removed too if it left voluntarily.
+/// Otherwise they remain until EndLocks, because the member may still believe that it holds them.
 void StateMachine::end_session(std::uint64_t index, MemberId member, Departure reason) {
     const auto ended = sessions_.extract(member);
     if (ended.empty()) return;
@@ -122,7 +128,7 @@ void StateMachine::end_session(std::uint64_t index, MemberId member, Departure r
 }
 
 void StateMachine::take(std::uint64_t index, const EndLocks& command, Effects& /*effects*/) {
-    if (orphaned_locks_.erase(command.session) == 0) return;  // it was proposed twice
+    if (orphaned_locks_.erase(command.session) == 0) return;  // a duplicate proposal
     registry_.end_locks(command.session, change_number(index));
 }
 

@@ -1,6 +1,7 @@
-// The parts of a transaction on the registry, to Cap'n Proto and back.
+// Converts the operations of a registry transaction to and from Cap'n Proto.
 //
-// Includes Cap'n Proto: for the files that encode and decode, not for headers.
+// This header includes Cap'n Proto, so include it only from source files that encode or decode, not
+// from other headers.
 #pragma once
 
 #include <vector>
@@ -12,10 +13,11 @@ namespace quorate::consensus {
 
 void write_parts(capnp::List<schema_log::RegistryPart>::Builder builder,
                  const std::vector<registry::Part>& parts);
-/// Data refers to `bytes`. False: not within the limits.
+/// Decodes the operations. Their data points into `bytes`. Returns false if the input is invalid or
+/// exceeds the limits.
 bool read_parts(capnp::List<schema_log::RegistryPart>::Reader reader, const Payload& bytes,
                 std::vector<registry::Part>& parts);
-/// How many words they take in a message: an upper bound.
+/// Returns an upper bound on the encoded size of `parts`, in 8-byte words.
 std::size_t words_of(const std::vector<registry::Part>& parts);
 
 }  // namespace quorate::consensus

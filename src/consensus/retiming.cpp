@@ -1,4 +1,5 @@
-// The group's timing, changed through the log (docs/internals/protocol.md, Retiming).
+// Applies the log commands that change the group's heartbeat interval and timeouts
+// (docs/internals/protocol.md, Retiming).
 #include <algorithm>
 #include <limits>
 
@@ -22,7 +23,7 @@ void StateMachine::take(std::uint64_t index, const Retime& command, Effects& eff
     if (find_member(command.requester) == nullptr) return;
     const bool twice = retiming_ && retiming_->requester == command.requester &&
                        retiming_->request == command.request;
-    if (twice) return;  // proposed once more on its way here
+    if (twice) return;  // a duplicate proposal
     GroupSpec wanted = spec();
     wanted.timing = command.timing;
     std::optional<Error> problem = find_refusal_of_retiming(level_);
@@ -32,7 +33,7 @@ void StateMachine::take(std::uint64_t index, const Retime& command, Effects& eff
         return;
     }
     const bool same = wanted == spec();
-    // Who asks again doesn't begin the wait anew.
+    // Requesting the same timing again does not restart the wait for old leases to expire.
     const Retiming next{command.requester, command.request,
                         same && retiming_ ? retiming_->since : index, longest_lease()};
     if (retiming_) {

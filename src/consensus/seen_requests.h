@@ -1,10 +1,11 @@
-// Which ordered messages of each member have been applied (the thesis's sessions, section 6.3), so
-// that one that is handed in again, by a network that doubles frames or by a member that never
-// learned what became of it, is applied once.
+// Deduplicates the members' ordered messages and registry transactions, like the client sessions in
+// section 6.3 of the Raft thesis. A request is applied only once, even if the network duplicates it
+// or a member retries it after an unknown outcome.
 //
-// A member numbers its messages upwards and says with each below which number it waits for none any
-// more; only the window above is kept. It outlives an eviction, as the evicted comes back
-// under its id. Deterministic value; part of the state.
+// A member gives its requests increasing serial numbers. Each request also carries settled_below:
+// the member no longer waits for any request with a lower number, so only the window above it is
+// kept. The window survives an eviction, because an evicted member rejoins with the same id. This
+// class is deterministic and part of the replicated state.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +20,9 @@ namespace quorate::consensus {
 
 class SeenRequests {
 public:
-    /// How far apart the numbers of what one member waits for may be.
+    /// The maximum range of serial numbers that one member may have outstanding.
     static constexpr std::uint64_t window = 65536;
-    /// A bit that no index has.
+    /// A flag in OfMember::applied that marks a rejected request. No log index has this bit set.
     static constexpr std::uint64_t refused = std::uint64_t{1} << 63;
 
     struct Request {
@@ -30,24 +31,30 @@ public:
         bool again = false;
     };
     struct OfMember {
-        std::uint64_t base = 0;  ///< the number of applied.front(); below it nothing is taken
-        /// The index at which each was applied, or 0; with `refused`, where it changed nothing.
+        /// The serial number of applied.front(). Requests with lower numbers are ignored.
+        std::uint64_t base = 0;
+        /// For each serial number, the log index at which the request was applied, or 0 if it was
+        /// not. The `refused` bit is set if the request was rejected and changed nothing.
         base::RecyclingDeque<std::uint64_t> applied;
         std::uint64_t last_index = 0;
     };
 
-    /// Notes that `request` of `member` is applied at `index`. Nothing if it is; else where it was
-    /// applied before, or 0: that is too long ago to be known, or a later one was applied first (it
-    /// went astray, and its sender counts it as unknown) and it isn't asked for again.
+    /// Records `request` of `member` at log index `index`, and returns nullopt if the caller must
+    /// apply it. For a duplicate, returns the request's element of OfMember::applied. Returns 0 if
+    /// the request is older than the window. Also returns 0 if a later request overtook it (its
+    /// sender then reports an unknown outcome), unless `again` marks it as an explicit retry.
     std::optional<std::uint64_t> apply(MemberId member, const Request& request,
                                        std::uint64_t index);
-    /// What was just applied was refused: that is known where it comes again.
+    /// Marks the request just recorded as rejected, so that a duplicate is reported as rejected
+    /// too.
     void was_refused(MemberId member, std::uint64_t serial);
-    /// Keeps at most `most`: those of whom `is_in` is true, then those used last.
+    /// Forgets members until at most `most` remain. Prefers to keep members for which `is_in`
+    /// returns true, and then the most recently active.
     void bound(std::size_t most, const std::function<bool(MemberId)>& is_in);
 
     const std::map<MemberId, OfMember>& all() const { return members_; }
-    /// For restoring; false if it can't be one.
+    /// Restores a member's window from a snapshot. Returns false if the id is empty or already
+    /// present, or if the window is too large.
     bool add(MemberId member, OfMember session);
 
 private:

@@ -1,4 +1,4 @@
-// The whole state as bytes, for members that the log no longer reaches.
+// Serializes and restores the state machine, for snapshots.
 #include "consensus/flat_message.h"
 #include "consensus/schema_values.h"
 #include "consensus/state_machine.h"
@@ -86,7 +86,8 @@ bool read_poll(schema_log::Poll::Reader reader, Poll& poll) {
         if (!poll.electorate.emplace(read_id<MemberId>(entry.getVoter()), ballot).second)
             return false;
     }
-    // What is certain has been closed, but for actions that wait for their stamp.
+    // A poll with a certain outcome is always closed, unless it is an action that still waits for
+    // the leader's CloseAction entry.
     return poll.timeout > base::Nanos::zero() && (!poll.certain() || poll.waits_for_stamp());
 }
 

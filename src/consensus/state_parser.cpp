@@ -9,7 +9,8 @@ namespace quorate::consensus {
 
 namespace {
 
-/// Takes off as much as `bytes` needs to be so long; false if there is less.
+/// Moves bytes from the front of `piece` to `bytes` until `bytes` has `length` bytes. Returns false
+/// if `piece` runs out first.
 bool fill(std::string& bytes, std::size_t length, std::string_view& piece) {
     const std::size_t missing = length - std::min(length, bytes.size());
     const std::string_view next = piece.substr(0, missing);
@@ -48,7 +49,8 @@ bool StateParser::add(std::string_view piece) {
 }
 
 std::optional<StateMachine> StateParser::take() {
-    // A witness is given nothing behind the topics.
+    // A witness's snapshot ends after the topics, so the clients and the tree may be absent. They
+    // must not be partial.
     const bool lacks_clients = has_clients_ && to_come_.clients > 0;
     if (!machine_ || topics_there_ < to_come_.topics.size() || lacks_clients ||
         (has_tree_ && !tree_.complete()))

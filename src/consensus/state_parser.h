@@ -1,6 +1,6 @@
-// A state machine out of the bytes of its state, which come in pieces of any length. Trusts none of
-// them; what a piece costs depends on its length alone, but for the last one of the beginning,
-// which has all that isn't long.
+// Restores a StateMachine from an untrusted snapshot that arrives in pieces of any size. The cost
+// of adding a piece depends only on its size. The exception is the piece that completes the leading
+// metadata section, which is then decoded all at once.
 //
 //   StateParser parser;
 //   while (…) if (!parser.add(next_piece())) return refuse();
@@ -18,14 +18,17 @@ namespace quorate::consensus {
 
 class StateParser {
 public:
-    /// False: this is no state; nothing more is to be added.
+    /// Parses the next piece. Returns false if the snapshot is invalid; do not call add() again
+    /// then.
     bool add(std::string_view piece);
-    /// Nothing: it was no state, or not all of one.
+    /// Returns the restored state machine, or nullopt if the snapshot is incomplete or invalid.
     std::optional<StateMachine> take();
 
 private:
-    std::string beginning_;                ///< of the state, or of a topic or client in it
-    std::optional<StateMachine> machine_;  ///< but for its registry
+    /// The received bytes of the current item: the metadata section, a topic or a client record.
+    std::string beginning_;
+    /// The state machine, without its registry until take().
+    std::optional<StateMachine> machine_;
     StateMachine::BehindBeginning to_come_;
     std::size_t topics_there_ = 0;
     bool has_clients_ = false;
