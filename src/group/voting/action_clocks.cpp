@@ -14,7 +14,8 @@ std::optional<Nanos> ActionClocks::error_of(ActionClock clock) const {
     return stated ? member.clock_error : context_.clock.error_bound(clock);
 }
 
-/// With what the group's own timeline has strayed by since the action was agreed on, if it was.
+/// Returns the error bound of the action's clock, or nullopt if it is unknown. For an agreed action
+/// on the group clock, adds the error that leader changes have accumulated since the agreement.
 std::optional<Nanos> ActionClocks::error_for(const consensus::ActionTerms& terms) const {
     std::optional<Nanos> error = error_of(terms.clock);
     if (error && terms.clock == ActionClock::group && terms.strayed != Nanos{0}) {

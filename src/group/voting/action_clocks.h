@@ -1,7 +1,8 @@
-// The clocks that actions are timed by, and how well this member knows them (rule 9).
+// Reads the clocks that timed actions are scheduled on, and checks their error bounds against an
+// action's tolerance (docs/internals/protocol.md, Actions).
 //
 //   if (!clocks.good_enough_for(terms)) refuse(clocks.why_not_for(terms));
-//   clocks.put_stamp_on(command, machine);      // whoever leads
+//   clocks.put_stamp_on(command, machine);      // on the leader
 #pragma once
 
 #include <optional>
@@ -15,22 +16,25 @@ namespace quorate::group {
 
 class ActionClocks {
 public:
-    /// `group_clock` is read where the group's own clock is meant.
+    /// `group_clock` is the time source for ActionClock::group.
     ActionClocks(const Context& context, const GroupClock& group_clock)
         : context_(context), group_clock_(group_clock) {}
 
     Nanos read(ActionClock clock) const;
-    /// Whether this member can act at the moment, within the tolerance.
+    /// Returns true if this member uses the action's clock, and that clock's error bound is known
+    /// and within the action's tolerance.
     bool good_enough_for(const consensus::ActionTerms& terms) const;
-    /// Whether the moment is by the group's own time, which this member is told soon, but not yet.
+    /// Returns true if both the action and this member use the group clock, but this member has yet
+    /// to synchronise with the leader.
     bool waits_for_group_time(const consensus::ActionTerms& terms) const;
-    /// One sentence with what to do about it.
+    /// Returns an error message that explains why good_enough_for() is false and how to fix it.
     std::string why_not_for(const consensus::ActionTerms& terms) const;
-    /// A leader whose clock nobody vouches for leaves no moment enough time, and finds none past.
+    /// Returns the current time as an interval: the clock's reading plus and minus its error bound.
+    /// If the bound is unknown the interval is infinite, so no action counts as in time or as past.
     consensus::Stamp stamp(ActionClock clock) const;
-    /// Whether the leader's time belongs into `command`.
+    /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.
     static bool belongs_into(const consensus::Command& command);
-    /// Whatever its proposer wrote there: the leader's clock is what counts.
+    /// Writes the leader's timestamp into `command`, replacing any value that the proposer set.
     void put_stamp_on(consensus::Command& command, const consensus::StateMachine& machine) const;
 
 private:

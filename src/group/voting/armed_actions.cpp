@@ -43,7 +43,7 @@ void ArmedActions::miss(const consensus::Action& action, const std::string& why,
 
 void ArmedActions::woke(const io::ActionWoke& woke) {
     const auto armed = armed_.extract(woke.poll);
-    if (armed.empty()) return;  // called off in the last moment
+    if (armed.empty()) return;  // the action was cancelled at the last moment
     const consensus::Action& action = armed.mapped().action;
     const Nanos lateness = woke.actual - action.terms.at;
     using Found = io::ActionWoke::Found;
@@ -113,7 +113,8 @@ void ArmedActions::follow(const GroupClock& clock) {
 
 void ArmedActions::restored(const consensus::StateMachine& machine, const std::set<PollId>& known) {
     if (clock_is_new_) {
-        // Nobody can tell what of a state is older than the machine's start: all of it may be.
+        // A snapshot does not record which actions predate the reboot, so assume that all of them
+        // do.
         for (const auto& [id, poll] : machine.open_polls()) opened_before_start_.insert(id);
         for (const auto& [id, action] : machine.actions()) opened_before_start_.insert(id);
     }
@@ -129,7 +130,8 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
             call_off(id);
         } else if (result == nullptr && !machine.actions().contains(id) &&
                    clocks_.read(action.terms.clock) < action.terms.at && is_taken_back(armed)) {
-            // Not past, and neither the action nor its result is known any more.
+            // The action is not due yet, but the snapshot contains neither it nor its result, so it
+            // may have been cancelled.
             miss(action, "this member was too far behind to see whether it was called off");
             armed_.erase(armed);
         }

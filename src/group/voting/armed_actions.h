@@ -1,16 +1,17 @@
-// What this member is to do at a moment that the group has agreed on: the alarm is set, and what
-// came of it is told (rule 9).
+// Schedules this member's part in the timed actions that the group has agreed on. It sets an alarm
+// for each action, and reports to the component whether the action is due, missed or cancelled.
 //
 //   armed.arm(action);
-//   armed.woke(found);            // the alarm
+//   armed.woke(found);            // when the alarm has fired
 //   armed.call_off(poll);
 //
-// By the group's own clock: a member that has just started doesn't know the time yet. What it is to
-// do waits until it does.
+// If an action uses the group clock and this member has not synchronised with the leader yet, the
+// alarm is set as soon as it has.
 //
-// By CLOCK_MONOTONIC: that begins anew with the machine. What was agreed on before is missed.
+// CLOCK_MONOTONIC restarts at boot, so an action on that clock is reported as missed if it predates
+// the last reboot.
 //
-// Outlives the incarnation: whatever has woken up by then is still told.
+// This object outlives the incarnation, so an alarm that has already fired is still reported.
 #pragma once
 
 #include <set>
@@ -32,40 +33,47 @@ public:
                  PollRecorder& recorder)
         : context_(context), clocks_(clocks), alarm_(alarm), recorder_(recorder) {}
 
-    /// Told as missed at once where this member can't do it, or not any more.
+    /// Sets the alarm for `action` if this member is in its electorate. Reports the action as
+    /// missed instead if the clock is unsuitable or the scheduled time has passed.
     void arm(const consensus::Action& action);
     void woke(const io::ActionWoke& woke);
-    /// Nothing is told if it was not armed here, or has woken up already: then that is told.
+    /// Cancels the alarm and posts ActionCancelled. Posts no event if the action is not armed here,
+    /// or if its alarm has already fired, in which case woke() reports it.
     void call_off(PollId poll);
     void disarm_all(const std::string& why);
-    /// This member has come to know the group's time, or that it has strayed. Where nobody could go
-    /// on with the timeline on which an action was agreed, its moment never comes.
+    /// Call when the group time becomes known or its accumulated error changes. Arms the actions
+    /// that were waiting for the group time. Reports an action as missed if the timeline on which
+    /// it was agreed has been lost.
     void follow(const GroupClock& clock);
-    /// In a former run this member has acted at that moment: of what was agreed on by then, nothing
-    /// up to it is done again, whatever a clock says that was set back since.
+    /// Records the scheduled time of the last action that this member ran before its restart. No
+    /// action scheduled at or before that time runs again, even if the clock has been set back.
     void acted_before(Nanos moment) { acted_before_ = moment; }
-    /// The machine was started anew since the former run.
+    /// Records that the host has rebooted since this member's previous run.
     void machine_started_anew() { clock_is_new_ = true; }
-    /// A poll was opened before that.
+    /// Records that `poll` was opened before the reboot.
     void opened_before_start(PollId poll) { opened_before_start_.insert(poll); }
-    /// Whether the action's moment is by a clock that the machine's start has ended.
+    /// Returns true if the action is scheduled on the CLOCK_MONOTONIC of an earlier boot.
     bool is_by_former_clock(const consensus::Action& action) const;
-    /// After a state instead of entries: what was agreed on meanwhile, and what was called off.
-    /// `known`: the actions that this member had been told of.
+    /// Call after installing a snapshot. Arms the actions that were agreed in the skipped entries
+    /// and disarms those that were cancelled. `known` lists the actions that this member already
+    /// knew.
     void restored(const consensus::StateMachine& machine, const std::set<PollId>& known);
-    /// One that was agreed on, and is over or called off, in a state that was given.
+    /// Reports an agreed action that this member learns of only from a snapshot, and that is
+    /// already past (ActionMissed) or cancelled (ActionCancelled).
     void tell_missed(const consensus::PollClosed& closed, const Payload& topic);
 
 private:
     struct Armed {
         consensus::Action action;
-        bool waits_for_time = false;  ///< the alarm is not set yet
+        /// True if the alarm is not set yet, because the group time is unknown.
+        bool waits_for_time = false;
     };
     using Entry = base::RecyclingMap<PollId, Armed>::iterator;
 
     void miss(const consensus::Action& action, const std::string& why,
               std::optional<Nanos> lateness = {});
-    /// False: it has woken up, and that will be told.
+    /// Cancels the action's alarm. Returns false if the alarm has already fired; woke() reports it
+    /// then.
     bool is_taken_back(const Entry& armed);
 
     Context& context_;

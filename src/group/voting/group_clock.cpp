@@ -6,7 +6,8 @@ namespace quorate::group {
 
 namespace {
 
-/// Beyond any number of elections; what forged frames add up to must not overflow.
+/// The cap on the accumulated error. Real elections never reach it; it keeps values from forged
+/// frames from overflowing.
 constexpr Nanos most_strayed = base::never / 8;
 
 }  // namespace
@@ -15,13 +16,14 @@ void GroupClock::enter(IncarnationId incarnation, const Moment& now) {
     time_ = {};
     time_.incarnation = incarnation;
     time_.slept = now.elapsed - now.raw;
-    awake_since_ = now.raw;  // a former run may have asked before this machine slept
+    awake_since_ = now.raw;  // ignore measurements of a previous run, which may predate a suspend
     leads_ = false;
     told_strayed_ = {};
     answers_.clear();
 }
 
-/// While a machine sleeps its raw clock stands still, and how long that was it knows roughly.
+/// Handles a system suspend since the last call. The raw clock stops during a suspend, and the
+/// length of the suspend is known only roughly.
 void GroupClock::notice_sleep(const Moment& now) {
     const Nanos slept = now.elapsed - now.raw;
     if (slept == time_.slept) return;
@@ -29,7 +31,8 @@ void GroupClock::notice_sleep(const Moment& now) {
     time_.slept = slept;
     awake_since_ = now.raw;
     if (leads_) {
-        // All that goes by this clock has to begin anew.
+        // The group time now has an unbounded error, so mark the old timeline as lost and make the
+        // followers measure again.
         time_.offset += longer;
         time_.strayed = told_strayed_ = time_.strayed + lost;
         answers_.clear();
@@ -46,11 +49,13 @@ void GroupClock::lead(const Moment& now, raft::Term term) {
     const std::optional<Nanos> error = time_.error_at(now);
     if (!time_.has_begun()) {
         time_.offset = -now.raw;
-        // It leads at once after it has started again: a timeline of its own, far from any before.
+        // This member restarted and leads without ever having learned the group time. It starts a
+        // new timeline, with an accumulated error far from that of any earlier timeline.
         if (term > 1) time_.strayed = std::min<Nanos>(term * 3 * lost, most_strayed / 2);
     }
-    // Leaders that this member has heard of, but whose clock it has not measured, went on from the
-    // one that it knows: others may follow them, so their way counts there and back.
+    // This member may have heard from later leaders whose clocks it never measured. Other members
+    // may follow those clocks, so count the error that those leaders added twice: once away from
+    // this member's timeline, and once back.
     const Nanos not_measured = std::max(told_strayed_ - time_.strayed, Nanos{0});
     time_.strayed += 2 * not_measured + error.value_or(lost) + Nanos{1};
     if (time_.strayed > most_strayed) time_.strayed = lost;
@@ -93,7 +98,7 @@ void GroupClock::learn(raft::Term term, const wire::Tick& tick, const Moment& no
     notice_sleep(now);
     if (leads_ || tick.strayed <= Nanos{0} || tick.strayed > most_strayed) return;
     told_strayed_ = tick.strayed;
-    // An answer from before this machine slept says nothing about its clock now.
+    // A reply sent before this host was suspended gives no bound on the current offset.
     const bool answered =
         tick.heard != Nanos{0} && tick.asked >= awake_since_ && tick.asked <= now.raw;
     Interval measured{tick.told - now.raw, base::never};
@@ -106,10 +111,10 @@ void GroupClock::learn(raft::Term term, const wire::Tick& tick, const Moment& no
         const Interval both{std::max(measured.low, time_.offset - *error),
                             std::min(measured.high, time_.offset + *error)};
         if (both.is_possible()) return take(both, now);
-        // A clock has jumped, and nothing has told of it: what was measured last counts.
+        // The intervals do not overlap, so a clock has jumped undetected. Use the new measurement.
         time_.error = base::never;
     } else if (error && !answered) {
-        return;  // by the former leader's clock, until this one's is measured
+        return;  // keep following the previous leader's clock until the new leader's is measured
     }
     time_.term = term;
     time_.strayed = tick.strayed;
@@ -126,14 +131,15 @@ void GroupClock::take(const Interval& offsets, const Moment& now) {
     time_.drift_ppm = drift_ppm_;
 }
 
-// ---- in the loop ----
+// ---- Timekeeper ----
 
 void Timekeeper::on_raft_step() {
     if (!keeps() || !group_.raft) return;
     if (group_.leads()) {
         clock_.lead(context_.time, group_.term());
     } else {
-        // A leader that hears no majority goes on for so long.
+        // A leader that has lost its majority can stay in office for this long before it steps
+        // down.
         clock_.rest(context_.time, 2 * context_.timing().election_max);
     }
     show();
@@ -148,7 +154,8 @@ void Timekeeper::show() {
     if (news) news_();
 }
 
-/// As late as possible: what passes until the frame leaves makes the interval wider.
+/// Call as late as possible, because any delay before the frame is sent widens the follower's
+/// interval.
 std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower) {
     if (!keeps()) return std::nullopt;
     return clock_.tick_for(follower, context_.clock.now());
@@ -169,9 +176,11 @@ void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
     const auto* append = std::get_if<raft::Append>(&frame.message);
     const bool answer = frame.raw > Nanos{0};
     if (!answer && (append == nullptr || !frame.tick)) return;
-    // A deposed leader has to know that it leads no more before it learns from the next one.
+    // Update the role first: a deposed leader must stop leading before it can learn the time from
+    // its successor.
     on_raft_step();
-    // Anybody may have sent it: what is remembered of followers ends with their number.
+    // The sender's id may be forged. Record only configured members, so that the table stays
+    // bounded.
     const bool follows = group_.leads() && group_.raft->configuration().contains(from);
     if (answer && follows) clock_.hear(from, frame.raw, context_.time);
     if (append == nullptr || !frame.tick) return;

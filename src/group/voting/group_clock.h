@@ -1,25 +1,27 @@
-// The group's own timeline, as one member keeps it: how far group time may be from its raw clock.
-// GroupClock is pure: frames and moments in, an interval out. Timekeeper joins it to the loop.
+// Synchronises the group clock, a time base that all members share. Each member estimates the
+// offset between group time and its own CLOCK_MONOTONIC_RAW. GroupClock computes the estimate and
+// does no I/O. Timekeeper connects it to the group's loop.
 //
-// Group time is what the leader's raw clock shows, and an offset. A follower learns it from the
-// frames that heartbeats make anyway:
+// Group time is the leader's raw clock plus an offset. A follower measures it with timestamps that
+// are piggybacked on heartbeats:
 //
-//   follower: answers at t1 of its raw clock          leader: hears it at group time `heard`
-//   leader: sends the next Append at `told`           follower: hears that at t4
+//   follower sends an AppendReply at raw time t1     leader receives it at group time `heard`
+//   leader sends an Append at group time `told`      follower receives it at raw time t4
 //
-// An answer is heard after it was sent, and an Append too. So group time less the follower's clock
-// lies between told - t4 and heard - t1, however unlike the two ways are. Each such interval
-// narrows the one that was known, which has grown since as fast as two clocks can drift apart.
+// A frame always arrives after it was sent. So the offset (group time minus the follower's clock)
+// lies between told - t4 and heard - t1, even if the network delays are asymmetric. The follower
+// intersects each new interval with its previous interval, after widening the previous interval by
+// the maximum clock drift.
 //
-//   clock.lead(now, term);                        // the leader, once it leads
-//   clock.hear(from, reply_raw, now);             // … at each answer
-//   frame.tick = clock.tick_for(follower, now);   // … for each Append
-//   clock.learn(term, *frame.tick, now);          // a follower, at each Append
+//   clock.lead(now, term);                        // leader, once elected
+//   clock.hear(from, reply_raw, now);             // leader, for each AppendReply received
+//   frame.tick = clock.tick_for(follower, now);   // leader, for each Append sent
+//   clock.learn(term, *frame.tick, now);          // follower, for each Append received
 //   clock.known().read(now.raw);
 //
-// A new leader goes on from the middle of its own interval. By how much that may be off it tells
-// for good, in `strayed`: moments that were agreed on before are off by it. A member that was
-// suspended has no interval until the next exchange.
+// A new leader continues from the midpoint of its own interval, and permanently adds the possible
+// error of that choice to `strayed`. Actions that were agreed earlier may be off by that amount.
+// After a system suspend, a follower has no error bound until the next exchange.
 #pragma once
 
 #include <functional>
@@ -41,28 +43,30 @@ using base::Nanos;
 
 class GroupClock {
 public:
-    /// What is added to `strayed` where nobody could go on with the timeline: more than any
-    /// action's tolerance.
+    /// The amount added to `strayed` when a leader cannot continue the timeline. It exceeds the
+    /// tolerance of any action.
     static constexpr Nanos lost = std::chrono::hours(2);
 
     explicit GroupClock(std::int64_t drift_ppm) : drift_ppm_(drift_ppm) {}
 
-    /// An incarnation's time counts from its own founding.
+    /// Resets the clock for a new incarnation. Each incarnation's time starts at its founding.
     void enter(IncarnationId incarnation, const Moment& now);
 
     // ---- leader ----
-    /// May be called again and again.
+    /// Makes this member the time source for `term`. Repeated calls for the same term are harmless.
     void lead(const Moment& now, raft::Term term);
     bool leads() const { return leads_; }
-    /// It leads no more; for `unheard` others may have led already.
+    /// Stops being the time source. Another leader may already have been in office for `unheard`,
+    /// so the error bound starts growing from that long ago.
     void rest(const Moment& now, Nanos unheard);
-    /// `its_raw`: the follower's clock when it sent the answer that has just come.
+    /// Records an AppendReply that just arrived. `its_raw` is the follower's raw clock when it sent
+    /// the reply.
     void hear(MemberId follower, Nanos its_raw, const Moment& now);
-    /// For an Append that leaves now.
+    /// Returns the timestamps for an Append that is about to be sent to `follower`.
     wire::Tick tick_for(MemberId follower, const Moment& now);
 
     // ---- follower ----
-    /// An Append of the leader of `term`, the latest that is known, has just come.
+    /// Updates the estimate from an Append that just arrived from the leader of the current `term`.
     void learn(raft::Term term, const wire::Tick& tick, const Moment& now);
 
     const GroupTime& known() const { return time_; }
@@ -79,21 +83,23 @@ private:
     const std::int64_t drift_ppm_;
     GroupTime time_;
     bool leads_ = false;
-    Nanos awake_since_ = base::long_ago;  ///< Moment::raw
-    Nanos told_strayed_{};                ///< by the latest leader that was heard
+    /// The Moment::raw time of the last resume from suspend, or of enter().
+    Nanos awake_since_ = base::long_ago;
+    Nanos told_strayed_{};  ///< The accumulated error that the most recent leader reported.
     struct Answer {
         Nanos asked;
         Nanos heard;
     };
-    base::RecyclingMap<MemberId, Answer> answers_;  ///< leader: the last of each follower
+    /// On the leader, the timestamps of each follower's last reply.
+    base::RecyclingMap<MemberId, Answer> answers_;
 };
 
-/// The group's own clock in the loop: what goes with the frames that Raft sends anyway, and who may
-/// read it. Does nothing where actions are timed by another clock. One loop owns it.
+/// Connects a GroupClock to the group's loop: adds timestamps to Raft's frames, reads them from
+/// incoming frames, and publishes the group time to other threads. Does nothing unless this member
+/// uses ActionClock::group. Used only by the loop's thread.
 class Timekeeper {
 public:
-    /// `news`: the time has become known, or moments that were agreed on before may be off by more
-    /// than they were.
+    /// The callback `news` runs when the group time becomes known or its accumulated error changes.
     Timekeeper(Context& context, const GroupState& group, GroupClock& clock, io::Mailbox& mailbox,
                std::function<void()> news)
         : context_(context),
@@ -102,12 +108,14 @@ public:
           mailbox_(mailbox),
           news_(std::move(news)) {}
 
-    /// After every step of Raft that changes something: whoever leads is the clock.
+    /// Makes this member the time source exactly while it leads. Call after every Raft step that
+    /// changes state.
     void on_raft_step();
     std::optional<wire::Tick> tick_for(MemberId follower);
-    /// The frame for a message of Raft's, with what is due of time.
+    /// Wraps a Raft message in a frame, and adds timestamps to an Append or an AppendReply.
     wire::RaftFrame frame_for(const raft::Outgoing& outgoing);
-    /// After Raft has taken it, and so knows who leads.
+    /// Reads the timestamps of an incoming frame. Call after Raft has processed the frame, so that
+    /// the current leader is known.
     void hear(MemberId from, const wire::RaftFrame& frame);
 
 private:

@@ -53,7 +53,7 @@ void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
     context_.done(vote.request);
 }
 
-/// To vote once more: the same changes nothing.
+/// Responds to a second vote in the same poll. Repeating the same vote succeeds and has no effect.
 void OwnVotes::answer_repeated(const io::SendVote& command, const Vote& vote) {
     if (vote.unsynchronised) {
         const consensus::Poll* poll = machine_.find_poll(command.poll);
@@ -78,7 +78,8 @@ void OwnVotes::ask(const consensus::Poll& poll) {
         request.clock = poll.action->clock;
     }
     context_.outbox.post(std::move(request));
-    // A member that has just started knows the group's own time by when the component has voted.
+    // Do not vote no while a newly started member waits for the group time. It should have the time
+    // before the component votes.
     const bool may_be_good = !poll.action || clocks_.good_enough_for(*poll.action) ||
                              clocks_.waits_for_group_time(*poll.action);
     if (!may_be_good) refuse_for_the_clock(poll);
@@ -90,15 +91,15 @@ void OwnVotes::ask_for_missed(const std::set<PollId>& told) {
     }
 }
 
-/// A no that is not the component's: this member could not act at the moment.
+/// Votes no on the component's behalf, because this member's clock is unsuitable for the action.
 void OwnVotes::refuse_for_the_clock(const consensus::Poll& poll) {
     context_.story("votes no: " + clocks_.why_not_for(*poll.action));
     votes_[poll.id] = Vote{false, false, context_.now(), true};
     send_uncounted();
 }
 
-/// Whoever asked knows the poll first, and may have told this member's component of it before its
-/// own log does.
+/// Votes can arrive early because the requester may learn of the poll first, and notify this
+/// member's component before this member has applied the OpenPoll entry.
 void OwnVotes::cast_early() {
     std::vector<EarlyVote> early;
     early.swap(early_votes_);
@@ -110,12 +111,14 @@ void OwnVotes::fail_early(ErrorCode code, const std::string& why) {
     early_votes_.clear();
 }
 
-/// A poll outlives its leader.
+/// Sends each uncounted vote whose retry time has come. Retrying lets a poll survive a leader
+/// change.
 void OwnVotes::send_uncounted() {
     for (auto& [poll, vote] : votes_) {
         if (vote.counted || context_.now() < vote.again_at) continue;
         if (!send_({poll, context_.self, vote.yes, vote.unsynchronised})) continue;
-        vote.again_at = context_.now() + 2 * context_.timing().heartbeat;  // in case it gets lost
+        // Retry if the vote is lost
+        vote.again_at = context_.now() + 2 * context_.timing().heartbeat;
     }
 }
 
@@ -134,7 +137,7 @@ void OwnVotes::closed(const consensus::PollClosed& result) {
     tell(result);
 }
 
-/// Kept for as long as the poll's result is, more or less.
+/// Moves the vote to past_votes_, where it is kept for at least as long as the poll's result.
 void OwnVotes::retire(PollId poll) {
     past_votes_.insert(votes_.extract(poll));
     if (past_votes_.size() <= 2 * consensus::StateMachine::max_closed_polls) return;
@@ -142,8 +145,9 @@ void OwnVotes::retire(PollId poll) {
                   [&](const auto& vote) { return machine_.find_result(vote.first) == nullptr; });
 }
 
-/// This member isn't told any more what became of its votes. Else it would send them again for
-/// ever, and each fills the log that it is behind on.
+/// The entries that counted this member's votes may have been compacted, so read their status from
+/// the snapshot. Otherwise the member would resend the votes forever, and each resend would
+/// lengthen the log that it is trying to catch up with.
 void OwnVotes::restored() {
     for (auto next = votes_.begin(); next != votes_.end();) {
         const PollId poll = (next++)->first;
@@ -156,7 +160,8 @@ void OwnVotes::restored() {
 
 void OwnVotes::tell(const consensus::PollClosed& result) {
     if (!is_told(result.poll, base::is_among(context_.self, result.voters))) return;
-    // One that closed in a state that was given has left its topic where it was open before.
+    // A result from a snapshot has no topic. The state machine that the snapshot is about to
+    // replace may still hold the poll as open, so take the topic from there.
     const consensus::Poll* open = machine_.find_poll(result.poll);
     context_.outbox.post(VoteResult{result.poll,
                                     result.outcome,

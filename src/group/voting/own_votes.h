@@ -1,15 +1,16 @@
-// The room `voting` has a member's part in polls and actions, and the clocks that actions go by.
-// Votes are counted in src/consensus/polls.cpp.
+// The `voting` directory implements a member's part in polls and timed actions, and the clocks that
+// actions use. The votes are tallied in src/consensus/polls.cpp.
 //
-// This member's votes in polls: its component is asked, its vote goes to whoever leads until it is
-// counted, and the result is told (rule 8). Votes for a leader are Raft's.
+// OwnVotes handles this member's votes in polls. It requests a vote from the component, resends the
+// vote to the current leader until it is counted, and reports the result to the component. Votes in
+// leader elections are handled by Raft, not here.
 //
-//   own_votes.ask(poll);              // the log has opened it
-//   own_votes.cast(command);          // the component's vote
-//   own_votes.on_heartbeat();         // a vote may get lost, and its leader, too
+//   own_votes.ask(poll);              // when an OpenPoll entry is applied
+//   own_votes.cast(command);          // when the component votes
+//   own_votes.on_heartbeat();         // resends votes that are not counted yet
 //   own_votes.closed(result);
 //
-// Lives as long as an incarnation. How the leader takes votes in stands in poll_keeper.h.
+// Each incarnation has its own instance. The leader's side is in poll_keeper.h.
 #pragma once
 
 #include <functional>
@@ -27,51 +28,55 @@ namespace quorate::group {
 
 class OwnVotes {
 public:
-    /// Hands a vote to whoever leads; false if nobody does.
+    /// Sends a vote to the current leader. Returns false if there is no leader.
     using Send = std::function<bool(const consensus::CastVote&)>;
 
     OwnVotes(Context& context, const ActionClocks& clocks, const consensus::StateMachine& machine,
              Send send)
         : context_(context), clocks_(clocks), machine_(machine), send_(std::move(send)) {}
 
-    // ---- the component ----
-    /// Answered at once, or when the poll is known, for which it waits a moment.
-    /// `deadline`: that of a request which has waited.
+    // ---- interaction with the component ----
+    /// Casts the component's vote and completes its request. If the poll or the group time is not
+    /// known yet, the vote waits for up to election_max. `deadline` shortens that wait for a
+    /// request that has already been queued.
     void cast(const io::SendVote& vote, Nanos deadline = base::never);
-    /// As one of its electorate. Where this member's clock is not good enough for the action, it
-    /// says no itself.
+    /// Posts a VoteRequest to the component, for a poll whose electorate includes this member.
+    /// Votes no automatically if the poll is an action for which this member's clock is unsuitable.
     void ask(const consensus::Poll& poll);
-    /// For votes in those that are open and wait for it, but for those it was `told` of.
+    /// Calls ask() for each open poll that still needs this member's vote, except the polls in
+    /// `told`.
     void ask_for_missed(const std::set<PollId>& told);
 
-    // ---- the log ----
-    /// Polls were opened or given: votes that came too early may be cast now.
+    // ---- effects of applied entries ----
+    /// Retries the votes that were waiting for their poll. Call after a poll has opened or a
+    /// snapshot has been installed.
     void cast_early();
-    /// Of this member: counted, or refused for good.
+    /// Stops resending this member's vote, which has been counted or permanently rejected.
     void settled(PollId poll);
     void closed(const consensus::PollClosed& result);
-    /// The state was given. Of polls that it knows to be over, take_state() has told before
-    /// (loop/effects.cpp).
+    /// Call after installing a snapshot. take_state() (loop/effects.cpp) has already reported the
+    /// polls that the snapshot shows as closed.
     void restored();
 
-    // ---- time ----
+    // ---- retries and timeouts ----
     void on_heartbeat() {
         cast_early();
         send_uncounted();
     }
-    /// To a new leader, which may not have them, at once.
+    /// Resends all uncounted votes immediately, because a new leader may not have received them.
     void send_all_again();
-    /// For votes that still wait for their poll.
+    /// Fails the requests of all votes that are still waiting for their poll.
     void fail_early(ErrorCode code, const std::string& why);
 
-    // ---- how a poll ended, told to whom it concerns ----
+    // ---- reporting results to the component ----
     void tell(const consensus::PollClosed& result);
-    /// Nobody will learn its result.
+    /// Reports `poll` with Outcome::lost, because its real result will never be known here.
     void tell_lost(const consensus::Poll& poll);
 
 private:
     void send_uncounted();
-    /// Its component is in the group, had a vote, or has a callback for the result.
+    /// Returns true if the component should receive the poll's result: it has joined the group, was
+    /// in the electorate, or has a callback for the result.
     bool is_told(PollId poll, bool had_vote) const {
         return context_.joined || had_vote || context_.outbox.expects_result(poll);
     }
@@ -80,7 +85,8 @@ private:
         bool yes = false;
         bool counted = false;
         Nanos again_at{};
-        bool unsynchronised = false;  ///< the library's no, for the sake of this member's clock
+        /// True for an automatic no vote caused by an unsuitable clock.
+        bool unsynchronised = false;
     };
     struct EarlyVote {
         io::SendVote command;
@@ -97,8 +103,9 @@ private:
     const consensus::StateMachine& machine_;
     const Send send_;
     base::RecyclingMap<PollId, Vote> votes_;
-    base::RecyclingMap<PollId, Vote> past_votes_;  ///< in polls that have closed
-    std::vector<EarlyVote> early_votes_;  ///< for polls that this member doesn't know, or not yet
+    base::RecyclingMap<PollId, Vote> past_votes_;  ///< This member's votes in closed polls.
+    /// Votes that wait for their poll to open or for the group time.
+    std::vector<EarlyVote> early_votes_;
 };
 
 }  // namespace quorate::group

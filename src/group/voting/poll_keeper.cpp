@@ -20,7 +20,8 @@ void PollKeeper::end_to_lead() {
 void PollKeeper::collect(const consensus::CastVote& vote) {
     const consensus::Poll* poll = machine_.find_poll(vote.poll);
     if (poll == nullptr) {
-        // The caster of one that comes when all is decided learns so from its own log.
+        // Drop a vote for a closed poll; the voter learns the result from its own log. Append a
+        // vote for an unknown poll, and let the state machine decide.
         if (machine_.find_result(vote.poll) == nullptr) append_(vote);
         return;
     }
@@ -29,7 +30,7 @@ void PollKeeper::collect(const consensus::CastVote& vote) {
     with_it.electorate = poll->electorate;
     Collected& collected = collected_[vote.poll];
     for (const consensus::CastVote& earlier : collected.votes) (void)with_it.count(earlier);
-    if (!with_it.count(vote)) return;  // counted, or collected, before
+    if (!with_it.count(vote)) return;  // already counted or buffered, or the member has no vote
     if (collected.votes.empty()) {
         collected.until = context_.now() + context_.timing().heartbeat / 4;
     }
@@ -55,7 +56,7 @@ void PollKeeper::on_turn() {
     }
     for (auto& [poll, deadline] : deadlines_) {
         if (now < deadline) continue;
-        deadline = now + context_.timing().election_max;  // in case this entry gets lost
+        deadline = now + context_.timing().election_max;  // retry if this entry is lost
         append_votes(poll);
         append_(consensus::ExpirePoll{poll});
     }
@@ -95,7 +96,7 @@ void PollKeeper::closed(PollId poll) {
     collected_.erase(poll);
 }
 
-/// Of those that are known already, time goes on.
+/// Rebuilds the timers from the state machine. Polls that were already known keep their deadlines.
 void PollKeeper::restored() {
     base::RecyclingMap<PollId, Nanos> deadlines;
     agreed_actions_.clear();

@@ -1,11 +1,11 @@
-// The leader's part in polls and actions: it takes votes in, ends those that run out of time, says
-// when an action was agreed on, and opens no more than it can keep (rules 8 and 9).
+// The leader's duties in polls and timed actions. It batches votes into the log, expires polls at
+// their deadline, timestamps agreed actions, and limits the number of open polls.
 //
-//   keeper.collect(vote);   // a member's
+//   keeper.collect(vote);   // for each vote from a member
 //   keeper.on_turn();
 //
-// Every member has one and tells it what the log says, since anybody may lead next. Lives as long
-// as an incarnation.
+// Every member keeps an instance up to date with the applied entries, because any member may become
+// the leader. Each incarnation has its own instance.
 #pragma once
 
 #include <cstddef>
@@ -20,31 +20,35 @@ namespace quorate::group {
 
 class PollKeeper {
 public:
-    /// Puts a command into the log; it may be refused, or get lost.
+    /// Appends a command to the log. The append may be rejected, or the entry may be lost later.
     using Append = std::function<void(const consensus::Command&)>;
 
     PollKeeper(const Context& context, const ActionClocks& clocks,
                const consensus::StateMachine& machine, Append append);
 
     // ---- while this member leads ----
-    /// `polls_to_open`: those that a former leader left in the log, not applied here yet.
+    /// `polls_to_open` is the number of OpenPoll entries from earlier leaders that this member has
+    /// not applied yet.
     void begin_to_lead(std::size_t polls_to_open) { polls_to_open_ = polls_to_open; }
     void end_to_lead();
-    /// A vote that decides nothing waits a moment for those that do, so that one round of the log
-    /// takes them all. Nothing rests on one that waits: its voter sends it again. Called by
-    /// Appender::take(), whoever cast the vote.
+    /// Buffers a vote until the buffered votes decide the poll, or for at most a quarter of a
+    /// heartbeat, so that they are all replicated in one round. Losing the buffer is safe, because
+    /// voters resend their votes. Appender::take() calls this for every vote, including the
+    /// leader's own.
     void collect(const consensus::CastVote& vote);
-    /// All that wait, now: somebody leaves, and its vote is counted first.
+    /// Appends all buffered votes now. Called before a Leave entry, so that the leaving member's
+    /// vote still counts.
     void append_votes();
     void on_turn();
-    /// As many polls are open, or in the log, as may be.
+    /// Returns true if the open polls and the unapplied OpenPoll entries together reach
+    /// MemberOptions::open_polls.
     bool is_full() const;
     void will_open() { ++polls_to_open_; }
     Nanos next_deadline(bool leads) const;
 
-    // ---- what the log says ----
+    // ---- effects of applied entries ----
     void opened(const consensus::Poll& poll);
-    /// Whether it was opened or not, a question to open one was applied.
+    /// Call for each applied OpenPoll entry, whether it opened a poll or was rejected.
     void applied_question();
     void agreed(PollId poll) { agreed_actions_[poll] = context_.now(); }
     void closed(PollId poll);
@@ -61,12 +65,14 @@ private:
     const ActionClocks& clocks_;
     const consensus::StateMachine& machine_;
     const Append append_;
-    /// Counted from when this member applied the poll.
+    /// The deadline of each open poll, measured from when this member applied its OpenPoll entry.
     base::RecyclingMap<PollId, Nanos> deadlines_;
-    /// Those that wait for a stamp, and when to try (again).
+    /// For each agreed action that still needs a CloseAction entry, the time of the next attempt to
+    /// append it.
     base::RecyclingMap<PollId, Nanos> agreed_actions_;
     base::RecyclingMap<PollId, Collected> collected_;
-    std::size_t polls_to_open_ = 0;  ///< in the log, and not applied yet
+    /// The number of OpenPoll entries in the log that are not applied yet.
+    std::size_t polls_to_open_ = 0;
 };
 
 }  // namespace quorate::group

@@ -37,7 +37,7 @@ void copy_counts(const consensus::Poll& poll, PollRecord& record) {
     record.no_votes = poll.no_votes();
 }
 
-/// A frame holds no other times.
+/// Clamps `time` to the range that the wire format accepts.
 Nanos within_range(Nanos time) {
     return std::clamp(time, Nanos{0}, base::never - Nanos{1});
 }
@@ -86,7 +86,7 @@ void PollRecorder::end(Kept& kept, Outcome outcome) {
 }
 
 void PollRecorder::opened(const consensus::Poll& poll) {
-    // Who is about to be let in is given the past, which would look as if it happened now.
+    // A joining member replays old entries. Recording them would show old polls as current.
     if (!context_.joined) return;
     PollRecord& record = begin(poll.id, poll.topic, poll.action).record;
     record.number = poll.opened_at;
@@ -113,7 +113,8 @@ void PollRecorder::closed(const consensus::PollClosed& result) {
     end(*kept, result.outcome);
     kept->record.yes_votes = result.yes_votes;
     kept->record.no_votes = result.no_votes;
-    // Only a yes can make a yes certain, and only a no a no.
+    // Record the vote that closed the poll. It must match the outcome, because only a yes vote can
+    // make yes certain, and only a no vote can make no certain.
     PollBallot* last = ballot_of(kept->record, kept->decided_by);
     if (last == nullptr) return;
     const bool by_clock = base::is_among(last->voter, result.unsynchronised);
@@ -139,7 +140,7 @@ void PollRecorder::will_restore(const consensus::StateMachine& next) {
         PollRecord& record = kept.record;
         write_names(record);
         if (record.outcome || next.find_poll(record.poll) != nullptr) continue;
-        record.ballots.clear();  // a state doesn't tell who said what in a closed poll
+        record.ballots.clear();  // a snapshot has no individual votes for a closed poll
         const consensus::PollClosed* result = next.find_result(record.poll);
         if (result == nullptr) {
             end(kept, Outcome::lost);
@@ -152,7 +153,8 @@ void PollRecorder::will_restore(const consensus::StateMachine& next) {
 void PollRecorder::restored() {
     for (const auto& [id, poll] : group_.machine->open_polls()) {
         if (Kept* kept = find(id)) {
-            kept->record.outcome.reset();  // lost for this member, and yet it goes on
+            // The poll may have been recorded as lost, but it is still open
+            kept->record.outcome.reset();
             copy_ballots(poll, kept->record);
         } else {
             opened(poll);
@@ -174,7 +176,7 @@ void PollRecorder::became_of(const consensus::Action& action, ActionFate fate,
                              std::optional<Nanos> lateness, const std::string& reason) {
     Kept* kept = find(action.poll);
     if (kept == nullptr) {
-        // This member has not seen the vote, or its record has given way to others.
+        // This member did not see the poll, or its record has been overwritten.
         kept = &begin(action.poll, action.topic, action.terms);
         kept->record.ballots.clear();
         kept->record.electorate = static_cast<std::uint32_t>(action.electorate.size());
@@ -192,7 +194,7 @@ void PollRecorder::called_off(PollId poll) {
     if (fate == ActionFate::none || fate == ActionFate::armed) fate = ActionFate::cancelled;
 }
 
-/// Of those that are in the roster. The others' are there already.
+/// Fills in the names of current members. The names of former members were stored when they left.
 void PollRecorder::write_names(PollRecord& record) const {
     for (const MemberRecord& member : group_.roster()) {
         if (record.requester == member.id) record.requester_name = member.name;

@@ -1,14 +1,15 @@
-// Writes the record of votes and timed actions (quorate/polls.h) from the effects of the log, and
-// from what became of actions here. It changes nothing of what the member does.
+// Keeps the history of recent polls and timed actions (quorate/polls.h), built from the applied
+// entries and from the local outcome of each action. It is for diagnostics only and does not affect
+// the member's behaviour.
 //
 //   recorder.opened(poll);
 //   recorder.counted(poll.id, voter);
 //   recorder.closed(result);
-//   recorder.records();               // when somebody asks
+//   recorder.records();               // on request
 //
-// A new record takes the room of an old one, and names are looked up only when somebody asks, or
-// when their member leaves the roster: so a vote allocates nothing. Outlives the incarnation. One
-// loop owns it.
+// Recording a poll does not allocate in the steady state: a new record reuses the storage of an old
+// record, and member names are filled in only on request or when a member leaves the roster. The
+// history outlives the incarnation. Used only by the loop's thread.
 #pragma once
 
 #include <optional>
@@ -27,34 +28,35 @@ public:
     PollRecorder(const Context& context, const GroupState& group)
         : context_(context), group_(group) {}
 
-    // ---- effects of the log, in their order ----
+    // ---- effects of applied entries, in log order ----
     void opened(const consensus::Poll& poll);
     void counted(PollId poll, MemberId voter);
     void closed(const consensus::PollClosed& result);
     void left_roster(const consensus::MemberRecord& member);
 
-    /// This member is about to take that state in place of its own.
+    /// Call before the snapshot `next` replaces the state machine. Completes the records of polls
+    /// that are no longer open in `next`.
     void will_restore(const consensus::StateMachine& next);
-    /// The agreed state is new: the polls that are open in it are recorded.
+    /// Call after the state machine has been replaced. Records the polls that are open in it.
     void restored();
-    /// This member is about to give up the incarnation, and its open polls with it.
+    /// Call before this member abandons the incarnation. Records all open polls as lost.
     void will_give_up();
 
-    /// `reason`: of `missed`.
+    /// Records the local outcome of an action. `reason` is used only with ActionFate::missed.
     void became_of(const consensus::Action& action, ActionFate fate,
                    std::optional<Nanos> lateness = {}, const std::string& reason = {});
-    /// It doesn't undo what this member has done, or missed, already.
+    /// Records the action as cancelled, unless this member has already run or missed it.
     void called_off(PollId poll);
 
-    /// The oldest first.
+    /// Returns the records, oldest first.
     std::vector<PollRecord> records() const;
 
 private:
     struct Kept {
         PollRecord record;
-        std::uint64_t sequence = 0;  ///< grows with each record
+        std::uint64_t sequence = 0;  ///< The creation order of the record.
         Nanos opened_at{};
-        MemberId decided_by;  ///< whose vote has closed it
+        MemberId decided_by;  ///< The voter whose vote closed the poll, if any.
     };
 
     Kept* find(PollId poll);
@@ -65,7 +67,7 @@ private:
 
     const Context& context_;
     const GroupState& group_;
-    std::vector<Kept> kept_;  ///< at most kept_polls, in no order
+    std::vector<Kept> kept_;  ///< At most kept_polls records, unordered.
     std::uint64_t sequence_ = 0;
 };
 
