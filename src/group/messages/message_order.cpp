@@ -7,12 +7,15 @@ namespace quorate::group {
 
 namespace {
 
-constexpr std::size_t max_held_frames = 16384;  ///< of all: as many as wait on a link
+/// For all senders together. Equal to the default capacity of a link's queue.
+constexpr std::size_t max_held_frames = 16384;
 constexpr std::size_t max_held_frames_of_one = 4096;
 constexpr std::size_t max_held_bytes = 64 << 20;
-/// A member that speaks on for so long behind its supposed last word is believed.
+/// If consecutive frames keep arriving below the expected message number for this long, the
+/// expected number is assumed to be wrong, and the frames are accepted.
 constexpr Nanos believed_after = std::chrono::seconds(3);
-/// What is held for so long, while its sender is heard all the time, is nobody's.
+/// A frame that is still held after this long, while in-order frames keep arriving from its sender,
+/// is assumed to be forged and is dropped.
 constexpr Nanos held_at_most = std::chrono::seconds(10);
 
 std::size_t held_size_of(const wire::AppMessages& messages) {
@@ -28,12 +31,14 @@ std::size_t held_size_of(const wire::AppMessages& messages) {
 MessageOrder::Place MessageOrder::place(const wire::Header& from, const wire::AppMessages& messages,
                                         Nanos now) {
     Sender& sender = sender_of(from.sender);
-    // One that was forgotten begins where it says; all others count from nothing.
+    // A new sender normally starts at 0. If any sender has been dropped from the table, this may be
+    // that sender, so start at the count in its frame.
     if (sender.heard_at == base::long_ago && forgot_) sender.next = messages.before;
     sender.heard_at = now;
     if (messages.before > sender.next) return hold(sender, from, messages, now);
     if (messages.before < sender.next) {
-        // Frames are numbered as they are made: a later one with a smaller count counts anew.
+        // Frame sequence numbers only increase, so a newer frame with a lower message count means
+        // that the sender has restarted its count.
         const bool anew = messages.sequence > sender.sequence;
         if (!anew && !speaks_on_behind(sender, messages, now)) return Place::late;
         if (!anew) add_lost(sender, messages.before - sender.behind_from);
@@ -49,7 +54,7 @@ void MessageOrder::take(Sender& sender, const wire::AppMessages& messages, Nanos
     sender.sequence = messages.sequence;
     sender.behind_since = base::never;
     if (sender.held.empty()) return;
-    // What is missing still comes.
+    // The gap is being filled, so extend the wait.
     sender.give_up_at = now + patience_;
     while (!sender.held.empty() && sender.held.begin()->second.since + held_at_most < now) {
         drop(sender, sender.held.begin());
@@ -62,7 +67,7 @@ MessageOrder::Place MessageOrder::hold(Sender& sender, const wire::Header& from,
     if (same != sender.held.end()) {
         if (!same->second.messages.messages.empty() || messages.messages.empty())
             return Place::late;
-        drop(sender, same);  // it only told the number
+        drop(sender, same);  // the held frame had only a message count, and no messages
     }
     const std::size_t bytes = held_size_of(messages);
     if (held_frames_ >= max_held_frames || sender.held.size() >= max_held_frames_of_one ||
@@ -76,8 +81,10 @@ MessageOrder::Place MessageOrder::hold(Sender& sender, const wire::Header& from,
     return Place::early;
 }
 
-/// After a forged number the real frames seem to be late. Those of an old connection are, too; but
-/// they end soon, and the sender is heard on its new one.
+/// Returns true once consecutive frames below the expected message number have arrived for
+/// believed_after. That happens when a forged frame has advanced the expected number. Frames from
+/// an old connection also look late, but they stop soon or are interrupted by frames from the new
+/// connection.
 bool MessageOrder::speaks_on_behind(Sender& sender, const wire::AppMessages& messages, Nanos now) {
     if (sender.behind_since == base::never || messages.before != sender.behind_next) {
         sender.behind_since = now;
@@ -172,7 +179,7 @@ void MessageOrder::drop_all(Sender& sender) {
 // ---- at the sender ----
 
 namespace {
-/// By then a connection that was cut has been given up, and made anew where that is possible.
+/// The time within which a broken connection is detected and, if possible, re-established.
 constexpr Nanos made_anew_after = std::chrono::seconds(4);
 }  // namespace
 

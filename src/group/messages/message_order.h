@@ -1,7 +1,9 @@
-// The order of what members send each other beside the log, and what of it was lost on the way:
-// each frame tells how many messages its sender had for the receiver before it.
+// Ordering and loss detection for unreplicated messages, which members send to each other directly
+// instead of through the log. Each frame carries the number of messages that its sender has
+// previously sent to that receiver.
 //
-// One loop owns both sides; no allocation for frames in order, but for a new receiver.
+// Both classes are used only by the loop's thread. In-order frames cause no allocation, except for
+// the first frame to or from a member.
 #pragma once
 
 #include <algorithm>
@@ -17,21 +19,22 @@ namespace quorate::group {
 
 using base::Nanos;
 
-/// At the receiver. A frame that comes too early is held while those before it may still be on an
-/// older connection, and what never comes is counted.
+/// The receiver's side. Holds a frame that arrives early, because the frames before it may still be
+/// in transit on an older connection. Messages that never arrive are counted as lost.
 ///
-///   if (order.place(header, messages, now) == MessageOrder::Place::next) …   // take it
-///   while (auto ready = order.next_held(header.sender)) …       // and what waited for it
-///   while (const MemberId sender = order.give_up_waiting(now)) …  // now and then
+///   if (order.place(header, messages, now) == MessageOrder::Place::next) …  // deliver it
+///   while (auto ready = order.next_held(header.sender)) …         // then its held successors
+///   while (const MemberId sender = order.give_up_waiting(now)) …  // periodically
 ///
-/// Anybody may forge frames: what is held is bounded, and a number that is far ahead leaves its
-/// victim unheard for a few seconds at most.
+/// Frames may be forged, so the amount of held data is bounded. A forged count that is far ahead
+/// blocks the real sender's messages for at most a few seconds.
 class MessageOrder {
 public:
     enum class Place : std::uint8_t {
-        next,   ///< it is its turn
-        early,  ///< held, or dropped where too much is held: then it counts as lost
-        late,   ///< it came before, or is counted as lost already
+        next,  ///< The frame is next in order, and the caller must deliver it.
+        /// The frame is held. If the buffer is full, it is dropped and later counted as lost.
+        early,
+        late,  ///< The frame is a duplicate, or its messages were already counted as lost.
     };
     struct Held {
         wire::Header header;
@@ -39,39 +42,43 @@ public:
         Nanos since{};
     };
 
-    /// Remembers at most `most` senders; waits for `patience` for what is missing.
+    /// Tracks at most `most` senders, and waits up to `patience` for a missing frame.
     MessageOrder(std::size_t most, Nanos patience) : most_(most), patience_(patience) {}
     void set_patience(Nanos patience) { patience_ = patience; }
 
     Place place(const wire::Header& from, const wire::AppMessages& messages, Nanos now);
-    /// The next of what is held of that sender, if it is its turn.
+    /// Removes and returns the sender's held frame that is now next in order, or nullopt if there
+    /// is no such frame.
     std::optional<Held> next_held(MemberId sender);
-    /// A sender whose missing messages won't come any more; what is held behind them is next. None:
-    /// nobody's time is over.
+    /// Finds a sender whose missing messages have timed out, counts them as lost, and returns its
+    /// id. The caller then drains next_held(). Returns an empty id if no wait has timed out.
     MemberId give_up_waiting(Nanos now);
-    /// This member was stopped itself: what is missing may wait to be read.
+    /// Restarts all waits after this process was paused, because the missing frames may have
+    /// arrived and not been read yet.
     void on_local_stall(Nanos now);
 
-    /// Taken, and dropped later all the same.
+    /// Counts messages as lost that were accepted in order but that the caller dropped later.
     void add_lost(MemberId sender, std::uint64_t count) { add_lost(sender_of(sender), count); }
-    /// Messages that were lost before the one whose turn it is, and that nobody was told of.
+    /// Returns and resets the number of the sender's lost messages that have not been reported yet.
     std::uint64_t take_lost(MemberId sender);
 
-    /// Another process goes by that id, and counts from 1 again.
+    /// Forgets a sender that has restarted, because the new process restarts its message count.
     void forget(MemberId sender);
-    /// This member has another id now, for which everybody counts anew.
+    /// Forgets all senders. Call when this member takes a new id, for which all senders start a new
+    /// count.
     void clear();
     std::size_t held_frames() const { return held_frames_; }
 
 private:
     struct Sender {
-        std::uint64_t next = 0;      ///< messages up to here have come, or count as lost
-        std::uint64_t sequence = 0;  ///< of the last frame taken
-        std::uint64_t lost = 0;      ///< and not told
+        std::uint64_t next = 0;      ///< The number of messages received or counted as lost so far.
+        std::uint64_t sequence = 0;  ///< The sequence number of the last accepted frame.
+        std::uint64_t lost = 0;      ///< The number of lost messages not yet reported.
         Nanos heard_at = base::long_ago;
-        Nanos give_up_at = base::never;  ///< unless more of what is missing comes
+        /// When to count the missing messages as lost. Postponed whenever a missing frame arrives.
+        Nanos give_up_at = base::never;
         std::map<std::uint64_t, Held> held;
-        // Frames behind `next` that follow each other, since nothing else came.
+        // The current uninterrupted run of consecutive frames below `next`; see speaks_on_behind().
         std::uint64_t behind_from = 0;
         std::uint64_t behind_next = 0;
         Nanos behind_since = base::never;
@@ -90,36 +97,38 @@ private:
     std::size_t most_;
     Nanos patience_;
     std::map<MemberId, Sender> senders_;
-    bool forgot_ = false;     ///< a sender that is not known may have been
-    bool some_lost_ = false;  ///< and not told
+    bool forgot_ = false;     ///< True if a sender has ever been dropped from the full table.
+    bool some_lost_ = false;  ///< True if any loss has been counted since the last clear().
     std::size_t held_frames_ = 0;
     std::size_t held_bytes_ = 0;
 };
 
-/// At the sender. After the last message its number is told alone, so that a loss at the end is
-/// found too: soon, and once more when a broken connection has been made anew. A member that sends
-/// nothing tells nothing.
+/// The sender's side. Counts the messages sent to each receiver. After the last message it
+/// schedules a frame that carries only the count, so that the receiver also detects the loss of
+/// trailing messages. That frame is sent twice: soon, and again once a broken connection would have
+/// been re-established. An idle sender sends no further counts.
 class SentMessages {
 public:
     struct Receiver {
         std::uint64_t count = 0;
-        Nanos last = base::long_ago;  ///< when it had the last one
+        Nanos last = base::long_ago;  ///< When the last message was sent to this receiver.
         Nanos tell_at = base::never;
         bool tell_again = false;
     };
 
-    /// `soon`: at most a heartbeat. Counts for at most `most` receivers; for who was forgotten it
-    /// begins anew, which the receiver notices.
+    /// `soon` is the delay before the first count-only frame, at most one heartbeat. At most `most`
+    /// receivers are tracked. The count of a forgotten receiver restarts at 0, which the receiver
+    /// detects.
     SentMessages(std::size_t most, Nanos soon) : most_(most), soon_(soon) {}
     void set_soon(Nanos soon) { soon_ = soon; }
 
     Receiver& to(MemberId id);
-    /// A link took so many more.
+    /// Records that the link to `receiver` accepted `messages` more messages.
     void add(Receiver& receiver, std::size_t messages, Nanos now);
-    /// That member was silent since `since`: what it was told last may have been lost with a
-    /// connection.
+    /// Call when member `id` is heard again after being silent from time `since`. Schedules another
+    /// count-only frame if the previous frames may have been lost with a connection.
     void heard_again(MemberId id, Nanos since, Nanos now);
-    /// Calls tell(id, count) for each number that is to be told now.
+    /// Calls tell(id, count) for each receiver whose count-only frame is due.
     template <class Tell>
     void tell_due(Nanos now, Tell&& tell) {
         if (now < next_) return;
@@ -132,9 +141,9 @@ public:
             next_ = std::min(next_, receiver.tell_at);
         }
     }
-    /// Another process goes by that id.
+    /// Forgets a receiver that has restarted.
     void forget(MemberId id) { receivers_.erase(id); }
-    /// This member has another id now.
+    /// Forgets all receivers. Call when this member takes a new id.
     void clear() { receivers_.clear(); }
 
 private:
@@ -143,7 +152,7 @@ private:
 
     std::size_t most_;
     Nanos soon_;
-    Nanos next_ = base::never;  ///< no number is to be told before
+    Nanos next_ = base::never;  ///< No count-only frame is due before this time.
     std::map<MemberId, Receiver> receivers_;
 };
 

@@ -5,10 +5,13 @@
 namespace quorate::group {
 
 namespace {
-constexpr std::size_t max_waiting_frames = 4096;  ///< of all, most of which may be forged
+/// For all senders together, because sender ids may be forged.
+constexpr std::size_t max_waiting_frames = 4096;
 constexpr std::size_t max_waiting_frames_of_one = 1024;
-constexpr std::size_t max_waiting_bytes = 64 << 20;  ///< of all, but for their last frame
-/// A component that keeps one small message keeps its whole frame, so a frame has to end somewhere.
+/// For all senders together. The last frame may overshoot it.
+constexpr std::size_t max_waiting_bytes = 64 << 20;
+/// A batch is sent once it reaches this size. A component that keeps one small message keeps the
+/// whole frame in memory, so frames must not grow without limit.
 constexpr std::size_t batch_bytes = 64 * 1024;
 
 std::size_t bytes_of(const wire::AppMessages& messages) {
@@ -113,7 +116,8 @@ void Messages::flush(Batch& batch) {
     }
 }
 
-/// The component is told of what a link refuses, so it doesn't count as sent.
+/// Returns false if the link is full. The caller reports that to the component, so the rejected
+/// messages are not counted as sent.
 bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
     SentMessages::Receiver& receiver = sent_.to(to);
     const std::size_t count = messages.messages.size();
@@ -141,7 +145,7 @@ bool Messages::send_to_roster(wire::AppMessages messages) {
 
 void Messages::arrived(const wire::Header& from, const wire::AppMessages& messages) {
     if (from.receiver_run != context_.run) {
-        // They were for the component that was here before.
+        // The messages were addressed to this member before its restart.
         context_.drops.stale += messages.messages.size();
         return;
     }
@@ -175,8 +179,9 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         deliver(from.sender, messages, lost);
         return;
     }
-    // The sender knows of this member's admission, or of its own, before this member does: its
-    // messages wait until the log has got here, so that nothing rostered is lost.
+    // The sender may learn that it or this member has joined before this member does. Queue the
+    // messages until this member has applied the Join entry, so that no message between members of
+    // the roster is lost.
     if (of_sender >= max_waiting_frames_of_one || waiting_.size() >= max_waiting_frames ||
         waiting_bytes_ >= max_waiting_bytes) {
         context_.drops.overflow += messages.messages.size();
@@ -209,7 +214,7 @@ void Messages::admit_waiting() {
         } else {
             context_.drops.unknown_sender += each.messages.messages.size();
             const std::uint64_t lost = each.lost + each.messages.messages.size();
-            // Told before the next of its sender, which may be waiting, too.
+            // Report the loss before the sender's next frame, which may also be in the queue.
             const auto behind = std::find_if(next, waiting.end(), [&](const auto& later) {
                 return later.header.sender == each.header.sender;
             });
@@ -247,7 +252,7 @@ void Messages::begin_anew() {
     last_direct_from_ = {};
 }
 
-/// Now and then: what waits too long, and what the others are to know.
+/// Expires the frames that have waited too long, and sends the count-only frames that are due.
 void Messages::on_heartbeat() {
     admit_waiting();
     while (const MemberId sender = order_.give_up_waiting(context_.now())) take_held(sender);
@@ -277,7 +282,7 @@ void Messages::deliver(MemberId from, const wire::AppMessages& sent,
                                          sent.from_leader, epoch, term});
             break;
         case wire::AppMessage::Address::leader:
-            // Sent to a leader that was: at the leader only.
+            // Drop a message for the leader if this member no longer leads.
             if (!group_.leads()) {
                 ++context_.drops.stale;
                 break;

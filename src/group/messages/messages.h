@@ -1,16 +1,17 @@
-// The room `messages` has what members say to each other beside the log. What they agree on is none
-// of it.
+// The `messages` directory implements unreplicated messages, which members send to each other
+// directly instead of through the log.
 //
-// In order for each receiver, and what was lost is counted. What comes before its sender is known
-// waits for a while (admit_waiting()); what comes before its turn waits in message_order.h.
+// Messages sends and delivers them. Each receiver gets a sender's messages in order, and losses are
+// counted. A frame from a sender that is not in the roster yet is queued for a limited time
+// (admit_waiting()). Frames that arrive out of order are held in message_order.h.
 //
-//   messages.send(to, address, request, data);   // leaves with the others of this turn
+//   messages.send(to, address, request, data);   // adds to the current batch
 //   messages.flush();
 //   messages.arrived(header, frame);
 //   messages.on_heartbeat();
 //
-// What one turn has for a receiver leaves as one frame, so that a frame's cost is shared by what
-// came meanwhile. One loop owns it.
+// The messages of one loop iteration are batched into one frame per receiver, to amortize the cost
+// of a frame. Used only by the loop's thread.
 #pragma once
 
 #include <deque>
@@ -25,50 +26,56 @@ namespace quorate::group {
 
 class Messages {
 public:
-    /// It takes questions and answers (questions.h), and news (news.h).
+    /// Receives the messages that other classes handle: questions and answers (questions.h), and
+    /// published messages (news.h).
     using TakeOther = std::function<void(MemberId from, const wire::AppMessage&)>;
     Messages(Context& context, const GroupState& group, Peers& peers, Post& post,
              TakeOther take_other);
 
-    // ---- out ----
-    /// Why nothing can be said to `to` alone, if so.
+    // ---- sending ----
+    /// Returns an error if `to` cannot receive a direct message, otherwise nullopt.
     std::optional<Error> why_not_to(MemberId to) const;
-    /// To `to`, or to the whole group if it is none; `request` is answered when it left.
+    /// Adds a message to the batch for `to`, or for the whole group if `to` is empty. `request`
+    /// completes when the batch is handed to the link.
     void send(MemberId to, wire::AppMessage::Address address, RequestId request, Payload data);
     void flush();
-    /// Behind what was said to `to` before; false where its link is full.
+    /// Sends `message` immediately in its own frame, after flushing the batch for `to`. Returns
+    /// false if the link is full.
     bool send_alone(MemberId to, wire::AppMessage message);
-    /// The last message to all.
+    /// Returns the time of the last message to the whole group.
     Nanos sent_to_all_at() const { return sent_to_all_at_; }
 
-    // ---- in ----
+    // ---- receiving ----
     void arrived(const wire::Header& from, const wire::AppMessages& messages);
-    /// This member or another has come in: messages may have waited for it.
+    /// Delivers the queued frames whose sender is now in the roster, and drops those that have
+    /// waited too long. Call when this member or another member has joined.
     void admit_waiting();
-    /// The sender of the last message to this member, or to it as the leader; none yet: none.
+    /// Returns the sender of the last direct message to this member, including messages to it as
+    /// the leader. Returns an empty id if there has been no such message.
     MemberId last_direct_from() const { return last_direct_from_; }
 
-    // ---- time ----
+    // ---- timers and state changes ----
     void on_heartbeat();
-    /// `id` speaks again, and had been silent since then: what it was sent last may be lost.
+    /// Call when member `id` is heard again after being silent from time `since`. The last messages
+    /// sent to it may have been lost.
     void heard_again(MemberId id, Nanos since);
-    /// This member was stopped itself.
+    /// Call after this process was paused.
     void on_local_stall() { order_.on_local_stall(context_.now()); }
-    /// Goes by context.timing() from now on.
+    /// Recomputes the timeouts from context.timing().
     void on_other_timing() {
         const Nanos heartbeat = context_.timing().heartbeat;
         sent_.set_soon(heartbeat / 2);
         order_.set_patience(std::max<Nanos>(2 * heartbeat, std::chrono::milliseconds(100)));
     }
-    /// Another process goes by `id` now: messages to it and from it count from 1 again.
+    /// Call when member `id` has restarted. Resets the message counts in both directions.
     void starts_again(MemberId id);
-    /// This member has another id now.
+    /// Forgets all message counts and queued frames. Call when this member takes a new id.
     void begin_anew();
 
 private:
-    /// What the component sent in this turn, by receiver.
+    /// The messages that the component has sent to one receiver in this loop iteration.
     struct Batch {
-        MemberId to;  ///< none: the whole group
+        MemberId to;  ///< The receiver, or an empty id for the whole group.
         std::vector<RequestId, base::RecyclingAllocator<RequestId>> requests;
         wire::AppMessageList messages;
         std::size_t bytes = 0;
@@ -76,7 +83,8 @@ private:
     struct Waiting {
         wire::Header header;
         wire::AppMessages messages;
-        std::uint64_t lost = 0;  ///< before them
+        /// The number of the sender's messages that were lost just before this frame.
+        std::uint64_t lost = 0;
         Nanos until{};
     };
 

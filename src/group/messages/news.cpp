@@ -7,7 +7,7 @@ namespace quorate::group {
 
 namespace {
 constexpr std::size_t max_topics = 1024;
-/// No topic holds it.
+/// Separates the topic from the data on the wire. A topic cannot contain this character.
 constexpr char end_of_topic = '\0';
 }  // namespace
 

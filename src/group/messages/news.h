@@ -1,10 +1,10 @@
-// Messages to whoever has subscribed to their topic.
+// Publish/subscribe messaging. A subscription matches every topic that starts with it.
 //
 //   news.subscribe(command);
-//   news.publish(command);            // to every member; each looks itself whether it wants it
+//   news.publish(command);            // sent to all members; each filters by its subscriptions
 //   news.arrived(from, message);
 //
-// One loop owns it.
+// Used only by the loop's thread.
 #pragma once
 
 #include <set>
@@ -20,7 +20,8 @@ public:
     NewsDesk(Context& context, Messages& messages) : context_(context), messages_(messages) {}
 
     void subscribe(const io::Subscribe& command);
-    /// `staged`: null, or the command's data, with room for header_bytes().
+    /// `staged` is either null or a copy of the command's data with header_bytes() of space in
+    /// front.
     void publish(io::Publish& command, StagedCopy* staged = nullptr);
     /// Returns the size of the topic and its terminator, which precede the data on the wire.
     static std::size_t header_bytes(const io::Publish& command) { return command.topic.size() + 1; }

@@ -6,11 +6,13 @@
 namespace quorate::group {
 
 void Questions::ask(io::Ask& command) {
-    // Other numbers in each run: an answer may come when its asker has started again.
+    // Mix the restart count into the number, so that a late answer to a question from before a
+    // restart does not match a new question.
     const std::uint32_t number =
         ++last_number_ ^ static_cast<std::uint32_t>(context_.run * 2654435761U);
     const Nanos until = context_.now() + command.timeout;
-    // First: who asks itself is asked at once.
+    // Register the question before sending it, because a question to this member itself is
+    // delivered, and may be answered, inside send().
     asked_[number] = {command.request, command.to, until};
     next_deadline_ = std::min(next_deadline_, until);
     if (send(command.to, wire::AppMessage::Address::question, number, std::move(command.data))) {

@@ -1,11 +1,11 @@
-// What members ask each other, and what came of it: messages beside the log (messages.h), of which
-// each answer finds the request that it belongs to.
+// Request/response messaging between members. Questions and answers travel as unreplicated messages
+// (messages.h), and a number matches each answer to its question.
 //
-//   questions.ask(command);              // done when the answer is here, or its time is over
+//   questions.ask(command);              // completes with the answer, or times out
 //   questions.answer(command);
 //   questions.arrived(from, message);    // a question, or an answer
 //
-// One loop owns it.
+// Used only by the loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -22,17 +22,18 @@ public:
     Questions(Context& context, const GroupState& group, Messages& messages)
         : context_(context), group_(group), messages_(messages) {}
 
-    // ---- the component's ----
+    // ---- requests from the component ----
     void ask(io::Ask& command);
     void answer(io::Answer& command);
 
-    // ---- the others' ----
+    // ---- messages from other members ----
     void arrived(MemberId from, const wire::AppMessage& message);
 
-    // ---- time ----
-    /// Nobody answers after that time, nor after leaving.
+    // ---- timeouts ----
+    /// Fails the questions that have timed out or whose receiver has left the group.
     void on_heartbeat();
-    /// This member is gone, or has another id: nobody can be answered, nor answer.
+    /// Fails all outstanding questions and forgets all received questions. Call when this member
+    /// leaves or takes a new id.
     void end_all(ErrorCode code, const std::string& why);
     Nanos next_deadline() const { return next_deadline_; }
 
@@ -41,14 +42,15 @@ private:
     void answered(MemberId from, const wire::AppMessage& message);
     bool send(MemberId to, wire::AppMessage::Address address, std::uint32_t number, Payload data);
 
-    static constexpr std::size_t max_unanswered = 1024;  ///< of the others' questions
-    /// This member's question, by its number.
+    /// The limit on received questions that await an answer. The oldest is dropped first.
+    static constexpr std::size_t max_unanswered = 1024;
+    /// A question that this member has sent and that awaits an answer.
     struct Asked {
         RequestId request = 0;
         MemberId to;
         Nanos until{};
     };
-    /// Another member's.
+    /// A received question that the component has not answered yet.
     struct Waiting {
         QuestionId question;
         MemberId from;
@@ -61,7 +63,7 @@ private:
     std::map<std::uint32_t, Asked> asked_;
     std::uint32_t last_number_ = 0;
     Nanos next_deadline_ = base::never;
-    std::deque<Waiting> waiting_;  ///< the oldest first
+    std::deque<Waiting> waiting_;  ///< Ordered from oldest to newest.
 };
 
 }  // namespace quorate::group
