@@ -7,15 +7,18 @@ namespace quorate::group {
 
 namespace {
 
-/// A proposal with it is the desk's: the rest says of which line.
+/// Marks the request number of a proposal as belonging to ClientDesk. The remaining bits are the
+/// key in lines_.
 constexpr std::uint64_t desk_bit = std::uint64_t{1} << 63;
-/// When nothing comes of a line for so long, something may have been lost on the way to the leader.
-/// It may as well be busy: each time that is waited for twice as long.
+/// If a queue makes no progress for this long, its requests are resent, because they may have been
+/// lost on the way to the leader. The leader may only be busy, so the timeout doubles with each
+/// resend.
 constexpr Nanos first_standstill = std::chrono::seconds(2);
-/// More changes that nobody has taken are not listed.
+/// The limit on buffered change records. Beyond it the records are discarded, and the server is
+/// notified that its list of changes is incomplete.
 constexpr std::size_t most_records = 100'000;
 
-/// Nothing: it asks for a session.
+/// Returns the command's position in its client's request sequence, or null for an OpenClient.
 const consensus::Turn* turn_in(const consensus::Command& command) {
     if (const auto* change = std::get_if<consensus::ChangeRegistry>(&command)) {
         return &*change->client;
@@ -38,7 +41,8 @@ void ClientDesk::asked(io::ClientRequests& requests) {
             (change != nullptr ? change->from : std::get<consensus::CloseClient>(command).from) =
                 context_.self;
             const consensus::Turn& turn = *turn_in(command);
-            // What ends a link is on its way to whoever has asked.
+            // Drop a request from an old connection. The server is notified separately that the
+            // connection has ended.
             if (!is_served(turn)) continue;
             key = turn.session;
             if (change != nullptr) replace_if_refused(*change, lines_[key]);
@@ -56,8 +60,10 @@ bool ClientDesk::is_served(const consensus::Turn& turn) const {
     return client != nullptr && client->link == turn.link;
 }
 
-/// A change that does nothing takes its turn, so that those behind it have theirs. The level only
-/// grows: what may go into the log by this member's may do so by the leader's.
+/// If `change` must not enter the log, replaces it with a transaction that always fails, and keeps
+/// the real error for the client. The replacement uses up the sequence number, so later requests
+/// can proceed. Checking against this member's protocol level is safe, because the leader's level
+/// is at least as high.
 void ClientDesk::replace_if_refused(consensus::ChangeRegistry& change, Line& line) const {
     auto refusal = consensus::find_refusal_of(change, group_.machine->level());
     if (!refusal) return;
@@ -79,18 +85,19 @@ void ClientDesk::begin_anew() {
     if (group_.machine) group_.machine->record_registry_into(&records_);
 }
 
-// ---- what comes of it ----
+// ---- results ----
 
 void ClientDesk::take(const consensus::ClientOpened& effect) {
     if (!serves_) return;
-    // Another member's; or proposed twice, or in a former run. Each ends the link before it.
+    // No request here waits for this entry: it is another member's, a duplicate, or from before a
+    // restart. It still ends the session's previous connection, which this member may have served.
     if (effect.server != context_.self || lines_.erase(effect.request) == 0) {
         if (effect.former_server == context_.self) {
             part_with(effect.session, effect.link - 1, false);
         }
         return;
     }
-    // What it asked for by a former link is not done any more.
+    // Discard the requests of the session's previous connection, which can no longer be applied.
     if (effect.session != 0) lines_.erase(effect.session);
     news_.opened.push_back(effect);
     news_.opened.back().request -= context_.outbox.requests_before();
@@ -129,8 +136,8 @@ void ClientDesk::part_with(std::uint64_t session, std::uint64_t link, bool is_ov
     news_.gone.push_back({session, link, is_over});
 }
 
-/// The leader has no room now, or leads no more, or the link to it is full: this is sent again,
-/// with all that comes behind it.
+/// The cause is temporary (the leader is busy or deposed, or the link to it is full), so the whole
+/// queue is resent after a short pause.
 bool ClientDesk::refused(std::uint64_t request) {
     if ((request & desk_bit) == 0) return false;
     const std::uint64_t key = request & ~desk_bit;
@@ -141,12 +148,13 @@ bool ClientDesk::refused(std::uint64_t request) {
 }
 
 void ClientDesk::kept(const wire::ClientsKept& kept) {
-    if (!serves_ || kept.asked > context_.time.elapsed) return;  // no leader says that
+    // A timestamp in the future is invalid
+    if (!serves_ || kept.asked > context_.time.elapsed) return;
     for (const std::uint64_t session : kept.sessions) unconfirmed_.erase(session);
     news_.kept.push_back({kept.asked, kept.sessions});
 }
 
-// ---- once a turn ----
+// ---- called in every loop iteration ----
 
 void ClientDesk::has_more(std::uint64_t key, Line& line) {
     if (!std::exchange(line.is_unsent, true)) unsent_.push_back(key);
@@ -170,7 +178,8 @@ void ClientDesk::notice_other_leader() {
 void ClientDesk::notice_losses() {
     if (context_.now() < look_at_) return;
     look_at_ = context_.now() + first_standstill / 4;
-    if (group_.leads()) return;  // what is in its log isn't lost
+    // The leader appends directly to its own log, so nothing is lost in transit
+    if (group_.leads()) return;
     for (auto& [key, line] : lines_) {
         const Nanos patience = first_standstill * (1 << std::min(line.standstills, 10));
         if (line.sent == 0 || context_.now() < line.progress_at + patience) continue;
@@ -199,12 +208,14 @@ void ClientDesk::send() {
     }
 }
 
-/// False: not all of it, for now.
+/// Proposes the queue's unsent commands. Returns false if some must wait for a later attempt.
 bool ClientDesk::send(std::uint64_t key, Line& line, bool& sent_any) {
-    // What goes behind one that was lost is no progress.
+    // Start the timeout only with the first command. Sending more commands must not extend it,
+    // because the first may have been lost.
     if (line.sent == 0) line.progress_at = context_.now();
     while (line.sent < line.waiting.size()) {
-        // One request is sent in any case, so that the component's own cannot starve the clients.
+        // Always send at least one request, so that the component's own requests cannot starve the
+        // clients by using up the copy budget.
         if (std::exchange(sent_any, true) && context_.copy_budget.is_spent()) return false;
         if (!propose_(desk_bit | key, line.waiting[line.sent])) {
             send_at_ = context_.now() + context_.timing().heartbeat / 4;
@@ -215,7 +226,8 @@ bool ClientDesk::send(std::uint64_t key, Line& line, bool& sent_any) {
     return true;
 }
 
-/// New ones at once; those that nobody has confirmed yet again and again.
+/// Sends keepalives to the leader: immediately for the sessions that were just active, and once per
+/// heartbeat for all sessions that are still unconfirmed.
 void ClientDesk::ask_to_keep() {
     wire::KeepClients ask{context_.time.elapsed, std::exchange(heard_, {})};
     unconfirmed_.insert(ask.sessions.begin(), ask.sessions.end());
@@ -233,7 +245,7 @@ void ClientDesk::ask_to_keep() {
     }
 }
 
-/// Who is about to be let in again is given its past, which is not shown.
+/// Publishes nothing while this member is rejoining, because it replays old entries then.
 void ClientDesk::publish() {
     if (!serves_) return;
     if (records_.size() > most_records) {
@@ -250,7 +262,8 @@ void ClientDesk::publish() {
         news_.changed_at = changed_at_;
     }
     news_.changes = std::exchange(records_, {});
-    // Not each change is listed: access lists are read when they are needed.
+    // Publish a new change number even without records, because some changes, such as ACL updates,
+    // produce no record.
     if (news_.empty() && news_.changed_at == changed_at_) return;
     changed_at_ = news_.changed_at;
     mailbox_.tell_clients(std::exchange(news_, {}), shown_);

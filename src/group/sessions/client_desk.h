@@ -1,14 +1,17 @@
-// A member's side of serving clients from outside of the group: what they ask for goes into the
-// log, whoever leads meanwhile, and what becomes of it goes back, with all that has changed.
+// The serving member's side of external client sessions. It proposes the clients' requests to the
+// current leader, and passes the results and all registry changes back to the server that holds the
+// client connections (io/clients.h).
 //
-//   desk.asked(requests);   // whoever serves them: io/clients.h
-//   desk.on_turn();
-//   desk.publish();         // at its end
+//   desk.asked(requests);   // requests from the server
+//   desk.on_turn();         // in every loop iteration
+//   desk.publish();         // at the end of the iteration
 //
-// The group does each change of a client once and in its turn (consensus/clients.h): so whatever
-// may have been lost is proposed again, all of it, in its order. Confirmations of sessions are
-// asked for until they come. So nothing may be proposed that is dropped each time, or its session
-// would wait for ever. One loop owns it; until somebody serves, it does nothing.
+// The state machine applies each client request once and in order (consensus/clients.h), so after a
+// possible loss it is safe to propose all outstanding requests again, in order. Session keepalives
+// are also resent until the leader confirms them. A command that would be dropped on every attempt
+// must never be proposed, because it would block its session forever.
+//
+// Used only by the loop's thread. Does nothing until the first call to asked().
 #pragma once
 
 #include <cstdint>
@@ -27,9 +30,10 @@ namespace quorate::group {
 
 class ClientDesk {
 public:
-    /// Brings a command into the log, or to the leader. False: there is no room now.
+    /// Appends a command to the log or forwards it to the leader. Returns false if there is no
+    /// capacity for it now.
     using Propose = std::function<bool(std::uint64_t request, consensus::Command& command)>;
-    /// Asks this member, which leads.
+    /// Handles a keepalive request locally, when this member is the leader.
     using Keep = std::function<void(const wire::KeepClients& ask)>;
 
     ClientDesk(Context& context, const GroupState& group, Post& post, io::Mailbox& mailbox,
@@ -42,14 +46,16 @@ public:
           keep_(std::move(keep)) {}
 
     void asked(io::ClientRequests& requests);
-    /// Another state machine is there, or none: what was decided before is not known here.
+    /// Discards all pending requests and has the server resynchronise. Call when the state machine
+    /// has been replaced or removed, because the results of the skipped entries are unknown.
     void begin_anew();
 
-    // ---- what comes of it ----
+    // ---- results ----
     void take(const consensus::ClientOpened& effect);
     void take(const consensus::ClientChanged& effect);
     void take(const consensus::ClientEnded& effect);
-    /// By the leader, or for lack of room on the way to it. False: no request of this desk.
+    /// Schedules a retry of a proposal that the leader rejected or that could not be sent. Returns
+    /// false if `request` does not belong to this class.
     bool refused(std::uint64_t request);
     void kept(const wire::ClientsKept& kept);
 
@@ -58,19 +64,22 @@ public:
     Nanos next_deadline() const;
 
 private:
-    /// What waits of one session, or of one request for one.
+    /// The queue of unapplied commands of one session, or a single pending OpenClient.
     struct Line {
         std::deque<consensus::Command> waiting;
-        std::size_t sent = 0;    ///< the first so many of them are on their way
-        bool is_unsent = false;  ///< stands among those that have more to send
+        /// The number of commands at the front of `waiting` that have been proposed.
+        std::size_t sent = 0;
+        bool is_unsent = false;  ///< True if this queue's key is in unsent_.
         Nanos progress_at{};
-        int standstills = 0;  ///< since then, after which all was sent again
-        /// By the number of their turn: the outcomes of changes that the log can't take.
+        /// The number of timeouts, each followed by a resend, since a command was last applied.
+        int standstills = 0;
+        /// The errors of the requests that replace_if_refused() replaced, by sequence number.
         std::map<std::uint64_t, registry::Outcome> refusals;
     };
     using Lines = std::unordered_map<std::uint64_t, Line>;
 
-    /// By that link, as far as this member knows.
+    /// Returns true if `turn` belongs to its session's current connection, according to this
+    /// member's state machine.
     bool is_served(const consensus::Turn& turn) const;
     void replace_if_refused(consensus::ChangeRegistry& change, Line& line) const;
     void send_again(std::uint64_t key, Line& line);
@@ -91,20 +100,22 @@ private:
     bool serves_ = false;
 
     Lines lines_;
-    std::deque<std::uint64_t> unsent_;  ///< keys of lines
-    MemberId leader_;                   ///< to whom what is on its way was sent
+    std::deque<std::uint64_t> unsent_;  ///< The keys of the queues that have commands to send.
+    MemberId leader_;                   ///< The leader to which the outstanding commands were sent.
     raft::Term term_ = 0;
-    Nanos send_at_{};  ///< not before: something was refused
-    Nanos look_at_{};  ///< for losses
+    Nanos send_at_{};  ///< The earliest time for the next send, which is delayed after a rejection.
+    Nanos look_at_{};  ///< The time of the next check for lost requests.
 
-    std::vector<std::uint64_t> heard_;               ///< since the leader was asked last
-    std::unordered_set<std::uint64_t> unconfirmed_;  ///< it was asked for them
+    /// The sessions that were active since the last keepalive to the leader.
+    std::vector<std::uint64_t> heard_;
+    /// The sessions whose keepalive the leader has not confirmed yet.
+    std::unordered_set<std::uint64_t> unconfirmed_;
     Nanos ask_again_at_{};
 
     std::vector<registry::Recorded> records_;
     io::ClientNews news_;
     registry::Tree shown_;
-    std::uint64_t changed_at_ = 0;  ///< as it was told last
+    std::uint64_t changed_at_ = 0;  ///< The change number that was last published.
 };
 
 }  // namespace quorate::group

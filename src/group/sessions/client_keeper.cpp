@@ -8,7 +8,7 @@ namespace quorate::group {
 
 namespace {
 
-/// What was proposed may be lost: then it is proposed again.
+/// The retry interval for CloseClient, because a proposal may be lost.
 constexpr Nanos until_it_is_ended = std::chrono::seconds(1);
 constexpr std::size_t ended_at_once = 1024;
 
@@ -21,7 +21,8 @@ Nanos ClientKeeper::ends_after(const consensus::Client& client) const {
 
 std::optional<wire::ClientsKept> ClientKeeper::asked(const wire::KeepClients& ask,
                                                      raft::Term applied) {
-    // Until all of former terms is applied here, a session may be over that seems to go on.
+    // Wait until all entries of earlier terms are applied, because such an entry may close a
+    // session that still looks open here.
     if (!group_.leads() || applied != group_.raft->term()) return std::nullopt;
     if (context_.time.elapsed >= group_.raft->lease_until()) return std::nullopt;
     wire::ClientsKept kept{ask.asked, {}};
@@ -34,13 +35,14 @@ std::optional<wire::ClientsKept> ClientKeeper::asked(const wire::KeepClients& as
 }
 
 void ClientKeeper::opened(std::uint64_t session) {
-    if (term_ == 0 || session == 0) return;  // else on_turn() finds it
+    // If timers are not running yet, on_turn() adds the session when they start
+    if (term_ == 0 || session == 0) return;
     if (!heard_.contains(session)) due_.emplace(context_.time.raw, session);
     heard_[session] = context_.time.raw;
 }
 
-/// A former leader may confirm sessions for as long as it has its lease. This one's begins behind
-/// that.
+/// Returns true if this member may run the session timers. A previous leader can renew sessions
+/// until its lease expires, so the timers start only once this leader holds its own lease.
 bool ClientKeeper::may_count() const {
     if (!group_.leads()) return false;
     return term_ == group_.term() || context_.time.elapsed < group_.raft->lease_until();

@@ -1,11 +1,12 @@
-// The leader's side of clients' sessions: it confirms those whose clients were heard, and ends
-// those of whom nobody has heard for their timeout.
+// The leader's side of external client sessions. It renews the sessions of active clients, and
+// closes each session whose client has been silent for its timeout.
 //
-// It confirms under its own lease alone. Another leader gives each session its timeout once more,
-// and counts from when its own lease begins: by then nobody else confirms any. One that was stopped
-// itself counts anew, too.
+// The leader renews sessions only while it holds its lease. A new leader gives every session a full
+// timeout, measured from the start of its own lease, when no earlier leader can renew sessions any
+// more. A leader whose process was paused also restarts all timeouts.
 //
-// Every member has one, since anybody may lead next. Lives as long as an incarnation.
+// Every member has an instance, because any member may become the leader. It lives as long as the
+// incarnation.
 #pragma once
 
 #include <cstdint>
@@ -26,27 +27,32 @@ public:
     ClientKeeper(const Context& context, const GroupState& group, Propose propose)
         : context_(context), group_(group), propose_(std::move(propose)) {}
 
-    /// `applied`: the term of the last entry that was. Nothing: it can't confirm any now.
+    /// Renews the listed sessions that exist, and returns the confirmation. Returns nullopt if this
+    /// member cannot renew sessions now. `applied` is the term of the last applied entry.
     std::optional<wire::ClientsKept> asked(const wire::KeepClients& ask, raft::Term applied);
-    /// A session began, or goes on elsewhere.
+    /// Restarts the timeout of a session that was just opened or resumed.
     void opened(std::uint64_t session);
-    /// Once a turn.
+    /// Proposes CloseClient for expired sessions. Call in every loop iteration.
     void on_turn();
     Nanos next_deadline() const;
 
 private:
     bool may_count() const;
     bool begins_to_lead();
-    /// From the last sign of a client to the end of its session.
+    /// Returns the time from a client's last keepalive until its session is closed.
     Nanos ends_after(const consensus::Client& client) const;
 
     const Context& context_;
     const GroupState& group_;
     const Propose propose_;
-    raft::Term term_ = 0;     ///< in which it counts; 0: it doesn't lead, or not yet under a lease
-    Nanos stall_ended_at_{};  ///< Context::stall_ended_at as it was seen last
-    std::unordered_map<std::uint64_t, Nanos> heard_;  ///< sessions; Moment::raw
-    std::multimap<Nanos, std::uint64_t> due_;  ///< of each session, when to look at it; Moment::raw
+    /// The term in which the timers run, or 0 if this member does not lead or has not had a lease
+    /// yet.
+    raft::Term term_ = 0;
+    Nanos stall_ended_at_{};  ///< The last seen value of Context::stall_ended_at.
+    /// The time of each session's last keepalive (Moment::raw).
+    std::unordered_map<std::uint64_t, Nanos> heard_;
+    /// The sessions, ordered by the time of their next expiry check (Moment::raw).
+    std::multimap<Nanos, std::uint64_t> due_;
 };
 
 }  // namespace quorate::group

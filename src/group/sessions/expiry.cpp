@@ -18,7 +18,8 @@ void Expiry::on_heartbeat() {
     for (int i = 0; i < looks_at_once; ++i) {
         const auto at = mortal.lower_bound(next_);
         if (at == mortal.end()) {
-            next_.clear();  // what is gone needs no clock
+            // The pass is complete: start over, and drop the timers of removed nodes
+            next_.clear();
             std::erase_if(seen_, [&](const auto& each) { return !mortal.contains(each.first); });
             return;
         }
@@ -39,7 +40,7 @@ void Expiry::look_at(const std::string& path) {
     const Nanos patience = container ? Nanos(context_.options.member.container_grace)
                                      : std::chrono::milliseconds(node->expires_after_ms);
     if (context_.now() - seen.since < patience) return;
-    // Proposed again at each look until it is gone.
+    // Every pass proposes this again until the node has been removed.
     propose_(consensus::Expire{path, node->changed_at, node->children_at});
 }
 

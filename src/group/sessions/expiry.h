@@ -1,10 +1,10 @@
-// The leader's: nodes of the registry that go by themselves. Containers go once the last of their
-// children has gone, and MemberOptions::container_grace has passed; others, where they have no
-// children, when nobody has changed them for their time.
+// Lets the leader remove the registry nodes that expire automatically. A container expires
+// MemberOptions::container_grace after its last child was removed. A node with a time to live
+// expires when it has no children and has not changed for that time.
 //
-// The time is counted by this leader's CLOCK_MONOTONIC from when it first saw the node as it is: a
-// step of the wall clock ends nothing early, and a new leader counts anew. Lives as long as an
-// incarnation.
+// The leader measures on its CLOCK_MONOTONIC from when it first saw the node's current version. A
+// step of the wall clock therefore cannot expire a node early, and a new leader restarts all
+// timers. Each incarnation has its own instance.
 #pragma once
 
 #include <functional>
@@ -23,7 +23,7 @@ public:
     Expiry(const Context& context, const GroupState& group, Propose propose)
         : context_(context), group_(group), propose_(std::move(propose)) {}
 
-    /// Every heartbeat: a few of them, in turn.
+    /// Checks the next batch of nodes for expiry, continuing where the previous call stopped.
     void on_heartbeat();
 
 private:
@@ -38,7 +38,7 @@ private:
     const GroupState& group_;
     const Propose propose_;
     std::map<std::string, Seen> seen_;
-    std::string next_;  ///< path: those before it were looked at in this round
+    std::string next_;  ///< The path at which the current pass continues.
 };
 
 }  // namespace quorate::group

@@ -7,7 +7,8 @@
 namespace quorate::group {
 
 void SessionLease::on_turn() {
-    // Until the group knows that it has started again, the session is that of its former run.
+    // After a restart, the recorded session belongs to the previous process until the group has
+    // applied this member's new Join.
     const bool own = !context_.leaving && group_.has(context_.self, context_.run);
     const std::uint64_t session = own ? group_.session_of(context_.self) : 0;
     if (session != session_) {
@@ -21,13 +22,15 @@ void SessionLease::on_turn() {
         return;
     }
     if (ask_at_ != base::never && context_.now() < ask_at_) return;
-    // Just before its next heartbeat a leader's lease has election_min less a heartbeat left: often
-    // enough for a question or an answer to get lost.
+    // Just before a heartbeat, the leader's lease has only election_min minus one heartbeat left.
+    // Renew three times within that span, so that a lost request or response does not end the
+    // lease.
     const Timing& timing = context_.timing();
     const Nanos least =
         std::max<Nanos>(timing.election_min - timing.heartbeat, timing.heartbeat / 4);
     Nanos pause = std::min<Nanos>(timing.heartbeat, least / 3);
-    // Just after a change to a slower timing, answers still rest on the short promises.
+    // Just after a change to a slower timing, the leader still grants the short leases of the old
+    // timing, so renew sooner.
     if (until_ != base::long_ago && context_.now() < context_.retimed.at + timing.election_min) {
         const Nanos left = until_ - context_.time.elapsed;
         pause = std::min(pause, std::max<Nanos>(left / 3, std::chrono::milliseconds(1)));
@@ -43,7 +46,8 @@ void SessionLease::publish() {
 void SessionLease::answered(const wire::SessionKept& kept) {
     const Nanos longest = context_.longest_lease();
     if (kept.session != session_ || session_ == 0) return;
-    if (kept.asked > context_.time.elapsed || kept.left > longest) return;  // no leader says that
+    // A correct leader never sends such values
+    if (kept.asked > context_.time.elapsed || kept.left > longest) return;
     const Nanos until =
         kept.asked + base::shorter_than(kept.left, context_.options.member.clock_drift);
     if (until > until_ && until > context_.time.elapsed) confirm(until);
@@ -65,7 +69,7 @@ void SessionLease::show(std::uint64_t session, Nanos until) {
     mailbox_.publish_session(session, until);
 }
 
-/// At its end the component is to notice.
+/// Includes the expiry of the lease, so that the component is notified of it promptly.
 Nanos SessionLease::next_deadline() const {
     const Nanos end =
         until_ == base::long_ago ? base::never : context_.now() + (until_ - context_.time.elapsed);
@@ -80,7 +84,8 @@ Nanos SessionKeeper::a_whole_lease(Nanos at_least) const {
 }
 
 void SessionKeeper::asked(MemberId member, const wire::KeepSession& ask, raft::Term applied) {
-    // Until all of former terms is applied here, a session may be over that seems to go on.
+    // Wait until all entries of earlier terms are applied, because such an entry may end a session
+    // that still looks open here.
     if (!group_.leads() || applied != group_.raft->term()) return;
     if (context_.time.elapsed < former_end_) return;
     const std::uint64_t session = group_.session_of(member);
@@ -121,7 +126,8 @@ void SessionKeeper::on_turn() {
         const Nanos end =
             confirmed == confirmed_.end() ? former_end : std::max(former_end, confirmed->second);
         if (now >= end) {
-            // What was proposed is on its way for so long; then it was lost.
+            // If the entry has not been applied within a heartbeat, assume it was lost and propose
+            // it again.
             Nanos& again_at = ending_[session];
             if (context_.now() >= again_at) {
                 again_at = context_.now() + context_.timing().heartbeat;

@@ -1,14 +1,14 @@
-// The room `sessions` has who owns nodes and locks of the registry, and for how long. What the
-// registry holds is decided in src/consensus.
+// The `sessions` directory tracks how long the owners of ephemeral nodes and locks stay alive, and
+// when nodes expire. The registry itself is changed in src/consensus.
 //
-// Members' sessions, with which their locks in the registry go: as long as a session's lease runs,
-// nobody else is given one of its locks.
+// This file implements the leases on members' sessions. A member's registry locks belong to its
+// session, and no other member can acquire them while the session's lease is valid.
 //
-//   lease.on_turn();              // asks the leader while this member has locks, or queues
-//   keeper.asked(member, ask, …); // at the leader, which confirms it
+//   lease.on_turn();              // renews while this member holds or waits for a lock
+//   keeper.asked(member, ask, …); // on the leader, which confirms the session
 //   lease.answered(kept);
-//   lease.publish();              // behind the status: who sees the session sees its quorum
-//   lease.withdraw();             // before a word goes out by which others may have the locks
+//   lease.publish();              // after the status, so the quorum is visible first
+//   lease.withdraw();             // before sending anything that lets others take the locks
 #pragma once
 
 #include <cstdint>
@@ -23,11 +23,11 @@
 
 namespace quorate::group {
 
-/// This member's lease on its session. It is measured from when the leader was asked, so it expires
-/// here before what the leader has confirmed. Lives as long as an incarnation.
+/// This member's lease on its session. The lease is measured from when the request was sent, so it
+/// expires here before it expires on the leader. Each incarnation has its own instance.
 class SessionLease {
 public:
-    /// Of the leader, which may be this member: wire::KeepSession.
+    /// Sends a renewal request to the leader, which may be this member.
     using AskLeader = std::function<void(const wire::KeepSession&)>;
 
     SessionLease(Context& context, const GroupState& group, io::Mailbox& mailbox,
@@ -48,23 +48,26 @@ private:
     const GroupState& group_;
     io::Mailbox& mailbox_;
     const AskLeader ask_leader_;
-    std::uint64_t session_ = 0;     ///< 0: this member is in no group
-    std::uint64_t shown_ = 0;       ///< session_, or 0 until that is published
-    Nanos until_ = base::long_ago;  ///< Moment::elapsed
-    Nanos ask_at_ = base::never;    ///< CLOCK_MONOTONIC
+    std::uint64_t session_ = 0;  ///< This member's session id, or 0 if it is not in a group.
+    /// The session id visible to the component: session_, or 0 until publish().
+    std::uint64_t shown_ = 0;
+    Nanos until_ = base::long_ago;  ///< The expiry of the lease (Moment::elapsed).
+    Nanos ask_at_ = base::never;    ///< The time of the next renewal request (CLOCK_MONOTONIC).
 };
 
-/// The leader's side: it confirms the sessions of those who hold locks, and ends the locks of a
-/// session that is over, once whoever held them knows.
+/// The leader's side. It renews the session leases of members that have locks. It releases the
+/// locks of an ended session once that session's lease must have expired.
 ///
-/// A confirmation holds no longer than the lease under which it is given. So those of former
-/// leaders have run out when this leader's own lease has begun; where leadership was handed on, a
-/// lease that was given up early, once a whole one could have passed.
+/// A session lease never outlasts the leader lease under which it was granted. Session leases from
+/// earlier leaders have therefore expired when this leader's lease begins. The exception is a
+/// leadership transfer, which ends the old leader lease early, so a new leader also waits for one
+/// full lease duration before it releases locks.
 ///
-/// After a new founding, an observer may still hold an old lock: nobody ended it. So for one full
-/// lease no session is confirmed.
+/// After a new founding, an observer may still hold a lock from the previous incarnation. So no
+/// session is confirmed until one full lease duration has passed.
 ///
-/// Every member has one, since anybody may lead next. Lives as long as an incarnation.
+/// Every member has an instance, because any member may become the leader. It lives as long as the
+/// incarnation.
 class SessionKeeper {
 public:
     using Propose = std::function<void(const consensus::Command& command)>;
@@ -78,28 +81,32 @@ public:
           propose_(std::move(propose)),
           former_end_(context.time.elapsed + a_whole_lease(context.retimed.configured_lease)) {}
 
-    /// Answers if it can confirm the session now; else the member asks again. `applied`: the term
-    /// of the last entry that was.
+    /// Grants `member` a lease on its session if possible. Otherwise sends no response, and the
+    /// member retries. `applied` is the term of the last applied entry.
     void asked(MemberId member, const wire::KeepSession& ask, raft::Term applied);
-    /// Once a turn.
+    /// Proposes EndLocks for ended sessions whose lease has expired. Call in every loop iteration.
     void on_turn();
     Nanos next_deadline() const { return look_at_; }
 
 private:
-    /// As long as any that was given until now can last.
+    /// Returns the longest duration of any lease granted so far (or `at_least`, if greater), plus a
+    /// margin for clock drift.
     Nanos a_whole_lease(Nanos at_least = {}) const;
 
     const Context& context_;
     const GroupState& group_;
     Post& post_;
-    SessionLease& own_;  ///< this member's own
+    SessionLease& own_;  ///< The lease of this member's own session.
     const Propose propose_;
-    const Nanos former_end_;  ///< of what was confirmed before this incarnation; Moment::elapsed
-    std::map<std::uint64_t, Nanos> confirmed_;  ///< sessions, until when; Moment::elapsed
-    std::map<std::uint64_t, Nanos> ending_;     ///< sessions, when to propose it again
-    raft::Term term_ = 0;                       ///< in which this member leads, or led
-    Nanos leads_since_{};                       ///< Moment::elapsed
-    Nanos look_at_ = base::never;               ///< CLOCK_MONOTONIC
+    /// The time by which all leases of earlier incarnations have expired (Moment::elapsed).
+    const Nanos former_end_;
+    /// For each session, the expiry of the last lease granted (Moment::elapsed).
+    std::map<std::uint64_t, Nanos> confirmed_;
+    /// For each ended session, the time at which to propose EndLocks again.
+    std::map<std::uint64_t, Nanos> ending_;
+    raft::Term term_ = 0;          ///< The term in which this member leads or last led.
+    Nanos leads_since_{};          ///< The start of that leadership (Moment::elapsed).
+    Nanos look_at_ = base::never;  ///< The time at which on_turn() must run next (CLOCK_MONOTONIC).
 };
 
 }  // namespace quorate::group
