@@ -9,21 +9,25 @@
 namespace quorate::group {
 
 namespace {
-/// Answers take a quarter of the loop's time, or a fifth of a millisecond in one turn.
+/// The rate limit: responses may use 1/share of the loop's time on average, in bursts of at most
+/// 200 us.
 constexpr int share = 4;
 constexpr Nanos at_once = share * std::chrono::microseconds(200);
-/// What an answer takes: a frame, and a link where who asks is new; each node; and its bytes.
+/// The estimated cost of a response: a fixed part (a frame, and a connection to a new client), a
+/// part per node, and a part per kilobyte.
 constexpr Nanos per_answer = std::chrono::microseconds(20);
 constexpr Nanos per_node = std::chrono::nanoseconds(500);
 constexpr Nanos per_kilobyte = std::chrono::microseconds(1);
-/// Questions that wait for their turn. Whoever comes on top asks again.
+/// The limits on queued requests. Further requests are dropped, and their clients retry.
 constexpr std::size_t most_questions = 1024;
 constexpr std::size_t most_question_bytes = std::size_t{32} << 20;
-/// Whose links are left when others are tidied away; whoever comes on top has its own dialled anew.
+/// The number of clients whose connections are kept open when idle links are closed. Any further
+/// client is dialled again for each response.
 constexpr std::size_t max_askers = 64;
-/// Of data, in one answer.
+/// The limit on the node data in one response.
 constexpr std::size_t page_bytes = std::size_t{256} << 10;
-/// Whoever asks less often begins anew.
+/// The state kept for a client (a paginated read or a change result) is discarded after this long
+/// without a request.
 constexpr Nanos longest_silence = std::chrono::seconds(10);
 constexpr std::size_t max_visitors = 65536;
 constexpr Nanos between_looks = std::chrono::seconds(1);
@@ -38,7 +42,8 @@ std::size_t bytes_of(const wire::Inspect& question) {
 }  // namespace
 
 void Inspections::asked(const wire::Header& from, const wire::Inspect& question) {
-    if (!nonces_.insert(question.nonce).second) return;  // it is asked again, and waits still
+    // A retry of a request that is still queued
+    if (!nonces_.insert(question.nonce).second) return;
     const std::size_t bytes = bytes_of(question);
     if (waiting_.size() >= most_questions || waiting_bytes_ + bytes > most_question_bytes) {
         context_.measurements.rate_limited();
@@ -97,7 +102,7 @@ void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t
     }
 }
 
-/// Why this member has no registry to show, or to change.
+/// Returns an error if this member has no registry to read or change, otherwise nullopt.
 std::optional<Error> Inspections::find_why_not() const {
     if (context_.is_leaderless()) {
         return Error{ErrorCode::not_coordinated, "a group of kind membership holds no registry"};
@@ -115,7 +120,7 @@ std::optional<Error> Inspections::find_why_not() const {
 wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& question) {
     wire::RegistryPage page;
     page.changed_at = group_.machine->registry_changed_at();
-    // Who begins to read anew has given up the rest of what it read before.
+    // A client that starts a new read has abandoned its earlier reads.
     std::erase_if(views_, [&](const auto& view) {
         return view.first.first == asker && view.first.second != question.view;
     });
@@ -128,7 +133,7 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
         {question.path, question.levels, question.after, wire::RegistryPage::most_nodes,
          page_bytes},
         [&](const std::string& path, const registry::Node& node) {
-            // Nobody knows who asks.
+            // The client has no registry identity, so it gets only the data that anyone may read.
             const bool open = registry::permits(node.access, registry::may_read, {});
             const std::string_view data =
                 open && node.data ? registry::view(node.data) : std::string_view();
@@ -139,7 +144,8 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
         });
     free_at_ += share * (page.nodes.size() * per_node + bytes / 1024 * per_kilobyte);
     if (known != views_.end() || (page.more && views_.size() < max_askers)) {
-        // The last page may be asked for again, if its answer is lost.
+        // Keep the view briefly after the last page too, in case that response is lost and the
+        // client retries.
         const Nanos used_at = context_.now() - (page.more ? Nanos{0} : longest_silence / 2);
         views_[{asker, question.view}] = {std::move(tree), used_at};
     }
@@ -155,7 +161,8 @@ void Inspections::change(const wire::Header& from, const wire::Inspect& question
         std::erase_if(latest_,
                       [&](const auto& latest) { return !visitors_.contains(latest.second); });
     }
-    // Whoever asks for another has heard what became of the one before: that is not told again.
+    // A client that sends a new change has received the result of its previous change, so free that
+    // result.
     const std::uint64_t former = std::exchange(latest_[from.sender], question.nonce);
     const auto heard = visitors_.find(former);
     if (former != question.nonce && heard != visitors_.end()) heard->second.outcome.reset();
@@ -165,7 +172,7 @@ void Inspections::change(const wire::Header& from, const wire::Inspect& question
     Visitor& visitor = at->second;
     visitor.since = context_.now();
     if (!fresh) {
-        // The question came twice, or its answer was lost.
+        // The request is a duplicate, or a retry after a lost response.
         if (visitor.outcome) answer(visitor.id, visitor.reply_to, question.nonce, *visitor.outcome);
         return;
     }

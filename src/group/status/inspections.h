@@ -1,8 +1,9 @@
-// Questions from outside the group: answered with what this member knows, to whoever asks, in their
-// turn. They take a part of the loop's time, and no more, however many there are. The registry can
-// be changed from there, too: in this member's name.
+// Serves Inspect requests from clients outside the group, such as `quorate status`, from this
+// member's local state. Requests are served in arrival order, and rate-limited so that they take a
+// bounded share of the loop's time. A request can also change the registry; this member then
+// proposes the change as its own.
 //
-// One loop owns it.
+// Used only by the loop's thread.
 #pragma once
 
 #include <deque>
@@ -32,26 +33,30 @@ public:
           status_(std::move(status)) {}
 
     void asked(const wire::Header& from, const wire::Inspect& question);
-    /// Answers those whose turn it is.
+    /// Serves as many queued requests as the rate limit allows.
     void on_turn();
-    /// When the next one's is.
+    /// Returns the time at which the next queued request may be served, or base::never if the queue
+    /// is empty.
     Nanos next_deadline() const { return waiting_.empty() ? base::never : free_at_; }
-    /// What somebody outside has asked this member to change.
+    /// Sends the result of a registry change to the client that requested it. `visit` is the nonce
+    /// of the request.
     void changed(std::uint64_t visit, RequestDone done);
 
-    /// Who asked lately, by endpoint, and until when the link stays: whoever goes on asking needn't
-    /// be dialled anew. Forgets whoever has stopped.
+    /// Returns the endpoints of recent clients, each with the time until which its connection
+    /// should stay open for further requests. Also discards the state of clients that have gone
+    /// quiet.
     const std::map<std::string, Nanos>& askers();
 
 private:
-    /// Whoever asks for a change, until some time after it was answered: a question may come twice.
+    /// A client's request to change the registry. It is kept for a while after the response, so
+    /// that a duplicate is not applied twice.
     struct Visitor {
         MemberId id;
         std::string reply_to;
         Nanos since{};
         std::optional<RequestDone> outcome;
     };
-    /// What is read in pieces is read from one moment.
+    /// The version of the tree that a paginated read uses, so that all its pages are consistent.
     struct View {
         registry::Tree tree;
         Nanos used_at{};
@@ -79,11 +84,13 @@ private:
     std::function<GroupStatus()> status_;
     std::deque<Waiting> waiting_;
     std::size_t waiting_bytes_ = 0;
-    std::set<std::uint64_t> nonces_;  ///< of those
-    Nanos free_at_ = base::long_ago;  ///< when the loop has time for the next answer
+    std::set<std::uint64_t> nonces_;  ///< The nonces of the requests in waiting_.
+    /// The time at which the rate limit allows the next response.
+    Nanos free_at_ = base::long_ago;
     std::map<std::string, Nanos> askers_;
-    std::map<std::uint64_t, Visitor> visitors_;  ///< by nonce
-    std::map<MemberId, std::uint64_t> latest_;   ///< of each of them
+    std::map<std::uint64_t, Visitor> visitors_;  ///< Recent change requests, by nonce.
+    /// The nonce of each client's latest change request.
+    std::map<MemberId, std::uint64_t> latest_;
     Nanos looked_for_old_at_ = base::long_ago;
     std::map<std::pair<MemberId, std::uint64_t>, View> views_;
 };

@@ -48,7 +48,7 @@ void Observation::arrived(MemberId from, const raft::Message& message) {
 void Observation::note_round_trip(MemberId id, Nanos sent) {
     const Peer* peer = peers_.find(id);
     const Nanos took = context_.time.elapsed - sent;
-    // Anybody may have made the stamp up.
+    // Ignore an implausible value, because the echoed timestamp may be forged.
     if (peer == nullptr || took < Nanos{0} || took > 10 * context_.timing().peer_timeout) return;
     peers_.measured(id, smoothed(peer->round_trip, took));
 }
@@ -127,7 +127,8 @@ void Observation::log_trouble() {
     if (context_.logs(LogModule::net, LogLevel::warning)) log_drops();
 }
 
-/// Counted where it happens, told here: a flood of frames is a line a second.
+/// Logs how many frames were dropped since the last report. Reports at most once per second, so
+/// that a flood of frames does not flood the log.
 void Observation::log_drops() {
     if (context_.now() < drops_logged_at_ + drop_log_pause) return;
     drops_logged_at_ = context_.now();
@@ -179,7 +180,7 @@ void Observation::publish_metrics() {
         ++metrics.members;
         metrics.alive += watch_.is_alive(member.id) ? 1 : 0;
         if (member.id == context_.self) continue;
-        // In place: the names keep their room from one time to the next.
+        // Update the entries in place, so that the name strings reuse their memory.
         if (metrics.peers.size() <= peers) metrics.peers.emplace_back();
         PeerMetrics& shown = metrics.peers[peers++];
         const Peer* peer = peers_.find(member.id);

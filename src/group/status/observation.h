@@ -1,7 +1,7 @@
-// What the loop shows of itself beside its status: elections recorded, numbers measured, lines for
-// a log. Changes nothing of what it does.
+// Collects a member's diagnostics other than its status: the election history, metrics and log
+// messages. It does not affect the member's behaviour.
 //
-// One loop owns it.
+// Used only by the loop's thread.
 #pragma once
 
 #include <array>
@@ -20,16 +20,17 @@ public:
                 const io::Transport& transport, const Detection& detection,
                 const QuorumWatch& watch, io::Mailbox& mailbox);
 
-    /// Before Raft takes it: what it is about to change belongs to the record.
+    /// Records an incoming Raft message. Call before Raft processes it, so that the record has the
+    /// message before the state change that it causes.
     void arrived(MemberId from, const raft::Message& message);
     void sent(MemberId to, const raft::Message& message);
-    /// After every step of Raft: a role that lasts no longer than one step is part of the story.
+    /// Call after every Raft step, so that even a role that lasts for a single step is recorded.
     void on_raft_step();
 
     ElectionRecorder& elections() { return elections_; }
     const ElectionRecorder& elections() const { return elections_; }
     void publish_elections();
-    /// Now and then: numbers, and lines for what was dropped.
+    /// Publishes the metrics, and logs dropped frames and beacon problems. Call periodically.
     void publish_metrics();
 
 private:
@@ -50,7 +51,7 @@ private:
     const QuorumWatch& watch_;
     io::Mailbox& mailbox_;
     ElectionRecorder elections_;
-    raft::Index measured_until_ = 0;  ///< the log's end after the last step
+    raft::Index measured_until_ = 0;  ///< The last log index after the previous Raft step.
     std::array<std::uint64_t, drop_causes> logged_drops_{};
     Nanos drops_logged_at_ = base::long_ago;
     std::string logged_beacon_problem_;

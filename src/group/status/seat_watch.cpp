@@ -7,13 +7,14 @@ namespace quorate::group {
 
 namespace {
 
-/// The fewest over all that a quorum asks for.
+/// Computes the minimum number of live voters, and of tolerable failures, over all conditions that
+/// a quorum must meet.
 class Fewest {
 public:
     explicit Fewest(const std::function<bool(MemberId)>& alive) : alive_(alive) {}
 
-    /// What raft/quorum.h asks for. A voter that dies may be in both halves, so the scarcer one
-    /// decides.
+    /// Applies the quorum conditions of raft/quorum.h to `configuration`. A voter may be in both
+    /// halves of a joint configuration, so the half with the smaller margin decides.
     void consider(const raft::Configuration& configuration) {
         const std::size_t seated = consider_half(configuration.voters);
         std::size_t distinct = seated;
@@ -71,8 +72,9 @@ void SeatWatch::on_configuration() {
     if (group_.leads() && group_.raft->configuration_index() != counted_by_) count();
 }
 
-/// What the leader says, once it has been heard for a while without a break: who was stopped or cut
-/// off reads first what it said long ago, and may not know yet who has a seat.
+/// Returns the counts that the leader reported, but only after the leader has been heard
+/// continuously for election_max; until then returns zeros. A member that was paused or partitioned
+/// first reads old heartbeats, and its configuration may be out of date.
 raft::Backing SeatWatch::told_by_leader() {
     if (group_.leads() || !group_.raft->hears_leader(context_.time)) {
         hearing_since_ = base::never;
@@ -85,8 +87,9 @@ raft::Backing SeatWatch::told_by_leader() {
     return settled ? group_.raft->backing() : raft::Backing{};
 }
 
-/// A new leader has heard nobody yet, and the one before it may be among the dead: for a moment it
-/// promises nothing.
+/// Returns true if this member has led for long enough to count the live voters itself. A new
+/// leader has not heard from its followers yet, and its predecessor may be dead, so at first it
+/// reports that no failure can be tolerated.
 bool SeatWatch::judges() const {
     return group_.leads() && group_.raft->established() &&
            watch_.led_since() + context_.timing().heartbeat <= context_.now();
@@ -96,8 +99,8 @@ bool SeatWatch::answers(MemberId id, bool judges) const {
     if (id == context_.self) return !context_.leaving;
     if (!group_.has(id) || peers_.is_dead(id) || detection_.suspects(id)) return false;
     if (!judges) return watch_.has_quorum() || watch_.is_alive(id);
-    // By its answers to this leader's requests: a Hello may be old, or anybody's. Who has
-    // acknowledged nothing yet may have no state, and couldn't vote.
+    // Judge by the voter's responses to this leader, because a Hello may be old or forged. A voter
+    // that has not acknowledged any entry may have no state, and so could not vote.
     const Raft& raft = *group_.raft;
     return raft.match_index(id) > 0 &&
            raft.heard_promptly_at(id) + context_.timing().election_max > context_.now();

@@ -1,8 +1,9 @@
-// How many voters the group has, and how many of them it can spare, as this member can know: told
-// to its component, and by a leader to its followers, which hear nobody else. What it can't know it
-// doesn't promise.
+// Tracks how many voters are alive and how many of them can fail without loss of quorum. The counts
+// are reported to the component. The leader also sends them to its followers, which hear only from
+// the leader. When the information is incomplete, the reported failure tolerance errs on the low
+// side.
 //
-// One loop owns it.
+// Used only by the loop's thread.
 #pragma once
 
 #include <functional>
@@ -14,8 +15,9 @@
 
 namespace quorate::group {
 
-/// `committed` is the last configuration that is agreed on, `latest` the last in the log. Until the
-/// second is agreed on as well, either may decide, so what is promised holds by both.
+/// Returns the number of live voters and of tolerable failures. `committed` is the last committed
+/// configuration, and `latest` is the last configuration in the log. Either may decide until
+/// `latest` commits, so the result is the minimum over both.
 Seats count_seats(const raft::Configuration& committed, const raft::Configuration& latest,
                   const std::function<bool(MemberId)>& alive);
 
@@ -25,12 +27,15 @@ public:
               const Detection& detection, const QuorumWatch& watch)
         : context_(context), group_(group), peers_(peers), detection_(detection), watch_(watch) {}
 
-    /// Whenever something of the status may have changed.
+    /// Recounts the voters, and posts a Seats event if the result has changed. Call whenever the
+    /// status may have changed.
     void look();
-    /// A leader never sends another configuration with what the one before it could spare: it may
-    /// die at once, and its followers would go on promising that.
+    /// On the leader, recounts if the configuration has changed. The leader must not send a new
+    /// configuration with the old failure tolerance: if it then crashed, its followers would keep
+    /// reporting the wrong value.
     void on_configuration();
-    /// How many may fail at once, as last told.
+    /// Returns the number of simultaneous voter failures that the group tolerates, as last reported
+    /// to the component.
     std::uint32_t may_fail() const { return told_ ? told_->may_fail : 0; }
 
 private:
@@ -44,9 +49,12 @@ private:
     const Peers& peers_;
     const Detection& detection_;
     const QuorumWatch& watch_;
-    raft::Index counted_by_ = 0;         ///< the latest configuration, when a leader last counted
-    std::optional<Seats> told_;          ///< while this member is in
-    Nanos hearing_since_ = base::never;  ///< its leader, without a break
+    /// The log index of the latest configuration when this member last counted as leader.
+    raft::Index counted_by_ = 0;
+    /// The last reported counts. Empty while this member has not joined.
+    std::optional<Seats> told_;
+    /// The time since which the leader has been heard without interruption.
+    Nanos hearing_since_ = base::never;
 };
 
 }  // namespace quorate::group

@@ -29,7 +29,7 @@ GroupStatus StatusBoard::status() const {
     return status;
 }
 
-/// Into one whose lists and texts have had room for the same before.
+/// Overwrites `status` in place, so that its vectors and strings reuse their memory.
 void StatusBoard::write(GroupStatus& status) const {
     const Raft* raft = group_.raft.get();
     status.id = context_.self;
@@ -82,12 +82,14 @@ void StatusBoard::publish() {
         seats_.look();
         show();
     }
-    // Behind the status that has its token: who reads both never pairs it with another.
+    // Publish a new lease after the status that contains its fencing token, so that a reader never
+    // pairs the lease with an older token.
     if (lease != lease_) show_lease(lease);
 }
 
-/// Outside of an incarnation there is nothing that the group holds. Who is about to be let in is
-/// given its past: that is not shown, as the component may have read what came later.
+/// Publishes the registry's tree, or an empty tree if this member is in no incarnation. A rejoining
+/// member replays old entries and publishes nothing meanwhile, because the component may already
+/// have read a newer tree.
 void StatusBoard::show_registry() {
     if (group_.machine && !context_.joined) return;
     const registry::Tree& tree = group_.machine ? group_.machine->registry().tree() : nothing_;
@@ -98,7 +100,7 @@ void StatusBoard::notice_other_token() {
     const Raft& raft = *group_.raft;
     const bool other = raft.role() != role_ || raft.term() != term_ || raft.leader() != leader_;
     if (other) withdraw_lease();
-    // Other seats hold as soon as they stand in the log.
+    // A new configuration takes effect as soon as it is in the log, before it commits.
     const raft::Index configured = raft.configuration_index();
     if (other || configured != configuration_) context_.status_changed();
     configuration_ = configured;
@@ -112,7 +114,8 @@ void StatusBoard::show() {
     mailbox_.publish_lateness(context_.lateness);
     std::swap(shown_, former_);
     write(shown_);
-    // These change all the time, and are published by themselves.
+    // These fields change constantly and are published separately, so exclude them from the
+    // comparison.
     shown_.lease = false;
     shown_.commit_index = 0;
     shown_.loop_lateness = {};

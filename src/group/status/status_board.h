@@ -1,13 +1,14 @@
-// The room `status` has what a member shows of itself. Nothing here changes what it does, but that
-// others may have it change the registry (inspections.h).
+// The `status` directory implements status reporting and diagnostics. Nothing in it affects the
+// member's behaviour, except that external clients can change the registry (inspections.h).
 //
-// What the component can ask for at any moment: GroupStatus (quorate/events.h), filled by write()
-// and published when it changes.
+// StatusBoard publishes the state that the component can query at any time: GroupStatus
+// (quorate/events.h), the leader lease, the commit index and the registry's tree. write() fills in
+// the status, which is published whenever it changes.
 //
-//   board.withdraw_lease(until);   // before a word goes out that lets another lead
-//   board.publish();               // at the end of a turn
+//   board.withdraw_lease(until);   // before sending anything that lets another member lead
+//   board.publish();               // at the end of each loop iteration
 //
-// One loop owns it.
+// Used only by the loop's thread.
 #pragma once
 
 #include "group/core/post.h"
@@ -19,7 +20,7 @@
 
 namespace quorate::group {
 
-/// What this member is now, in its group.
+/// Returns this member's current state in the group, such as leader, follower or standby.
 State state_of(const Context& context, const GroupState& group);
 
 class StatusBoard {
@@ -38,9 +39,9 @@ public:
 
     GroupStatus status() const;
     void publish();
-    /// Before a word goes out: the log may hold another configuration.
+    /// Call before sending Raft messages, in case the log contains a new configuration.
     void on_configuration() { seats_.on_configuration(); }
-    /// The component must not read a lease any more that lasts beyond `until`.
+    /// Shortens the published lease so that it ends no later than `until`.
     void withdraw_lease(Nanos until = base::long_ago);
 
 private:
@@ -58,8 +59,9 @@ private:
     Leadership& leadership_;
     const DiskWatch& disk_;
     io::Mailbox& mailbox_;
-    GroupStatus shown_;   ///< the last one
-    GroupStatus former_;  ///< the one before; its room is used again
+    GroupStatus shown_;  ///< The most recently computed status.
+    /// The status before shown_, kept for comparison and to reuse its memory.
+    GroupStatus former_;
     bool has_shown_ = false;
     raft::Role role_{};
     raft::Term term_ = 0;
