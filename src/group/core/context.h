@@ -1,10 +1,9 @@
-// The room `core` has what every part of a member uses: who it is, the time, whom it knows, and how
-// frames and events leave. No part of the protocol is here.
+// The `core` module holds the facilities that every part of a member uses: its identity, the time,
+// the table of peers, and the senders of frames and events. It contains no protocol logic.
 //
-// What the parts of one GroupLoop share: who this member is, the time as the present turn has read
-// it, and the ways to tell the component and whoever looks on.
-//
-// One loop owns it, and hands it to each part when it makes it.
+// Context is the state that the parts of one GroupLoop share: this member's id, the latest clock
+// reading, the event outbox and the logger. The loop owns it and passes it to each part's
+// constructor.
 #pragma once
 
 #include <algorithm>
@@ -22,10 +21,10 @@ namespace quorate::group {
 
 using base::Moment;
 
-/// Every request is answered within 5 s (the contract of `quorate member`).
+/// The time after which a request fails. `quorate member` guarantees a response within 5 s.
 inline constexpr base::Nanos request_timeout = std::chrono::milliseconds(4800);
 
-/// What is asked too early is answered with it.
+/// The error message for a request that is made while this member is not in the roster.
 inline constexpr const char* not_in_the_group =
     "this member is not in the group yet: wait for joined";
 
@@ -36,35 +35,44 @@ struct Context {
           outbox(mailbox),
           random(options.seed) {}
 
-    LoopOptions options;  ///< spec.size and spec.timing are those that hold now
+    /// The member's options. spec.size and spec.timing are updated at run time.
+    LoopOptions options;
     io::Clock& clock;
     EventOutbox outbox;
     DropCounters drops;
     Measurements measurements;
     base::Random random;
     MemberId self;
-    std::uint64_t run = 0;  ///< the how many-th start of a durable member; 0: it is volatile
-    /// The size at start, if this member has read a size from its data directory; otherwise 0. The
-    /// directory keeps an abandoned incarnation, and its size, until the member joins another.
+    /// A durable member's run: the number of times it has started. 0 for a volatile member.
+    std::uint64_t run = 0;
+    /// The size from the options, if this member replaced it with the size in its data directory;
+    /// otherwise 0. The directory keeps an abandoned incarnation, and its size, until the member
+    /// joins another.
     std::uint32_t configured_size = 0;
     Moment time{};
-    bool joined = false;                    ///< in the roster, and the component knows
-    bool was_joined = false;                ///< of any incarnation, ever
-    bool leaving = false;                   ///< the component has asked for it
-    bool only_joins = false;                ///< others have its data: it founds no group
-    Lateness lateness;                      ///< of the turns, lately and at most
-    Nanos stall_ended_at = base::long_ago;  ///< end of this member's own last stall (rule 10)
+    bool joined = false;  ///< True if this member is in the roster and has posted the Joined event.
+    bool was_joined = false;  ///< True if this member has ever joined an incarnation.
+    bool leaving = false;     ///< True once the component has requested to leave the group.
+    /// True if other members hold this member's data, so it must not found a group.
+    bool only_joins = false;
+    /// The latest and the greatest delay of a loop iteration past its deadline.
+    Lateness lateness;
+    /// The time when this member last resumed after a stall. Peers' silence before then is ignored.
+    Nanos stall_ended_at = base::long_ago;
 
-    /// Kept by Timings (membership/timings.h).
+    /// The state of timing changes, maintained by Timings (membership/timings.h).
     struct Retimed {
-        Nanos configured_lease{};   ///< the longest election_min of its start and of others' Hellos
-        std::uint32_t count = 0;    ///< consensus::Founding::retimings of timing()
-        bool ever = false;          ///< this member has known a timing that a group changed to
-        Nanos at = base::long_ago;  ///< when timing() changed last
-        Nanos former_lease{};       ///< so long one of another timing may last
+        /// The longest election_min in this member's options or in its peers' HelloReplies.
+        Nanos configured_lease{};
+        /// The number of timing changes that led to timing() (consensus::Founding::retimings).
+        std::uint32_t count = 0;
+        bool ever = false;          ///< True if this member has ever adopted a changed timing.
+        Nanos at = base::long_ago;  ///< The time when timing() last changed.
+        /// The longest duration of a lease that was granted under another timing.
+        Nanos former_lease{};
     } retimed{options.spec.timing.election_min};
 
-    /// The former one is gone for good: nobody would hear it any more.
+    /// Replaces this member's id with a new random id. Peers would ignore frames from the old id.
     void take_another_id() {
         self = random.id<MemberId>();
         status_changed();
@@ -72,18 +80,18 @@ struct Context {
 
     bool is_leaderless() const { return options.spec.kind == Kind::membership; }
 
-    /// By Sizes, which knows the one that holds now.
+    /// Sets the group size that is currently in effect. Called by Sizes.
     void set_size(std::uint32_t size) { options.spec.size = size; }
-    /// By Introductions, where this member keeps nothing for the group, and so may be in either
-    /// kind.
+    /// Adopts the group's durability setting. Introductions calls it for an observer without a data
+    /// directory, which may join both durable and volatile groups.
     void set_durable(bool durable) { options.spec.durable = durable; }
 
-    // ---- what a part asks of the turn ----
-    /// The component is to see it at the end of the turn (StatusBoard).
+    // ---- work that a part schedules for the loop ----
+    /// Makes StatusBoard publish the status to the component at the end of this loop iteration.
     void status_changed() { status_is_new_ = true; }
     bool status_is_new() const { return status_is_new_; }
     void status_shown() { status_is_new_ = false; }
-    /// Likewise, and a leader is to look at evictions and seats at once (Admission).
+    /// Republishes the status and makes the leader check evictions and seats at once (Admission).
     void membership_changed() {
         status_changed();
         look_at_seats();
@@ -91,18 +99,19 @@ struct Context {
     void look_at_seats() { looks_at_seats_ = true; }
     bool looks_at_seats() const { return looks_at_seats_; }
     void looked_at_seats() { looks_at_seats_ = false; }
-    CopyBudget copy_budget{options.copied_a_turn};  ///< renewed in each turn
+    CopyBudget copy_budget{options.copied_a_turn};  ///< Reset at the start of each loop iteration.
     Nanos housekeeping_at{};
     void look_again_at(Nanos moment) { housekeeping_at = std::min(housekeeping_at, moment); }
 
     Nanos now() const { return time.monotonic; }
     const Timing& timing() const { return options.spec.timing; }
     Nanos longest_lease() const { return std::max(timing().election_min, retimed.former_lease); }
-    /// Who has been silent for so long, unless it counts.
+    /// Returns how long a peer may be silent before it is forgotten. Members of the roster and of
+    /// the Raft configuration are never forgotten.
     Nanos forgets_after() const { return 10 * timing().peer_timeout; }
 
-    /// What a message is stamped with when it is sent, and when it is delivered. The clock is read
-    /// once for all that happens at the same now().
+    /// Returns the wall-clock timestamp in ns for a message that is sent or delivered now, or 0 if
+    /// timed_messages is off. Reads the clock only once for each value of now().
     std::int64_t message_time() const {
         if (!options.member.timed_messages) return 0;
         if (std::exchange(stamped_at_, now()) != now()) stamp_ = clock.realtime().count();
@@ -113,7 +122,7 @@ struct Context {
         return std::chrono::duration_cast<std::chrono::milliseconds>(clock.realtime()).count();
     }
 
-    // ---- the answer to a request of the component; each gets exactly one ----
+    // ---- completion of the component's requests; each request completes exactly once ----
     void done(RequestId request) { outbox.post(RequestDone{request, {}, 0, {}}); }
     void failed(RequestId request, Error error) {
         outbox.post(RequestDone{request, std::move(error), 0, {}});
@@ -122,12 +131,13 @@ struct Context {
         failed(request, Error{code, std::move(message)});
     }
 
-    // ---- for whoever reads along ----
+    // ---- logging ----
+    /// Logs `line` at level info and passes it to the test probe, if there is one.
     void story(const std::string& line, LogModule module = LogModule::group) const {
         if (options.probe.story) options.probe.story(line);
         if (logs(module, LogLevel::info)) log(module, LogLevel::info, line);
     }
-    /// Ask before a line is put together.
+    /// Returns whether `level` is enabled for `module`. Check this before formatting a log line.
     bool logs(LogModule module, LogLevel level) const {
         return options.member.log.wants(module, level);
     }

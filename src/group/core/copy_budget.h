@@ -1,8 +1,8 @@
-// Bounds the bytes of requests that one turn of the loop copies, so that heartbeats and reads from
-// the network are not delayed. Code that copies charges the budget; code that drains a queue of
-// requests stops when the budget is spent, and the loop then starts the next turn at once.
+// Limits how many bytes of requests one loop iteration copies, so that heartbeats and network reads
+// are not delayed. Code that copies charges the budget. Code that drains a queue of requests stops
+// when the budget is spent, and the loop then starts the next iteration at once.
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@ class CopyBudget {
 public:
     explicit CopyBudget(std::size_t bytes) : left_(bytes) {}
 
-    /// The last request of a turn may cost more than is left.
+    /// Subtracts `bytes`, stopping at zero: an iteration's last request may exceed the budget.
     void charge(std::size_t bytes) { left_ -= std::min(left_, bytes); }
     /// Charges for `bytes`, which were just encoded, and returns them.
     Payload charged(Payload bytes) {

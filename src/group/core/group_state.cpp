@@ -5,7 +5,7 @@ namespace quorate::group {
 void GroupState::for_each_unapplied(
     const std::function<void(const consensus::Command&)>& look) const {
     const raft::Log& log = raft->log();
-    // The last entry that was applied as a command may lie far before the snapshot.
+    // applied() is the index of the last command, which may lie far before the start of the log.
     const raft::Index from = std::max(machine->applied() + 1, log.first_index());
     for (raft::Index index = from; index <= log.last_index(); ++index) {
         const raft::Entry& entry = log.at(index);

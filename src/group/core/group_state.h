@@ -1,7 +1,8 @@
-// The group as this member knows it now: by the log of the incarnation that it is in; in a
-// leaderless group, whom it has met there; outside, nobody.
+// This member's current view of the group. In an incarnation, the view consists of the Raft replica
+// and the state machine. In a leaderless group, it is the list of discovered members. Otherwise it
+// is empty.
 //
-// The loop owns it and enters or leaves an incarnation; its parts look here.
+// The loop owns GroupState and calls enter() and leave(). The loop's parts read it.
 #pragma once
 
 #include <algorithm>
@@ -22,22 +23,24 @@ namespace quorate::group {
 using consensus::MemberRecord;
 using raft::Raft;
 
-/// What a member carries from one incarnation to the next (membership/inheritance.h).
+/// The registry that a member carries over to the next incarnation (membership/inheritance.h).
 struct Inheritance {
-    /// The place of the next one's first state. Not 0: founders make that state by themselves.
+    /// The log index of the next incarnation's initial snapshot. It is not 0, because each founder
+    /// builds the snapshot at index 0 locally, without the registry.
     static constexpr raft::Index index = 1;
     registry::Registry registry;
     wire::LogEnd as_of;
 };
 
 struct GroupState {
-    // Both inside an incarnation, none outside.
+    // Both pointers are set while this member is in an incarnation, and null otherwise.
     std::unique_ptr<Raft> raft;
     std::unique_ptr<consensus::StateMachine> machine;
-    /// In a leaderless group: this member first, then in the order of their coming.
+    /// The members of a leaderless group: this member first, then the others in order of discovery.
     std::vector<MemberRecord> members_met;
-    bool was_inside = false;                 ///< of any incarnation, ever
-    std::optional<Inheritance> inheritance;  ///< until the next one has committed something
+    bool was_inside = false;  ///< True if this member has ever been in an incarnation.
+    /// Carried-over state, kept until the next incarnation commits an entry.
+    std::optional<Inheritance> inheritance;
 
     void enter(std::unique_ptr<Raft> its_raft,
                std::unique_ptr<consensus::StateMachine> its_machine) {
@@ -60,17 +63,18 @@ struct GroupState {
         return found == members_met.end() ? nullptr : &*found;
     }
     bool has(MemberId id) const { return find(id) != nullptr; }
-    /// … and not as what it was before it started again.
+    /// Returns whether the roster lists `id` with this run (start number) or a later run.
     bool has(MemberId id, std::uint64_t run) const {
         const MemberRecord* member = find(id);
         return member != nullptr && member->run >= run;
     }
-    /// In the roster, or in a seat or on the way to one.
+    /// Returns whether `id` is in the roster or in the Raft configuration, as a voter or learner.
     bool counts(MemberId id) const {
         return has(id) || (raft && raft->configuration().contains(id));
     }
 
-    /// With which its nodes in the registry go; 0: it is in no roster.
+    /// Returns the session that owns the ephemeral nodes of `id`, or 0 if `id` is not in the
+    /// roster.
     std::uint64_t session_of(MemberId id) const {
         if (!machine) return 0;
         const auto session = machine->sessions().find(id);
@@ -83,17 +87,17 @@ struct GroupState {
     std::uint64_t epoch() const { return machine ? machine->founding().epoch : 0; }
     raft::Term term() const { return raft ? raft->term() : 0; }
     MemberId leader() const { return raft ? raft->leader() : MemberId{}; }
-    /// Whether this member leads.
+    /// Returns whether this member is the Raft leader.
     bool leads() const { return raft && raft->role() == raft::Role::leader; }
 
-    /// Inside only: the commands in the log that this member has not applied, in their order. What
-    /// applications said is none of them.
+    /// Calls `look` for each command in the log that is not yet applied, in log order. Skips
+    /// application entries. This member must be in an incarnation.
     void for_each_unapplied(const std::function<void(const consensus::Command&)>& look) const;
 };
 
-/// How a member gets into an incarnation, as the parts that find one ask the loop for it.
-/// The state that it begins with, twice: as Raft has it, and as it was read. The replica backs
-/// nobody before `withhold_until` (Moment::raw).
+/// The callback by which Founding and Joining make the loop enter an incarnation. `snapshot` and
+/// `machine` are the same initial state, as a Raft snapshot and as a state machine. The new replica
+/// grants no vote and no lease before `withhold_until` (Moment::raw).
 using Enter = std::function<void(std::shared_ptr<const raft::Snapshot> snapshot,
                                  std::unique_ptr<consensus::StateMachine> machine,
                                  base::Nanos withhold_until)>;

@@ -97,7 +97,7 @@ void Peers::forget_places() {
 
 void Peers::set_run(MemberId id, std::uint64_t run) {
     runs_[id] = run;
-    // Ids of durable members are few: more are somebody's forgeries.
+    // A deployment has few durable members, so a table this large must contain forged ids.
     if (runs_.size() > 2 * most_) {
         std::erase_if(runs_, [this](const auto& known) { return find(known.first) == nullptr; });
     }
@@ -141,7 +141,8 @@ Greeting& Peers::greet_hinted(const std::string& endpoint, Nanos now) {
 
 Greeting& Peers::add_greeting(const std::string& endpoint, Nanos now) {
     if (greetings_.size() >= most_) {
-        // What anybody may have made up goes first.
+        // Evict the least trustworthy endpoint: beacon hints first (they can be forged), seeds
+        // last.
         const auto cost = [](const auto& entry) {
             const Greeting& greeting = entry.second;
             return greeting.hinted ? 0 : greeting.seed ? 3 : greeting.answered ? 2 : 1;

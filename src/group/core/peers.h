@@ -1,12 +1,13 @@
-// Whom this member knows: by id (Peer) and by endpoint (Greeting). Plain bookkeeping; no network.
+// The tables of known peers (Peer, by id) and of endpoints to send Hellos to (Greeting). This is
+// bookkeeping only, without network I/O.
 //
-//
-//   peers.introduce(id, introduction, now);   // what it says of itself, or the roster of it
-//   peers.answered(id, standing, …, now);     // a fresh answer to a Hello
+//   peers.introduce(id, introduction, now);   // from the peer itself or from the roster
+//   peers.answered(id, standing, …, now);     // from a HelloReply with a current nonce
 //   if (const Peer* peer = peers.find(id)) …
 //
-// What a Peer says of itself came in a frame and may be forged or stale; `answered_at` is set only
-// by an answer to a nonce of ours. Bounded: the least promising entries go first. One loop owns it.
+// A peer's description of itself may be forged or stale. Only a reply that echoes this member's
+// nonce sets `answered_at`. Both tables are bounded and evict their least useful entries first.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <cstdint>
@@ -25,103 +26,120 @@ using base::Nanos;
 struct Peer {
     wire::Introduction intro;
     wire::Standing standing;
+    /// True if the peer's GroupSpec equals this member's.
     bool same_spec = false;
-    bool same_but_size = false;            ///< … or but for what a group may change
-    std::uint32_t size = 0;                ///< the group size in its specification
-    Nanos heard_at = base::long_ago;       ///< last frame taken from it
-    Nanos raft_heard_at = base::long_ago;  ///< last one of its replica of our incarnation
-    Nanos answered_at = base::long_ago;  ///< last fresh HelloReply; standing and same_spec are its
-    Nanos sent_at = base::long_ago;      ///< last application message to it alone
-    Nanos known_at{};                    ///< since when it is known at intro.endpoint
-    Nanos found_at = base::long_ago;     ///< when the last Hello left that it answered at its place
-    Nanos round_trip{};                  ///< smoothed; zero: not measured
-    bool kept = false;                   ///< whatever else must be forgotten
-    bool dead = false;                   ///< proven (rule 7)
-    Nanos dead_at{};                     ///< since when
-    bool said_farewell = false;          ///< its id never comes back, unless it is durable
-    bool left_cleanly = false;           ///< by its own wish, or as an heir
-    Nanos run_known_at = base::never;    ///< since when this member knows of its latest start
-    bool located = true;                 ///< it has said where it is in that run, or the log has
-    base::PublicKey key;  ///< the one it was first heard with; none where nobody has one
-    /// Leaderless groups: what it shows. It may tell them before it is met.
+    /// True if the two specs are equal except in what a group can change (size, timing).
+    bool same_but_size = false;
+    std::uint32_t size = 0;           ///< The group size in the peer's spec.
+    Nanos heard_at = base::long_ago;  ///< The time of the last frame accepted from the peer.
+    /// The time of the peer's last Raft frame in this incarnation.
+    Nanos raft_heard_at = base::long_ago;
+    /// The time of the last valid HelloReply, which also set `standing` and `same_spec`.
+    Nanos answered_at = base::long_ago;
+    /// The time of the last application message sent to this peer alone.
+    Nanos sent_at = base::long_ago;
+    Nanos known_at{};  ///< The time since which the peer is known at intro.endpoint.
+    /// The send time of the last Hello that the peer answered at its advertised endpoint.
+    Nanos found_at = base::long_ago;
+    Nanos round_trip{};  ///< The smoothed round-trip time; zero if not measured.
+    bool kept = false;   ///< True if a full table must evict other peers first.
+    bool dead = false;   ///< True if Detection has declared the peer dead.
+    Nanos dead_at{};     ///< The time when the peer was declared dead.
+    /// True if the peer sent a Farewell. A volatile peer never uses its id again after that.
+    bool said_farewell = false;
+    /// True if the peer left voluntarily, or to carry the registry over to a new incarnation.
+    bool left_cleanly = false;
+    /// The time when this member learned of the peer's latest restart.
+    Nanos run_known_at = base::never;
+    /// True if the peer or the log has reported the peer's endpoint for its current run.
+    bool located = true;
+    /// The public key that the peer authenticated with; empty if the group uses no keys.
+    base::PublicKey key;
+    /// The peer's properties, in a leaderless group. They may arrive before the peer is a member.
     std::vector<Property> properties;
 };
 
-/// An endpoint that is said Hello to.
+/// The state of an endpoint to which this member sends Hellos.
 struct Greeting {
     bool seed = false;
-    bool answered = false;    ///< ever
-    bool urgent = false;      ///< asked for now, whatever the usual interval says
-    bool hinted = false;      ///< by datagrams alone: each is worth one knock, and no more
-    std::uint64_t nonce = 0;  ///< of the last Hello
+    bool answered = false;  ///< True if the endpoint has ever replied.
+    bool urgent = false;    ///< True if a Hello must be sent now, regardless of the interval.
+    /// True if known only from beacons. Each beacon causes at most one one-shot dial.
+    bool hinted = false;
+    std::uint64_t nonce = 0;  ///< The nonce of the last Hello.
     Nanos sent_at = base::long_ago;
     Nanos added_at{};
     Nanos next_at{};
     Nanos interval{};
-    MemberId owner;  ///< who answered last; before the first answer, who is said to be there
+    /// The member that replied last, or before any reply, the member reported to be there.
+    MemberId owner;
 };
 
 class Peers {
 public:
-    /// At most so many members, and as many endpoints.
+    /// Creates tables that hold at most `most` peers and `most` endpoints.
     explicit Peers(std::size_t most) : most_(most) {}
 
     const Peer* find(MemberId id) const;
     const std::map<MemberId, Peer>& all() const { return peers_; }
 
-    // ---- what is heard of a member ----
-    /// What it said of itself, or the roster says of it.
+    // ---- information about peers ----
+    /// Records the peer's name, endpoint and role, as reported by the peer or by the roster.
     const Peer& introduce(MemberId id, const wire::Introduction& intro, Nanos now);
-    /// A frame of it has come. Returns when the last one before did.
+    /// Records that a frame from `id` arrived. Returns the arrival time of the previous frame.
     Nanos heard(MemberId id, const base::PublicKey& key, Nanos now);
     void heard_replica(MemberId id, Nanos now) { at(id, now).raft_heard_at = now; }
     const Peer& answered(MemberId id, const wire::Standing& standing, bool same_spec,
                          bool same_but_size, Nanos now, std::uint32_t size = 0);
-    /// It has answered, at its own endpoint, a Hello of that time. False: a later one before.
+    /// Records that the peer answered, at its advertised endpoint, a Hello sent at `asked_at`.
+    /// Returns false if the peer is unknown or has already answered a later Hello.
     bool found(MemberId id, Nanos asked_at);
     void measured(MemberId id, Nanos round_trip);
     void shows(MemberId id, std::vector<Property> properties);
     void sent_to(MemberId id, Nanos now);
-    /// Whatever else must be forgotten, or no longer so.
+    /// Sets whether a full table evicts other peers before this peer.
     void keep(MemberId id, bool kept);
 
-    // ---- who lives: Detection says so (rule 7) ----
-    /// False: it was dead already.
+    // ---- liveness, as determined by Detection ----
+    /// Marks the peer as dead. Returns false if it was already marked.
     bool mark_dead(MemberId id, bool said_farewell, Nanos now);
     void revive(MemberId id);
     void mark_left(MemberId id);
-    /// A durable member, in a later run: whatever it had said or was proven before.
+    /// Records that a durable peer has restarted. Its earlier Farewell and endpoint no longer
+    /// apply.
     void starts_again(MemberId id, std::uint64_t run, Nanos now);
-    /// Nobody is known to be anywhere until it has said where it is.
+    /// Marks every peer's endpoint as unconfirmed until the peer reports it again.
     void forget_places();
-    /// Proven (rule 7).
+    /// Returns whether Detection has declared the peer dead.
     bool is_dead(MemberId id) const {
         const Peer* peer = find(id);
         return peer != nullptr && peer->dead;
     }
 
-    /// Adds an endpoint to say Hello to; at once if it is new.
+    /// Adds an endpoint to send Hellos to. A new endpoint is due for a Hello immediately.
     Greeting& greet(const std::string& endpoint, Nanos now, bool seed = false);
-    /// An endpoint that a datagram named: it is not said Hello to by itself.
+    /// Adds an endpoint that a beacon advertised. No periodic Hellos are sent to it.
     Greeting& greet_hinted(const std::string& endpoint, Nanos now);
-    /// Says Hello again at `now`, whatever its interval.
+    /// Schedules a Hello to `endpoint` for `now`, regardless of the endpoint's interval.
     void greet_now(const std::string& endpoint, Nanos now);
-    /// Says Hello again to everybody, but to whom a datagram alone has named.
+    /// Schedules a Hello to every endpoint, except those known only from beacons.
     void greet_all_again(Nanos now);
-    /// Its owner has moved away: it is greeted no more, unless it is a seed or another's by now.
+    /// Removes an endpoint that `owner` has moved away from, unless the endpoint is a seed or now
+    /// belongs to another member.
     void vacate(const std::string& endpoint, MemberId owner);
     Greeting* find_greeting(const std::string& endpoint);
     std::map<std::string, Greeting>& greetings() { return greetings_; }
     const std::map<std::string, Greeting>& greetings() const { return greetings_; }
-    /// How many endpoints have answered or may yet, as last counted: all but hints, and seeds that
-    /// are down.
+    /// Returns the number of endpoints that have replied or may still reply, as of the last count.
+    /// Beacon hints and seeds are counted only once they have replied.
     std::size_t company() const { return company_; }
     void count_company();
-    /// Up to `most` endpoints of members that answered, for others to try.
-    /// In the order of their ids, from `from` on and around.
+    /// Returns up to `most` live peers that replied within `fresh`, for other members to contact.
+    /// The peers are in id order, starting at `from` and wrapping around.
     std::vector<wire::Contact> contacts(Nanos now, Nanos fresh, std::size_t most,
                                         MemberId from = {}) const;
-    /// Forgets peers unheard and endpoints unanswered for `silence`, but seeds and `keep`.
+    /// Removes peers and endpoints that have been silent for `silence`. Seeds, and peers for which
+    /// `keep` returns true, are retained.
     template <class Keep>
     void forget_silent(Nanos now, Nanos silence, Keep&& keep) {
         std::erase_if(peers_, [&](const auto& entry) {
@@ -136,22 +154,22 @@ public:
         std::erase_if(connections_, [&](const auto& entry) { return !find(entry.second); });
     }
 
-    /// Of durable members: the latest start that was heard of; 0: none. Remembered longer than the
-    /// rest.
+    /// Returns the latest known run (start number) of a durable member, or 0 if none is known. Runs
+    /// are remembered even after the Peer is removed.
     std::uint64_t run_of(MemberId id) const {
         const auto known = runs_.find(id);
         return known == runs_.end() ? 0 : known->second;
     }
     void set_run(MemberId id, std::uint64_t run);
-    /// Members may come to the same ones again, from copies of their directories.
+    /// Forgets all runs, because members restored from backups may reuse earlier run numbers.
     void forget_runs() { runs_.clear(); }
 
     void connected(io::ConnectionId connection, MemberId id);
-    /// Whose connection it was; none if nobody's.
+    /// Forgets the connection. Returns the member that used it, or an empty id if that is unknown.
     MemberId disconnected(io::ConnectionId connection);
 
 private:
-    Peer& at(MemberId id, Nanos now);  ///< made if unknown
+    Peer& at(MemberId id, Nanos now);  ///< Creates the entry if `id` is unknown.
     Peer* look_up(MemberId id);
     Greeting& add_greeting(const std::string& endpoint, Nanos now);
 

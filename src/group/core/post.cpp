@@ -6,7 +6,8 @@ namespace quorate::group {
 
 namespace {
 
-/// Somebody counts the time until it comes, and it says the same whatever was sent before it.
+/// Returns whether `body` may overtake queued frames: a timeout depends on its arrival, and its
+/// meaning does not depend on earlier frames.
 bool is_sign_of_life(const wire::Body& body) {
     const auto* raft = std::get_if<wire::RaftFrame>(&body);
     if (raft != nullptr) return raft::is_sign_of_life(raft->message);

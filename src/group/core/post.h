@@ -1,8 +1,9 @@
-// Frames to other members: where each of them is, and what stands on every frame.
+// Sends frames to other members. Resolves member ids to endpoints and fills in the frame header.
 //
 //   post.send_to(leader, wire::Sync{round});
 //
-// Nothing blocks: false where a link is full, or no endpoint is known. One loop owns it.
+// Sending never blocks. It returns false if the link is full or the endpoint is unknown. Owned by a
+// single GroupLoop.
 #pragma once
 
 #include <map>
@@ -22,51 +23,55 @@ public:
     Post(Context& context, const GroupState& group, const Peers& peers, io::Transport& transport)
         : context_(context), group_(group), peers_(peers), transport_(transport) {}
 
-    /// To a member whose endpoint is known.
+    /// Sends `body` to endpoint_of(to). Returns false if the frame was not queued.
     bool send_to(MemberId to, wire::Body body);
-    /// `of`: the incarnation that it is about; without it, the one that this member is in.
+    /// Sends `body` to `endpoint`. `of` is the incarnation to put in the header; the default is
+    /// this member's current incarnation.
     bool send(MemberId to, const std::string& endpoint, wire::Body body,
               std::optional<IncarnationId> of = std::nullopt);
-    /// Heartbeats to `to` come late: much waits there.
+    /// Returns whether so much data is queued for `to` that heartbeats would be delayed.
     bool is_held_up(MemberId to) const { return transport_.is_held_up(endpoint_of(to)); }
-    /// For a frame that goes to several, and is built once.
+    /// Builds a frame without sending it, so that the caller can encode it once for many receivers.
     wire::Frame frame_to(MemberId to, wire::Body body,
                          std::optional<IncarnationId> of = std::nullopt) const;
     bool send_bytes(const std::string& endpoint, io::OutgoingFrame frame);
 
-    /// The run that it was last heard of in; 0 where members are volatile.
+    /// Returns the latest known run (start number) of `id`, or 0 if this member is volatile.
     std::uint64_t run_of(MemberId id) const;
-    /// Returns the run that application messages to `id` must name; 0 in a volatile group. Unlike
-    /// run_of(), it also holds at an observer without a data directory. Such an observer names no
-    /// run in other frames, so that it cannot make members restored from a backup exit.
+    /// Returns the run that application messages to `id` must carry, or 0 in a volatile group.
+    /// Unlike run_of(), this also works at an observer without a data directory. Such an observer
+    /// puts no run in other frames, so that it cannot make members restored from a backup exit.
     std::uint64_t addressed_run_of(MemberId id) const;
-    /// Whether a durable member has started again since it was as that record has it: it says
-    /// itself where it is, before the log does.
+    /// Returns whether a durable member has restarted since the roster record `member` was written.
+    /// In that case the endpoint that the member reports is newer than the record's.
     bool has_started_since(const MemberRecord& member) const {
         return context_.options.spec.durable && peers_.run_of(member.id) > member.run;
     }
-    /// Empty: not known.
+    /// Returns the endpoint of `id`, or an empty string if it is unknown.
     const std::string& endpoint_of(MemberId id) const;
-    /// That of the record, unless the member has been found elsewhere since.
+    /// Returns the record's endpoint, unless the member has since replied from another endpoint.
     const std::string& endpoint_of(const MemberRecord& member) const;
-    /// Found by its id from here on, also when it has left the roster and holds a seat still.
+    /// Stores the member's endpoint, so that it stays reachable if it leaves the roster but is
+    /// still a Raft voter.
     void remember(const MemberRecord& member);
-    /// It has answered there, while it runs: that holds until the roster next says where it is.
+    /// Records that a running member replied from a new endpoint. This overrides the roster until
+    /// the next remember() for that member.
     void found_elsewhere(MemberId id, const std::string& endpoint) { moved_[id] = endpoint; }
-    /// Those that count no more.
+    /// Forgets the endpoints of members that are in neither the roster nor the Raft configuration.
     void forget_former();
-    /// It may be elsewhere by now, and says where itself.
+    /// Forgets the stored endpoint of `id`, which may have moved and will report its endpoint
+    /// itself.
     void forget(MemberId id);
     void forget_all();
     const std::map<MemberId, std::string>& remembered() const { return endpoints_; }
 
-    /// As the roster has it, or as the member introduced itself; empty if it is not known any more.
+    /// Returns the member's name from the roster or from its introduction; empty if it is unknown.
     std::string name_of(MemberId id) const;
-    /// What this member says of itself.
+    /// Returns this member's name, endpoint, role and protocol level.
     wire::Introduction introduction() const;
     const std::string& own_endpoint() const { return transport_.endpoint(); }
 
-    /// Closes the link to who left, but where another has followed at the same endpoint.
+    /// Closes the link to a departed member's endpoint, unless a roster member now uses it.
     void close_unless_reused(const std::string& endpoint);
 
 private:
@@ -76,8 +81,8 @@ private:
     const GroupState& group_;
     const Peers& peers_;
     io::Transport& transport_;
-    std::map<MemberId, std::string> endpoints_;  ///< of members, those that left included
-    std::map<MemberId, std::string> moved_;      ///< of those that were found elsewhere
+    std::map<MemberId, std::string> endpoints_;  ///< Endpoints of current and former members.
+    std::map<MemberId, std::string> moved_;      ///< Newer endpoints of members that have moved.
 };
 
 }  // namespace quorate::group

@@ -1,12 +1,12 @@
-// A copy of a long message, made over several turns of the loop. It has room in front for a header,
-// so that the encoded form of the message needs no further copy.
+// A copy of a long message, made over several loop iterations. Space for a header is reserved in
+// front of the data, so that encoding the message needs no further copy.
 //
 //   StagedCopy copy(data, header_bytes);
-//   if (!copy.advance(budget)) return;    // again in the next turn
+//   if (!copy.advance(budget)) return;    // continue in the next iteration
 //   write_header(copy.header());
 //   send(copy.whole());
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <algorithm>
@@ -30,11 +30,11 @@ public:
           words_((header_bytes_ + data_bytes_ + sizeof(Word) - 1) / sizeof(Word)),
           block_(std::allocate_shared_for_overwrite<Word[]>(base::RecyclingAllocator<Word>{},
                                                             words_)) {
-        block_.get()[words_ - 1] = 0;  // the padding
+        block_.get()[words_ - 1] = 0;  // Zero the padding.
     }
 
-    /// Copies as much as `budget` has left. Returns whether the copy is complete; the source is
-    /// released then.
+    /// Copies as many bytes as `budget` allows. Returns true, and releases the source, once the
+    /// copy is complete.
     bool advance(CopyBudget& budget) {
         const std::size_t bytes = std::min(data_bytes_ - copied_, budget.left());
         std::memcpy(header() + header_bytes_ + copied_, source_.view().data() + copied_, bytes);
@@ -45,12 +45,12 @@ public:
         return true;
     }
 
-    /// The caller writes the header before it passes on whole() or padded().
+    /// Returns the space for the header. The caller must fill it before using whole() or padded().
     char* header() { return reinterpret_cast<char*>(block_.get()); }
     Payload data() const { return part(header_bytes_, data_bytes_); }
     /// Returns the header and the data.
     Payload whole() const { return part(0, header_bytes_ + data_bytes_); }
-    /// Returns the same, followed by zeros up to a whole word.
+    /// Returns the header and the data, padded with zeros to a multiple of 8 bytes.
     Payload padded() const { return part(0, words_ * sizeof(Word)); }
 
 private:
