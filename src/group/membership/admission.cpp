@@ -49,7 +49,8 @@ void Admission::restored() {
 void Admission::asked(const wire::Header& from, const wire::JoinRequest& request) {
     const Raft& raft = *group_.raft;
     if (group_.has(from.sender) && raft.log().snapshot()->index == 0 && !raft.leader()) {
-        // A founder that was not told: without it there may never be a leader to let it in.
+        // The sender is a founder that missed FoundingDone. Resend it, because the group may be
+        // unable to elect a leader without this founder.
         post_.send(from.sender, request.self.endpoint,
                    wire::FoundingDone{group_.machine->founding(), false}, IncarnationId{});
     }
@@ -64,7 +65,7 @@ void Admission::asked(const wire::Header& from, const wire::JoinRequest& request
         reply.leader_endpoint = post_.own_endpoint();
         wire::JoinRequest understood = request;
         if (from.incarnation == group_.incarnation()) {
-            // Evicted, and away while the size changed: it learns of that from its log.
+            // An evicted member may have missed a resize. It will learn the new size from the log.
             understood.spec.size = group_.machine->coming_size();
         }
         consider(from.sender, from.run, understood, reply);
@@ -80,9 +81,10 @@ void Admission::let_itself_in() {
     consider(context_.self, context_.run, {post_.introduction(), spec, 0}, answer);
 }
 
-/// A newcomer comes with the size agreed on; or, once a greater one was asked for, with that: so
-/// nobody comes in any more who does not know it. One that started again may be needed for it.
-/// Where the timing was changed, it comes with any, and takes the group's from the log.
+/// Returns how a newcomer's spec differs from the required spec, or nullopt if it matches. While
+/// the group grows, the new size is required, so that every admitted member knows that size; the
+/// growth may depend on a restarted member that joins with it. Once the group has changed its
+/// timing, any timing is accepted, and the newcomer adopts the group's timing from the log.
 std::optional<std::string> Admission::find_difference_in(const GroupSpec& theirs) const {
     GroupSpec ours = group_.machine->spec();
     ours.size = group_.machine->coming_size();
@@ -114,8 +116,9 @@ void Admission::consider(MemberId id, std::uint64_t run, const wire::JoinRequest
     Newcomer& newcomer = newcomers_[id];
     if (newcomer.first_asked == Nanos{}) newcomer.first_asked = context_.now();
     newcomer.last_asked = context_.now();
-    const bool comes_back = group_.has(id);  // it has started again, and its place is its own
-    // Who wasn't heard since then may be gone: the newcomer waits for its place.
+    const bool comes_back = group_.has(id);  // A restarted durable member keeps its roster entry.
+    // Refuse only if every member was heard after this time. Otherwise a member may have failed,
+    // and the newcomer waits to replace it.
     const Nanos must_be_heard_since = newcomer.first_asked + context_.timing().election_max;
     if (request.self.role == Role::witness && !comes_back) {
         const std::uint32_t witnesses = group_.machine->witnesses();
@@ -167,7 +170,8 @@ void Admission::on_heartbeat() {
     if (!group_.leads() || !group_.raft->established() || group_.raft->handing_on()) return;
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
-        // A new leader, one that was stopped itself, and a newcomer's peers start counting anew.
+        // Measure silence only from when this leader was elected and the member entered the roster.
+        // is_silent() also ignores the time before this leader's own last stall.
         const auto entered = entered_at_.find(member.id);
         const Nanos since = entered != entered_at_.end() ? entered->second : context_.now();
         const bool silent = detection_.is_silent(member.id, std::max(watch_.led_since(), since));
@@ -184,13 +188,13 @@ void Admission::on_heartbeat() {
     if (const auto finish = sizes_.finish()) propose_(*finish);
 }
 
-/// A Join of a member that is in gives the roster its new endpoint. Behind a Leave it would let the
-/// member in again, unasked.
+/// Proposes a Join that updates the roster if `member` has a new endpoint. Does nothing while a
+/// Join or Leave for the member is pending: a Join after a Leave would readmit the member.
 void Admission::note_move(const MemberRecord& member) {
     const std::string& endpoint =
         member.id == context_.self ? post_.own_endpoint() : post_.endpoint_of(member);
     if (endpoint == member.endpoint) return;
-    // One that has started again asks to be let in, and says where it is then.
+    // A restarted member reports its new endpoint in its own JoinRequest.
     if (member.id == context_.self ? member.run < context_.run : post_.has_started_since(member)) {
         return;
     }
@@ -206,7 +210,7 @@ void Admission::note_move(const MemberRecord& member) {
         {member.id, member.name, endpoint, member.role, {}, member.run, member.level}});
 }
 
-/// Once the whole deployment is in, and none would be left behind.
+/// Proposes a higher protocol level once the roster is complete and every member supports it.
 void Admission::raise_level() {
     const consensus::StateMachine& machine = *group_.machine;
     const std::uint16_t level = machine.level_of_all();
@@ -230,13 +234,13 @@ void Admission::keep_seats() {
     view.seats = configuration.seats;
     view.dead = [&](MemberId id) { return peers_.is_dead(id); };
     view.alive = [&](MemberId id) {
-        // By its acknowledgements to this leader: a Hello may be old, or anybody's.
+        // Use Raft acknowledgements as the evidence, because a Hello may be stale or forged.
         const bool acknowledges =
             raft.heard_at(id) + context_.timing().election_min > context_.now();
         return id == context_.self || (!peers_.is_dead(id) && acknowledges);
     };
     if (const auto plan = consensus::plan_seats(*group_.machine, view)) {
-        // Refused while another change is under way; looked at again a heartbeat later.
+        // Raft rejects this while another change is in progress. The next heartbeat retries.
         (void)raft.change_configuration(context_.time, plan->voters, plan->learners,
                                         plan->witnesses, plan->seats);
     }

@@ -1,11 +1,10 @@
-// Membership, the leader's side: who is let in, who is given up, who holds the seats (rules 1, 3,
-// 4).
+// The leader's side of membership: admits newcomers, evicts failed members and assigns the voters'
+// seats (docs/internals/protocol.md, Joining and Detection).
 //
 //   admission.asked(from, request);
-//   admission.on_heartbeat();   // every heartbeat, and when something has changed
+//   admission.on_heartbeat();   // every heartbeat, and after a membership change
 //
-// What it decides goes through the log like everything else. One value an incarnation; the loop
-// owns it.
+// Every decision takes effect through the Raft log. The loop creates one Admission per incarnation.
 #pragma once
 
 #include <functional>
@@ -18,26 +17,30 @@
 
 namespace quorate::group {
 
-/// What a member is told that understands less than the group goes by (consensus::RaiseLevel).
+/// Returns the refusal message for a member whose protocol level is below the group's
+/// (consensus::RaiseLevel).
 std::string why_left_behind(const std::string& group);
 
 class Admission {
 public:
-    /// Tried once; what was refused is proposed again when it is due.
+    /// Proposes a command once. Admission itself retries commands that do not take effect.
     using Propose = std::function<void(const consensus::Command&)>;
-    /// The members of the state that this member has entered with count as heard now.
+    /// Starts the peer timeout of every member of the initial roster now.
     Admission(Context& context, const GroupState& group, Post& post, Detection& detection,
               const Peers& peers, const QuorumWatch& watch, Sizes& sizes, Propose propose);
 
+    /// Handles a JoinRequest. The leader considers it; a follower redirects the sender to the
+    /// leader.
     void asked(const wire::Header& from, const wire::JoinRequest& request);
-    /// Evicted first and elected then, the leader lets itself in like anybody else.
+    /// Proposes a Join for the leader itself if the roster lacks its current run, for example
+    /// because it was evicted and then elected.
     void let_itself_in();
     void on_heartbeat();
 
-    // ---- by the log ----
+    // ---- called when the log changes the roster ----
     void entered(MemberId id);
     void left(MemberId id);
-    /// This member has been given the state.
+    /// Starts tracking the roster's members after a snapshot was installed.
     void restored();
 
 private:
@@ -63,10 +66,10 @@ private:
     const QuorumWatch& watch_;
     Sizes& sizes_;
     Propose propose_;
-    Nanos raise_level_at_ = base::long_ago;  ///< not proposed again before
+    Nanos raise_level_at_ = base::long_ago;  ///< The earliest time to propose RaiseLevel again.
     std::map<MemberId, Newcomer> newcomers_;
-    std::map<MemberId, Nanos> evicting_;    ///< by when to propose it again
-    std::map<MemberId, Nanos> entered_at_;  ///< roster members
+    std::map<MemberId, Nanos> evicting_;    ///< The time to repeat each pending eviction.
+    std::map<MemberId, Nanos> entered_at_;  ///< The time when each member entered the roster.
 };
 
 }  // namespace quorate::group

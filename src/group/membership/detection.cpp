@@ -42,7 +42,8 @@ void Detection::probe_answered(const io::ProbeAnswered& answer) {
         suspicion.asked = false;
         suspicion.probe_at = context_.now() + suspicion.pause;
         suspicion.pause = std::min(2 * suspicion.pause, context_.timing().heartbeat);
-        // Only who was known to listen there before we knocked: a successor may be on its way.
+        // A refusal is evidence only if the peer was known to listen at this endpoint before the
+        // probe started. Otherwise the probe may predate the peer's process.
         const Peer* peer = peers_.find(id);
         const bool known =
             peer == nullptr || (peer->known_at < suspicion.probed_at && peer->located);
@@ -55,7 +56,7 @@ void Detection::probe_answered(const io::ProbeAnswered& answer) {
 void Detection::prove_dead(MemberId id, const std::string& how, raft::Proof proof) {
     const bool farewell = proof == raft::Proof::farewell;
     if (!peers_.mark_dead(id, farewell, context_.now())) {
-        // A farewell proves more than the refusal that came before it.
+        // Still pass a Farewell to Raft: it is stronger evidence than the earlier refusal.
         if (group_.raft && farewell) group_.raft->declare_dead(context_.time, id, proof);
         return;
     }
@@ -72,7 +73,8 @@ void Detection::prove_dead(MemberId id, const std::string& how, raft::Proof proo
 void Detection::speaks(MemberId id) {
     const Peer* peer = peers_.find(id);
     if (peer == nullptr || !peer->dead) return;
-    // A durable member comes back after a farewell. From an old copy it does so in no later run.
+    // Only a durable member can return after a Farewell. If it was restored from a backup, its run
+    // number is not higher, so starts_again() does not revive it.
     if (peer->said_farewell && !context_.options.spec.durable) return;
     if (peer->dead_at + 4 * context_.timing().election_max < context_.now()) lift(id);
 }
@@ -100,7 +102,7 @@ void Detection::lift(MemberId id) {
 
 bool Detection::is_silent(MemberId id, Nanos since) {
     const Nanos patience = context_.timing().peer_timeout;
-    // A silence that was short by the former timing is none by a faster one.
+    // Restart the count at a timing change, so that a shorter timeout does not apply retroactively.
     const Nanos sign =
         std::max({last_sign(id), since, context_.stall_ended_at, context_.retimed.at});
     if (sign + patience <= context_.now()) return true;

@@ -1,10 +1,14 @@
-// Who is dead: from a reason to look to a proof (rule 7; docs/internals/protocol.md, Detection).
+// The failure detector (docs/internals/protocol.md, Detection). A closed connection or a silence
+// only makes a peer a suspect. A peer is declared dead on evidence: a Farewell, a refused
+// connection, or another id replying at its endpoint. The last two can be wrong, which may cost an
+// election but never violates safety.
 //
-//   detection.suspect(id);   // a connection closed, or somebody is silent
-//   detection.on_turn();     // until the member is heard, or proven dead
+//   detection.suspect(id);   // a connection closed, or the peer is silent
+//   detection.on_turn();     // probes until the peer is heard or declared dead
 //   detection.probe_answered(answer);
 //
-// Silence proves no death, but costs a member its place: is_silent(). One loop owns it.
+// Silence is not evidence of death, but it does lead to eviction: see is_silent(). Owned by a
+// single GroupLoop.
 #pragma once
 
 #include <functional>
@@ -17,7 +21,8 @@ namespace quorate::group {
 
 class Detection {
 public:
-    /// `died`: for a group of kind `membership`, which has no log.
+    /// `died` is called for each peer that is declared dead. A leaderless group needs it, because
+    /// it has no log to report departures.
     Detection(Context& context, const GroupState& group, Peers& peers, Post& post,
               io::Transport& transport, std::function<void(MemberId)> died)
         : context_(context),
@@ -27,32 +32,34 @@ public:
           transport_(transport),
           died_(std::move(died)) {}
 
-    /// Looks after a member until it is heard again or proven dead: its process may be on its way
-    /// down, so one probe that still finds it listening doesn't settle it.
+    /// Probes `id` repeatedly until it is heard, is declared dead, or peer_timeout has passed. A
+    /// single probe is not enough, because a process that is exiting may still accept connections.
     void suspect(MemberId id);
     bool suspects(MemberId id) const { return suspects_.contains(id); }
     void on_turn();
     void probe_answered(const io::ProbeAnswered& answer);
-    /// Peers keep that it is dead. Raft is told, and keeps it as well: nobody waits for a dead
-    /// leader (Raft::declare_dead). A living leader's Admission evicts the member, by a log entry
-    /// that tells everybody; in a group of kind `membership`, LeaderlessGroup parts with it.
+    /// Declares `id` dead, both in Peers and in Raft, so that followers do not wait for a dead
+    /// leader (Raft::declare_dead). The leader's Admission then evicts the member through the log.
+    /// In a leaderless group, LeaderlessGroup removes the member.
     void prove_dead(MemberId id, const std::string& how, raft::Proof proof = raft::Proof::refusal);
 
-    // ---- a refused connection may have been a firewall's ----
-    /// A frame of `id` has come. Long after its death that disproves it.
+    // ---- correcting false positives, such as a connection that a firewall refused ----
+    /// Handles a frame from `id`. Revives the peer if it was declared dead more than 4 *
+    /// election_max ago, unless it is a volatile member that sent a Farewell.
     void speaks(MemberId id);
-    /// True: a durable member has started again since it was last heard of. Then it lives, whatever
-    /// it had said or was proven before.
+    /// Returns true if `run` shows that a durable member has restarted. The member is then
+    /// considered alive, regardless of any earlier Farewell or other evidence.
     bool starts_again(MemberId id, std::uint64_t run);
-    /// Every heartbeat, while a leader is heard: it evicts whom it doesn't hear, so who is in the
-    /// roster long after its death lives.
+    /// Revives peers that are still in the roster 2 * peer_timeout after being declared dead, since
+    /// the leader would have evicted them if it did not hear them. Call it every heartbeat while
+    /// there is a leader.
     void reconsider();
 
-    /// Every heartbeat, by whoever looks after it: nothing was heard of it for peer-timeout,
-    /// counted from `since` at the earliest, and not while this member was stopped itself (rule
-    /// 10). Half of that is a reason to look.
+    /// Returns whether `id` has been silent for peer_timeout, and starts probing it after half that
+    /// time. Silence before `since` or before this member's own last stall is ignored. Call it
+    /// every heartbeat for each monitored peer.
     bool is_silent(MemberId id, Nanos since = base::long_ago);
-    /// When this member last heard of it, by whatever frame.
+    /// Returns the time of the last frame of any kind from `id`, or long_ago if there was none.
     Nanos last_sign(MemberId id) const;
 
     void forget(MemberId id) { suspects_.erase(id); }
@@ -67,7 +74,7 @@ private:
         Nanos probe_at{};
         Nanos probed_at = base::long_ago;
         Nanos pause{};
-        bool asked = false;  ///< a probe is under way
+        bool asked = false;  ///< True while a probe is in flight.
     };
 
     Context& context_;

@@ -15,14 +15,15 @@ Nanos Founding::age_limit() const {
     return base::shorter_than(context_.timing().election_min, context_.options.member.clock_drift);
 }
 
-/// So that two that try at once don't do so again.
+/// Returns a random backoff, so that two members that proposed at once do not collide again.
 Nanos Founding::some_time() {
     return context_.random.between(context_.timing().election_max,
                                    2 * context_.timing().election_max);
 }
 
-/// A kept lease outlives its process. So the next one takes no part in a founding by all, which
-/// would end the wait after a start.
+/// Returns whether this member's previous process may still hold a lease (keeps_lease). If so, this
+/// member must not take part in a founding: a unanimous founding ends the startup wait, and a new
+/// leader could then overlap with that lease.
 bool Founding::may_have_kept_lease() const {
     return context_.options.member.keeps_lease && promises_.withholds(context_.time);
 }
@@ -34,7 +35,8 @@ bool Founding::waits_for_heir() const {
     });
 }
 
-/// A member with data founds, since it can lead; a witness is invited, an observer comes later.
+/// Only a full member proposes, because the founder must be able to lead. Witnesses are invited,
+/// and observers join later.
 void Founding::begin_if_possible() {
     const GroupSpec& spec = context_.options.spec;
     if (context_.options.member.role != Role::member || context_.only_joins) return;
@@ -43,7 +45,7 @@ void Founding::begin_if_possible() {
         visible.begin(), visible.end(),
         [&](const MemberId& id) { return peers_.find(id)->intro.role == Role::witness; }));
     const std::size_t members = visible.size() + 1 - witnesses;
-    // At most half of those with a seat are witnesses.
+    // At most half of the voters may be witnesses.
     const std::size_t present = members + std::min(witnesses, members);
     if (present < spec.founders() || waits_for_heir()) {
         look_anew();
@@ -55,7 +57,7 @@ void Founding::begin_if_possible() {
     }
     const bool all = present >= spec.size;
     const auto smaller = std::count_if(visible.begin(), visible.end(), [&](const MemberId& id) {
-        if (group_.inheritance) return false;  // all wait for this one
+        if (group_.inheritance) return false;  // The others wait for this member's registry.
         return id < context_.self && peers_.find(id)->intro.role != Role::witness;
     });
     Nanos ready_at = majority_seen_at_;
@@ -66,8 +68,8 @@ void Founding::begin_if_possible() {
     if (may_have_kept_lease()) ready_at = std::max(ready_at, when_over(promises_.withhold_until()));
     if (smaller > 0) ready_at += delay_;
     ready_at = std::max({ready_at, retry_at_, when_over(promises_.until())});
-    // Of many that try at once none is accepted by enough: the four smallest do, then the next
-    // four, and from then on each time twice as many.
+    // If many members propose at once, none gets a majority. So stagger them by id: the 4 smallest
+    // go first, then the next 4, then 8, 16 and so on.
     const int turn = std::bit_width(static_cast<std::size_t>(smaller) / 4);
     ready_at += turn * 2 * context_.timing().election_max;
     if (context_.now() >= ready_at) {
@@ -88,7 +90,7 @@ void Founding::propose(const std::vector<MemberId>& invited) {
     own.accepted[self] = {self, options.name, post_.own_endpoint(), options.member.role,
                           {},   context_.run, options.level};
     own.waiting[self] = promises_.withholds(context_.time);
-    // The proposer backs its own founding: that is a promise like any other.
+    // The proposer accepts its own founding, and is bound by the same promise as the others.
     promises_.accept(own.id, context_.time.raw + context_.timing().election_min);
     wire::FoundingProposal body;
     body.founding = own.id;
@@ -135,7 +137,8 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
     }
     own_->answered.insert(from.sender);
     own_->highest_epoch = std::max(own_->highest_epoch, answer.highest_epoch);
-    // An acknowledgement counts only within election-min of the sending of its request (rule 1).
+    // An acceptance counts only while the sender's promise is certain to hold: for election_min,
+    // less clock drift, after the proposal was sent.
     if (answer.accepted && context_.time.elapsed - own_->sent < age_limit()) {
         own_->accepted[from.sender] = {
             from.sender, answer.self.name, answer.self.endpoint, answer.self.role,
@@ -182,7 +185,8 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
                    std::to_string(founders.size()) + " members, epoch " +
                    std::to_string(done.founding.epoch));
     if (group_.inheritance) {
-        // The others get the state from their leader, as founders do that missed FoundingDone.
+        // Send no FoundingDone. The other founders receive the registry in a snapshot from this
+        // leader, as if they had missed that message.
         enter(done, &*group_.inheritance);
         return group_.raft->lead_as_founder(context_.time);
     }
@@ -195,8 +199,9 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     group_.raft->campaign(context_.time, raft::Trigger::founding);
 }
 
-/// Of those who accepted: the founder itself, then members, then as many witnesses; N at most,
-/// which matters where one too many runs.
+/// Returns the initial roster, chosen from the members that accepted: the founder, then full
+/// members, then no more witnesses than full members. The roster is capped at the group's size, in
+/// case more members are running.
 std::vector<MemberRecord> Founding::choose_roster(bool by_all) {
     const std::size_t size = context_.options.spec.size;
     std::vector<MemberRecord> roster{own_->accepted[context_.self]};
@@ -229,7 +234,8 @@ void Founding::founded(const wire::FoundingDone& done) {
     const bool named =
         std::any_of(founding.roster.begin(), founding.roster.end(),
                     [&](const MemberRecord& member) { return member.id == context_.self; });
-    // Only what this very life accepted, and only while it is still outside.
+    // Enter only a founding that this member accepted under its current id, and only if it has not
+    // entered another incarnation since.
     if (group_.raft || context_.leaving || !promises_.has_accepted(founding.incarnation) ||
         !named || founding.spec != context_.options.spec) {
         ++context_.drops.stale;

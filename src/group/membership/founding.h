@@ -1,11 +1,13 @@
-// Founding an incarnation (rule 2; docs/internals/protocol.md, Founding): outside, where enough
-// others are outside too, and none of them leads anywhere.
+// Founds a new incarnation (docs/internals/protocol.md, Founding). A member proposes a founding
+// when it sees a majority of the deployment outside any incarnation, and no incarnation to join.
 //
-//   founding.begin_if_possible();   // every turn, while none is under way: proposes one
-//   founding.on_turn();             // … while one is: enough have accepted it, or too few
-//   founding.proposed(from, …);     // another member's
+//   founding.begin_if_possible();   // every loop iteration, while no proposal is pending
+//   founding.on_turn();             // while a proposal is pending: completes or abandons it
+//   founding.proposed(from, …);     // handles another member's proposal
 //
-// Proposing and accepting are promises (promises.h). One loop owns it.
+// A member that proposes or accepts a founding promises to support no other founding or leader for
+// election_min (promises.h). An acceptance counts only within that time, so no member is counted by
+// two foundings at once. Owned by a single GroupLoop.
 #pragma once
 
 #include <map>
@@ -31,29 +33,31 @@ public:
           promises_(promises),
           enter_(std::move(enter)) {}
 
-    /// Outside, and asking nobody to be let in.
+    /// Proposes a founding if enough members are available and this member's delay has passed. Call
+    /// it only while this member is neither in an incarnation nor trying to join one.
     void begin_if_possible();
-    /// One of our own is under way: it may have been accepted by enough, or by too few in time.
+    /// Completes the pending proposal if enough members have accepted, or abandons it if too few
+    /// did in time. Requires is_under_way().
     void on_turn();
     bool is_under_way() const { return own_.has_value(); }
     void abandon(const std::string& why);
-    /// What was seen of others says nothing any more.
+    /// Restarts the wait for the remaining members, because earlier observations are out of date.
     void look_anew() { majority_seen_at_ = base::never; }
-    /// This member is inside.
+    /// Discards the pending proposal. Called when this member enters an incarnation.
     void reset();
     void may_try_at_once() { retry_at_ = base::long_ago; }
 
-    /// True: this member backs it.
+    /// Replies to another member's proposal. Returns true if this member accepted it.
     bool proposed(const wire::Header& from, const wire::FoundingProposal& proposal);
     void answered(const wire::Header& from, const wire::FoundingAck& answer);
-    /// By another member, or by this one.
+    /// Enters the founded incarnation if this member accepted that founding and is in its roster.
     void founded(const wire::FoundingDone& done);
 
 private:
-    /// One of our own, under way.
+    /// This member's pending proposal.
     struct Own {
         IncarnationId id;
-        Nanos sent{};  ///< Moment::elapsed
+        Nanos sent{};  ///< The time when the proposal was sent (Moment::elapsed).
         std::set<MemberId> asked;
         std::set<MemberId> answered;
         std::map<MemberId, MemberRecord> accepted;
@@ -63,13 +67,14 @@ private:
     void propose(const std::vector<MemberId>& invited);
     std::vector<MemberRecord> choose_roster(bool by_all);
     void found(std::vector<MemberRecord> roster, bool by_all);
-    /// `inheritance`: what its registry begins with; null: nothing.
+    /// Enters the incarnation. `inheritance` is the initial registry, or null for an empty
+    /// registry.
     void enter(const wire::FoundingDone& done, const Inheritance* inheritance);
     bool waits_for_heir() const;
     bool may_have_kept_lease() const;
     Nanos age_limit() const;
     Nanos some_time();
-    /// When a promise that lasts until `raw` is over, or was.
+    /// Converts a time on the raw clock, such as the end of a promise, to the monotonic clock.
     Nanos when_over(Nanos raw) const { return context_.now() + (raw - context_.time.raw); }
 
     Context& context_;
@@ -80,7 +85,7 @@ private:
     Enter enter_;
     std::optional<Own> own_;
     Nanos majority_seen_at_ = base::never;
-    Nanos delay_{};  ///< how long others wait for the one with the smallest id
+    Nanos delay_{};  ///< The extra wait before proposing if a member with a smaller id is visible.
     Nanos retry_at_ = base::long_ago;
 };
 

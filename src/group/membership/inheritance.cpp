@@ -11,7 +11,7 @@ namespace quorate::group {
 
 namespace {
 
-/// Whether voters have left cleanly, and a quorum could be had if they had stayed.
+/// Returns whether some voters left cleanly, and a quorum would be possible had they stayed.
 bool misses_leavers(const raft::Configuration& configuration, const Peers& peers) {
     const auto has_left = [&](MemberId id) {
         const Peer* peer = peers.find(id);
@@ -44,7 +44,7 @@ std::optional<Inheritance> inherit(const Context& context, const GroupState& gro
     if (!claim || group.inheritance) return group.inheritance;
     consensus::StateMachine machine = *group.machine;
     machine.record_registry_into(nullptr);
-    // The whole log: a leader may have committed more of it than it has told.
+    // Apply the whole log, because the leader may have committed more than it reported.
     const raft::Log& log = group.raft->log();
     for (raft::Index index = group.raft->handed_out() + 1; index <= log.last_index(); ++index) {
         const raft::Entry& entry = log.at(index);
@@ -66,7 +66,8 @@ std::size_t count_founders(const Context& context, const Peers& peers) {
     const auto& all = peers.all();
     return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {
         const Peer& peer = each.second;
-        // Sizes that differ after a growth become the same only outside.
+        // Ignore the size: after a resize, members converge on it only once they leave the
+        // incarnation.
         return answers(context, peers, peer) && peer.same_but_size &&
                peer.intro.role != Role::observer &&
                (!peer.standing.incarnation || peer.standing.inheritance);

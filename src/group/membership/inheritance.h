@@ -1,8 +1,10 @@
-// Clean leaves cost a volatile group no data (docs/internals/protocol.md, Inheritance).
+// Preserves a volatile group's registry across clean leaves (docs/internals/protocol.md,
+// Inheritance).
 //
-// Where they have cost it its quorum, each member that stays is an *heir*. It keeps the
-// incarnation, and the registry can be read there, until enough members are back to found the next
-// one. The heir with the longest log founds that, with the registry in its first state.
+// If clean leaves cost the group its quorum, each surviving replica becomes an "heir". An heir
+// stays in the incarnation, where the registry remains readable, until enough members are available
+// to found the next incarnation. The heir with the most up-to-date log founds it, and puts the
+// registry in the initial snapshot.
 #pragma once
 
 #include <optional>
@@ -13,18 +15,23 @@
 
 namespace quorate::group {
 
-/// What this member has to pass on, should it have no quorum. Nothing: it is no heir.
+/// Returns the end of the log whose registry this member would carry over if it had no quorum, or
+/// nullopt if it has no registry to carry over.
 std::optional<wire::LogEnd> claim_of_heir(const Context& context, const GroupState& group,
                                           const Peers& peers);
 
-/// Inside only: what it takes along when it gives its incarnation up.
+/// Returns the state to carry over when this member abandons its incarnation, or nullopt if there
+/// is none. This member must be in an incarnation.
 std::optional<Inheritance> inherit(const Context& context, const GroupState& group,
                                    const Peers& peers);
 
-/// Whether that member has more right to found than this one, which is outside.
+/// Returns whether `peer` should found the next incarnation instead of this member, because it
+/// carries over a more up-to-date registry. The smaller id wins a tie. This member must not be in
+/// an incarnation.
 bool is_better_heir(const Context& context, const GroupState& group, MemberId id, const Peer& peer);
 
-/// How many others would found with an heir: they are outside, or heirs themselves.
+/// Returns the number of peers that could found the next incarnation with this member: those that
+/// are in no incarnation, or that also wait to carry over a registry.
 std::size_t count_founders(const Context& context, const Peers& peers);
 
 }  // namespace quorate::group

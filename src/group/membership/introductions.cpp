@@ -11,11 +11,12 @@ namespace quorate::group {
 namespace {
 constexpr std::size_t contacts_in_a_frame = 64;
 constexpr Nanos resting_interval = std::chrono::seconds(1);
-/// Every heartbeat, to everybody: what a member missed reaches it in a few.
+/// The number of contacts in a Hello between known members. Hellos are periodic, so a short list is
+/// enough for a member to learn of the peers that it missed.
 constexpr std::size_t contacts_among_members = 2;
 }  // namespace
 
-/// Into one whose text may have had room for the same before.
+/// Fills in this member's status. Overwrites `standing` in place to reuse its string's memory.
 void Introductions::write_standing(wire::Standing& standing) const {
     standing.leader = {};
     standing.leader_endpoint.clear();
@@ -44,8 +45,8 @@ void Introductions::write_standing(wire::Standing& standing) const {
     }
 }
 
-/// Whether there is a leader that this member can answer. One that joined behind the end of this
-/// member's log is heard before anything tells where it is.
+/// Returns whether there is a quorum and a leader whose endpoint is known. The endpoint may be
+/// unknown if the leader's Join lies beyond the end of this member's log.
 bool Introductions::reaches_leader() const {
     if (!watch_.has_quorum() || !group_.leader()) return false;
     return group_.leads() || !post_.endpoint_of(group_.leader()).empty();
@@ -56,7 +57,8 @@ bool Introductions::is_settled() const {
     return reaches_leader() && group_.has(context_.self);
 }
 
-/// Between signs of life; in a large company more seldom, but in time for peer-timeout.
+/// Returns the keepalive interval of a leaderless group. It grows with the number of members, but
+/// stays well below peer_timeout.
 Nanos Introductions::leaderless_beat() const {
     const Timing& timing = context_.timing();
     return std::min(greeting_beat(context_, peers_),
@@ -75,15 +77,17 @@ Nanos Introductions::greeting_interval(const Greeting& greeting) const {
     return std::clamp(2 * greeting.interval, beat, std::max(beat, longest));
 }
 
-/// A leader hands on, or has just gone: in a crowd nobody is looked for yet, as all would do it.
+/// Returns whether this is a large group whose leader was heard within election_max. Members then
+/// do not send Hellos to each other, because every leader change would cause a flood of them.
 bool Introductions::is_between_leaders() const {
     return group_.raft && group_.has(context_.self) &&
            group_.roster().size() > context_.options.crowd &&
            watch_.leader_heard_at() + context_.timing().election_max > context_.now();
 }
 
-/// Whether it needn't be greeted to know of it. In a leaderless group nobody else does: whoever has
-/// not heard the other for a while greets, and both have, by one Hello and its answer.
+/// Returns whether `id` needs no Hello to confirm that it is alive. A leaderless group has no
+/// leader to monitor members, so a member sends a Hello to any peer that it has not heard recently.
+/// One Hello and its reply serve both sides.
 bool Introductions::is_known(MemberId id) const {
     if (!context_.is_leaderless()) return group_.has(id);
     return group_.has(id) && detection_.last_sign(id) + leaderless_beat() / 2 > context_.now();
@@ -101,7 +105,8 @@ void Introductions::tell_of_move() {
     }
 }
 
-/// Without a restart. It may be an old frame, or anybody's: a reason to ask there, and no more.
+/// Returns whether a member reports a new endpoint without having restarted. The frame may be stale
+/// or forged, so the caller must verify the endpoint with a Hello.
 bool Introductions::says_it_has_moved(const wire::Header& from,
                                       const wire::Introduction& self) const {
     if (from.run != post_.run_of(from.sender) || !group_.counts(from.sender)) return false;
@@ -109,7 +114,7 @@ bool Introductions::says_it_has_moved(const wire::Header& from,
     return !known.empty() && known != self.endpoint;
 }
 
-/// A member has answered at the endpoint that it calls its own.
+/// Switches to the new endpoint of `id`, after the member has answered a Hello sent there.
 void Introductions::follow(MemberId id, const std::string& endpoint, Nanos asked_at) {
     if (!peers_.found(id, asked_at) || post_.endpoint_of(id) == endpoint) return;
     context_.story("finds " + post_.name_of(id) + " at " + endpoint + ", no longer at " +
@@ -124,7 +129,8 @@ void Introductions::say_hellos() {
         if (context_.now() < greeting.next_at || greeting.hinted) continue;
         greeting.interval = greeting_interval(greeting);
         greeting.next_at = context_.now() + greeting.interval;
-        // Inside, the leader's rounds tell who is there: only strangers and suspects are greeted.
+        // While there is a leader, it monitors the roster. Only non-members and suspects need a
+        // Hello.
         const bool known = (is_settled() || is_between_leaders()) && is_known(greeting.owner);
         if ((known && !greeting.urgent) || endpoint == post_.own_endpoint()) continue;
         greeting.urgent = false;
@@ -149,8 +155,8 @@ wire::Hello Introductions::hello_for(Greeting& greeting) {
     return hello;
 }
 
-/// A member that knows many was told of many: a few at a time, drawn by chance, tell it of the
-/// rest.
+/// Returns the contacts to send to `to`. In a large group a known peer already has most of them, so
+/// it gets only a few, chosen at random.
 std::vector<wire::Contact> Introductions::contacts_for(MemberId to) {
     if (context_.is_leaderless()) {
         return some_of(group_.members_met,
@@ -164,7 +170,8 @@ std::vector<wire::Contact> Introductions::contacts_for(MemberId to) {
                            context_.random.id<MemberId>());
 }
 
-/// From a place of chance on, so that of many everybody is named before long.
+/// Returns up to `most` of `members` as contacts. Starts at a random position, so that repeated
+/// calls eventually cover every member.
 std::vector<wire::Contact> Introductions::some_of(const std::vector<MemberRecord>& members,
                                                   std::size_t most) {
     std::vector<wire::Contact> contacts;
@@ -185,7 +192,8 @@ void Introductions::introduce(const wire::Header& from, const wire::Introduction
     transport_.learn_key(self.endpoint, peers_.introduce(from.sender, self, context_.now()).key);
 }
 
-/// The next Hello makes the answer to the last one stale, so each is left the time for it.
+/// Sends a Hello to verify a member's new endpoint. Sends at most one per heartbeat, because each
+/// Hello invalidates the nonce of the previous one.
 void Introductions::look_for(const wire::Header& from, const wire::Introduction& self) {
     if (!says_it_has_moved(from, self)) return;
     const Greeting* last = peers_.find_greeting(self.endpoint);
@@ -193,10 +201,11 @@ void Introductions::look_for(const wire::Header& from, const wire::Introduction&
     peers_.greet_now(self.endpoint, context_.now());
 }
 
-/// Each announcement reaches all: the more there are, the more seldom each makes one.
+/// Returns the time between beacon announcements. Every member receives each announcement, so the
+/// interval grows with the number of members.
 Nanos Introductions::announcement_interval() const {
     const std::size_t crowd = context_.options.crowd;
-    const bool hears_few = peers_.greetings().size() <= crowd;  // hints count, too
+    const bool hears_few = peers_.greetings().size() <= crowd;  // This includes beacon hints.
     if (!is_settled() && hears_few) return 2 * context_.timing().heartbeat;
     const std::size_t company = std::max(peers_.company(), group_.roster().size());
     return std::clamp<Nanos>(resting_interval * company / crowd, resting_interval,
@@ -228,7 +237,8 @@ wire::HelloReply Introductions::reply_to(const wire::Hello& hello) {
 }
 
 void Introductions::greeted_by_copy(const wire::Header& from, const wire::Hello& hello) {
-    // The header says which start is known. A link that leads to nobody would be closed at once.
+    // The reply's header carries the latest known run. Register the endpoint first, because Links
+    // closes links to unknown endpoints.
     const std::string& endpoint = hello.self.endpoint;
     if (peers_.find_greeting(endpoint) == nullptr) peers_.greet(endpoint, context_.now());
     post_.send(from.sender, endpoint, reply_to(hello));
@@ -238,20 +248,19 @@ void Introductions::greeted(const wire::Header& from, const wire::Hello& hello) 
     introduce(from, hello.self);
     wire::HelloReply reply = reply_to(hello);
     if (group_.raft) {
-        // A newcomer to a group that decides needs no more than a few to find the leader by.
+        // If the group has a leader, a newcomer needs only a few contacts to find it.
         reply.contacts =
             some_of(group_.roster(), is_settled() ? context_.options.crowd : contacts_in_a_frame);
     } else {
         reply.contacts = contacts_for(hello.contacts.empty() ? MemberId{} : from.sender);
     }
     post_.send(from.sender, hello.self.endpoint, std::move(reply));
-    // Whoever greets is there: greet back at once, so that two strangers know each other in one
-    // round.
+    // Send a Hello back immediately, so that two new peers discover each other in one exchange.
     const Greeting* known = peers_.find_greeting(hello.self.endpoint);
     if (known == nullptr) {
         peers_.greet(hello.self.endpoint, context_.now()).owner = from.sender;
     } else if (!known->answered || known->owner != from.sender) {
-        // Unless a Hello is on its way already. In a crowd its answer takes a while.
+        // Skip the Hello if one is already in flight. In a large group, allow longer for its reply.
         const Nanos patience = known->owner == from.sender ? greeting_beat(context_, peers_)
                                                            : context_.timing().heartbeat / 4;
         if (known->sent_at + patience < context_.now()) {
@@ -278,8 +287,8 @@ Nanos Introductions::asked_at(const wire::HelloReply& reply) {
     return greeting == nullptr ? base::long_ago : greeting->sent_at;
 }
 
-/// An id that was known at this endpoint before we asked, and doesn't answer there, is gone (rule
-/// 7).
+/// Declares dead every other member that was known at `endpoint` before the Hello was sent, because
+/// `now_there` answered in its place.
 void Introductions::mark_predecessors_dead(MemberId now_there, const std::string& endpoint,
                                            Nanos asked_at) {
     std::vector<MemberId> gone;
@@ -306,13 +315,14 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     greeting->answered = true;
     greeting->owner = from.sender;
     if (greeting->hinted) peers_.greet(endpoint, context_.now());
-    // A Hello that went astray proves nothing.
+    // A reply proves who owns an endpoint only if the Hello went to the sender's advertised
+    // endpoint.
     const bool there = reply.self.endpoint == endpoint;
     if (there) mark_predecessors_dead(from.sender, endpoint, greeting->sent_at);
     introduce(from, reply.self);
     if (there) follow(from.sender, endpoint, greeting->sent_at);
     sizes_.consider_former(from.sender, reply);
-    // A member that keeps nothing for the group may be in either kind.
+    // An observer without a data directory may join both durable and volatile groups.
     const bool looks_on = context_.options.member.role == Role::observer && context_.run == 0;
     if (looks_on && !group_.raft) context_.set_durable(reply.spec.durable);
     const GroupSpec& ours = context_.options.spec;
@@ -330,9 +340,12 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     return &peer;
 }
 
-/// A leaderless group gives way to a coordinated one that decides, and else who comes to a company
-/// to that; a leaderless group of one to a member of a coordinated group; of two alone the one with
-/// the greater id. A member that was ever in an incarnation gives way to nobody.
+/// A member that has ever been in an incarnation never yields. Otherwise the first matching rule
+/// applies:
+/// 1. This member yields if the peer's group is coordinated and has a quorum.
+/// 2. A member that is alone yields to a leaderless group with several members.
+/// 3. A lone leaderless member yields to a member of a coordinated group.
+/// 4. Of two lone leaderless members, the member with the greater id yields.
 bool Introductions::gives_way(MemberId id, const Peer& peer, const GroupSpec& theirs) const {
     const bool ours = context_.is_leaderless();
     const bool other = theirs.kind == Kind::default_kind;
@@ -348,14 +361,14 @@ void Introductions::heard_beacon(const wire::Header& from, const wire::Beacon& b
         context_.is_leaderless()
             ? !group_.has(from.sender)
             : !reaches_leader() || beacon.standing.incarnation != group_.incarnation();
-    // Anybody can send datagrams, in anybody's name: each is worth one knock at most, and an
-    // endpoint one in two heartbeats, however many name it.
+    // Beacons are unauthenticated. To limit abuse, each beacon causes at most one dial, and each
+    // endpoint is dialled at most once in two heartbeats.
     if (!stranger && !says_it_has_moved(from, beacon.self)) return;
     if (!transport_.lets_in(beacon.key)) return;
     Greeting& greeting = peers_.greet_hinted(beacon.self.endpoint, context_.now());
     const Nanos pause = 2 * context_.timing().heartbeat;
     if (!greeting.hinted || context_.now() < greeting.sent_at + pause) return;
-    // Whoever knows many is told of the rest, and a crowd has no time for everybody's knocks.
+    // In a large group, dial at most once per heartbeat. Contact lists supply the remaining peers.
     const bool many = in_a_crowd(context_, peers_);
     if (many && context_.now() < knocked_at_ + context_.timing().heartbeat) return;
     knocked_at_ = context_.now();

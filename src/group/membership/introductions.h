@@ -1,11 +1,11 @@
-// Who is there: Hello, its answer, contacts passed on, and the beacon (docs/internals/protocol.md,
-// Introductions).
+// Peer discovery: Hello and HelloReply, the exchange of contacts, and the beacon
+// (docs/internals/protocol.md, Introductions).
 //
 //   introductions.on_turn();
-//   introductions.greeted(from, hello);                  // answered at once
-//   if (const Peer* peer = introductions.answered(…)) …  // somebody new, perhaps, or news of it
+//   introductions.greeted(from, hello);                  // replies immediately
+//   if (const Peer* peer = introductions.answered(…)) …  // a new or updated peer
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <vector>
@@ -40,32 +40,37 @@ public:
     }
     Nanos next_deadline() const;
 
-    /// When this member asked for that answer; long ago: it didn't.
+    /// Returns when the Hello that `reply` answers was sent, or long_ago if the nonce is unknown.
     Nanos asked_at(const wire::HelloReply& reply);
-    /// By an earlier start of a member that has been met since: it is told so.
+    /// Replies to a Hello from an outdated run of a durable member. The reply carries the latest
+    /// known run, from which the sender can detect that its data directory is an old copy.
     void greeted_by_copy(const wire::Header& from, const wire::Hello& hello);
     void greeted(const wire::Header& from, const wire::Hello& hello);
-    /// The one that has answered, with what it says of itself now; null: nobody asked for that.
+    /// Handles a HelloReply. Returns the updated peer, or null if the nonce is unknown.
     const Peer* answered(const wire::Header& from, const wire::HelloReply& reply);
     void heard_beacon(const wire::Header& from, const wire::Beacon& beacon);
-    /// The name of a seed may stand for several hosts, of which this may be one.
+    /// Sends Hellos to every address of a seed whose host name resolves to several addresses. One
+    /// of the addresses may be this member's own.
     void found_several(const io::SeveralAddresses& seed);
-    /// What a member says of itself, on a connection that proved its key where there are keys.
+    /// Records the sender's introduction and public key. If the group uses keys, the frame must
+    /// have arrived on an authenticated connection.
     void introduce(const wire::Header& from, const wire::Introduction& self);
-    /// Whether this member is refused: whoever uses a group's name for something else is.
+    /// Returns whether this member must leave because `peer` uses the same group name with a
+    /// conflicting spec, and at least one of the two groups is leaderless.
     bool gives_way(MemberId id, const Peer& peer, const GroupSpec& theirs) const;
 
-    /// Whether there is nobody to look for: in the roster, with a leader and a quorum.
+    /// Returns whether discovery can slow down: this member is in the roster and has a leader and a
+    /// quorum, or it has found another member of its leaderless group.
     bool is_settled() const;
 
 private:
-    /// This member's host has another address (docs/internals/protocol.md, Moving).
+    /// Notifies all peers that this member's address changed (docs/internals/protocol.md, Moving).
     void tell_of_move();
     bool says_it_has_moved(const wire::Header& from, const wire::Introduction& self) const;
     void look_for(const wire::Header& from, const wire::Introduction& self);
     void follow(MemberId id, const std::string& endpoint, Nanos asked_at);
     void say_hellos();
-    /// By the beacon, if there is one.
+    /// Announces this member on the beacon, if the beacon is enabled and an announcement is due.
     void announce();
     wire::Hello hello_for(Greeting& greeting);
     wire::HelloReply reply_to(const wire::Hello& hello);
@@ -92,10 +97,10 @@ private:
     const QuorumWatch& watch_;
     Sizes& sizes_;
     Joining& joining_;
-    std::string told_endpoint_;  ///< this member's own
+    std::string told_endpoint_;  ///< This member's endpoint, as last announced to its peers.
     Nanos announce_at_{};
     Nanos knocked_at_ = base::long_ago;
-    wire::Frame announcement_;  ///< the last one; its room is used again
+    wire::Frame announcement_;  ///< The last beacon frame, kept to reuse its memory.
 };
 
 }  // namespace quorate::group

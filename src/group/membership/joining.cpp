@@ -42,7 +42,8 @@ void Joining::give_up_hope() {
     if (hopeless || unheard) stop();
 }
 
-/// Where two incarnations decide, the older one wins (rule 6).
+/// Returns a peer of the oldest incarnation that has a quorum, or null if there is none. The oldest
+/// is chosen because it wins a split.
 const Peer* Joining::find_best() const {
     const auto rank = [](const Peer& peer) {
         return std::pair(peer.standing.epoch, peer.standing.incarnation);
@@ -54,8 +55,9 @@ const Peer* Joining::find_best() const {
     return best;
 }
 
-/// A member that is wrongly held dead is never heard again under its id, and may even hold a seat
-/// by it: a founder that was not told, and whose endpoint refused connections for a moment.
+/// Switches to a new id after JoinRequests have long gone unanswered. The group ignores an id that
+/// it has wrongly declared dead, even if that id holds a seat. This can happen to a founder that
+/// missed FoundingDone and briefly refused connections.
 void Joining::take_another_id() {
     context_.take_another_id();
     promises_.forget_founding();
@@ -66,11 +68,11 @@ void Joining::ask(IncarnationId incarnation, const std::string& endpoint) {
     target_ = Target{incarnation, endpoint, context_.random.next(), context_.now(), context_.now()};
 }
 
-/// The same id asks again (rule 4).
+/// Requests to rejoin the current incarnation under the same id.
 void Joining::ask_again() {
     const std::string endpoint = find_leader_endpoint();
     if (endpoint.empty()) return;
-    // The same nonce for all tries: an answer may take longer than the next one.
+    // Reuse the nonce, because a reply may arrive after the next request was sent.
     const std::uint64_t nonce = target_ ? target_->nonce : context_.random.next();
     const bool waits = target_ && target_->waits;
     target_ = Target{group_.incarnation(), endpoint, nonce, context_.now(), base::never};
@@ -78,7 +80,8 @@ void Joining::ask_again() {
     send_request();
 }
 
-/// A member that was cut off meanwhile learns of the leader from others.
+/// Returns the leader's endpoint, or an empty string if it is unknown. Falls back to the peers'
+/// reports, because this member may have been partitioned during the election.
 std::string Joining::find_leader_endpoint() const {
     const MemberId leader = group_.leader();
     std::string endpoint = leader ? post_.endpoint_of(leader) : std::string{};
@@ -96,8 +99,9 @@ void Joining::send_request() {
     wire::JoinRequest request{post_.introduction(), context_.options.spec, target_->nonce};
     if (wanted_size_ != 0) request.spec.size = wanted_size_;
     const bool inside = group_.raft != nullptr;
-    // Whoever answers at that endpoint: its id is known from its answer to our Hello. Where nobody
-    // does (the leader we were told of may be gone), any member of the incarnation redirects us.
+    // Address the request to the id that is known at the target endpoint. If there is none (the
+    // reported leader may be gone), send it to any member of the incarnation, which will redirect
+    // it.
     bool asked = false;
     for (const auto& [id, peer] : peers_.all()) {
         const bool there = inside ? !peer.dead : answers(context_, peers_, peer);
@@ -107,8 +111,8 @@ void Joining::send_request() {
     }
     target_->asked_there = asked;
     if (inside) {
-        // A leader that was held dead, and has started again elsewhere: it says itself that it
-        // lives.
+        // The leader may have been declared dead and then restarted elsewhere. Its reply to a Hello
+        // will revive it.
         if (!asked && context_.run > 0) peers_.greet(target_->endpoint, context_.now());
         return;
     }
@@ -121,7 +125,7 @@ void Joining::send_request() {
     if (!target_->endpoint.empty()) peers_.greet(target_->endpoint, context_.now());
 }
 
-/// Of the leader another told; who is there, and under which id, it has just said itself.
+/// The leader's endpoint came from another member. Its HelloReply has now supplied its id.
 void Joining::reached(const std::string& endpoint) {
     if (target_ && !target_->asked_there && target_->endpoint == endpoint) {
         target_->ask_at = context_.now();
@@ -133,9 +137,9 @@ void Joining::note_size(const wire::HelloReply& reply) {
     wanted_size_ = std::max(reply.spec.size, reply.standing.other_size);
 }
 
-/// The size may have changed since it was noted, and the leader may go by another timing than this
-/// member has heard of: the next answer to a Hello tells both. A refusal for the timing is known by
-/// the sentence of find_difference(), which names it as `Timing::`.
+/// Returns whether to keep retrying after `refusal`. This member's idea of the group's size or
+/// timing may be out of date, and the next HelloReply will correct both. A timing mismatch is
+/// recognized by the prefix `Timing::` in the message of find_difference().
 bool Joining::waits_after(const std::string& refusal) {
     const bool of_timing =
         refusal.find(std::string(other_specification) + "Timing::") != std::string::npos;
@@ -156,7 +160,7 @@ std::optional<std::string> Joining::answered(const wire::Header& from,
     }
     const bool inside = group_.raft != nullptr;
     if (!inside && from.incarnation && from.incarnation != target_->incarnation) {
-        stop();  // who we asked is in another one by now: look around anew
+        stop();  // The peer has moved to another incarnation. Start the search again.
         return std::nullopt;
     }
     using Answer = wire::JoinReply::Answer;
@@ -170,7 +174,7 @@ std::optional<std::string> Joining::answered(const wire::Header& from,
             target_->ask_at = context_.now();
             break;
         case Answer::no_leader:
-            // Outside itself, perhaps: whoever was there before is gone. Others are asked instead.
+            // The peer may be a new process that is in no incarnation. Try other members instead.
             if (!inside) target_->endpoint.clear();
             break;
         case Answer::refused:
@@ -183,7 +187,7 @@ std::optional<std::string> Joining::answered(const wire::Header& from,
 
 void Joining::take_state(const wire::Header& from, const raft::InstallSnapshot& install) {
     if (from.incarnation != arriving_from_) {
-        // Nobody interrupts the incarnation that this member asked to join.
+        // Do not let another incarnation interrupt the snapshot of the incarnation being joined.
         if (asks(arriving_from_)) return;
         arriving_ = {};
         arriving_from_ = from.incarnation;

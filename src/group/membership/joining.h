@@ -1,12 +1,11 @@
-// Getting into an incarnation that lives: the newcomer's side (rule 3; docs/internals/protocol.md,
-// Joining).
+// The newcomer's side of joining an existing incarnation (docs/internals/protocol.md, Joining).
 //
-//   joining.on_turn();             // outside: finds one that decides, and asks
-//   joining.ask_again();           // inside, and evicted or out of touch with its leader
+//   joining.on_turn();             // finds an incarnation with a quorum and requests to join it
+//   joining.ask_again();           // after an eviction, or after losing contact with the leader
 //   joining.answered(from, reply);
-//   joining.take_state(from, …);   // the leader's state is what lets it in
+//   joining.take_state(from, …);   // the newcomer enters with the leader's snapshot
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <memory>
@@ -24,10 +23,10 @@
 
 namespace quorate::group {
 
-/// Reads a state that another member sends, as it comes: anybody may have sent it (rule 12). Takes
-/// the state of `incarnation`, of a group like this member's; others are counted as garbage. What
-/// is applied after it has later indexes. Before it has a seat, a witness is given the registry,
-/// too, which it does without.
+/// Parses a snapshot incrementally as it arrives from another member. The input is untrusted. The
+/// snapshot must belong to `incarnation`, match this member's spec, and contain no command beyond
+/// its own index; otherwise it is counted as garbage. A witness without a seat is also sent the
+/// registry, which this reader discards.
 class ReceivedStateReader final : public raft::StateReader {
 public:
     ReceivedStateReader(Context& context, IncarnationId incarnation)
@@ -50,7 +49,8 @@ public:
     }
 
 private:
-    /// A state may be from before a change of the timing, or from after it.
+    /// Returns whether the snapshot's spec matches this member's. The size may differ, and so may
+    /// the timing if either side knows of a timing change.
     bool is_of_our_group(const consensus::Founding& founding) const {
         GroupSpec spec = founding.spec;
         if (founding.retimings > 0 || context_.retimed.ever) spec.timing = context_.timing();
@@ -73,42 +73,48 @@ public:
           promises_(promises),
           enter_(std::move(enter)) {}
 
-    /// True: it has begun to ask another incarnation than before.
+    /// Picks an incarnation to join and sends a JoinRequest every heartbeat. Returns true if this
+    /// call picked a new incarnation.
     bool on_turn();
     bool is_under_way() const { return target_.has_value(); }
     bool asks(IncarnationId incarnation) const {
         return target_ && target_->incarnation == incarnation;
     }
-    /// The endpoint that is asked; null: none.
+    /// Returns the endpoint that JoinRequests are sent to, or null if no join is in progress.
     const std::string* asked_endpoint() const { return target_ ? &target_->endpoint : nullptr; }
     void ask(IncarnationId incarnation, const std::string& endpoint);
     void ask_again();
     void stop() { target_.reset(); }
-    /// Somebody answers at that endpoint, and can be asked now.
+    /// Makes a JoinRequest due immediately if `endpoint` is the target and has just become
+    /// reachable.
     void reached(const std::string& endpoint);
 
-    /// A member that decides has answered a Hello, and its spec differs in its size at most.
+    /// Records the size that the group requires of newcomers, if waits_for_place is set. `reply`
+    /// must come from a member with a quorum whose spec differs at most in size.
     void note_size(const wire::HelloReply& reply);
 
-    /// Why this member may not come in, if that is the answer.
+    /// Handles a JoinReply. Returns the reason if this member is refused for good, otherwise
+    /// nullopt.
     std::optional<std::string> answered(const wire::Header& from, const wire::JoinReply& reply);
 
-    // ---- outside, Raft's messages of an incarnation that has let this member in ----
+    // ---- Raft messages from an incarnation that has admitted this member, before it enters ----
     void take_state(const wire::Header& from, const raft::InstallSnapshot& install);
+    /// Answers an Append with needs_snapshot, so that the leader sends its snapshot.
     void wish_for_state(const wire::Header& from, const raft::Append& append);
 
     Nanos next_deadline() const { return target_ ? target_->ask_at : base::never; }
 
 private:
-    /// The incarnation that this member asks to be let in.
+    /// The incarnation that this member is trying to join.
     struct Target {
         IncarnationId incarnation;
-        std::string endpoint;  ///< whom to ask
+        std::string endpoint;  ///< The presumed leader's endpoint.
         std::uint64_t nonce = 0;
         Nanos since{};
         Nanos ask_at{};
-        bool asked_there = false;  ///< at that endpoint, not somebody who knows of it
-        bool waits = false;        ///< for a place, and has said so
+        /// True if the last request went to `endpoint`, and not to another member.
+        bool asked_there = false;
+        bool waits = false;  ///< True once the wait for a vacancy in a full group has been logged.
     };
     bool decides(const Peer& peer) const;
     void give_up_hope();
@@ -125,9 +131,11 @@ private:
     Promises& promises_;
     Enter enter_;
     std::optional<Target> target_;
-    std::uint32_t wanted_size_ = 0;    ///< with waits_for_place: of newcomers; 0: not known
-    raft::SnapshotAssembly arriving_;  ///< the state that lets this member in
-    IncarnationId arriving_from_;      ///< whose state that is; terms of others say nothing here
+    /// With waits_for_place: the size that newcomers need, or 0 if unknown.
+    std::uint32_t wanted_size_ = 0;
+    raft::SnapshotAssembly arriving_;  ///< The snapshot that is being received.
+    /// The source of `arriving_`. Terms of different incarnations are not comparable.
+    IncarnationId arriving_from_;
 };
 
 }  // namespace quorate::group

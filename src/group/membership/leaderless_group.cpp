@@ -7,7 +7,7 @@ namespace quorate::group {
 
 namespace {
 constexpr std::size_t max_members_met = 1000;
-/// For so long a member that fell silent is still looked for where it was.
+/// How long Hellos are still sent to the endpoint of a member that timed out.
 constexpr Nanos out_of_touch_bound = std::chrono::hours(1);
 constexpr std::size_t max_out_of_touch = 1000;
 }  // namespace
@@ -47,13 +47,13 @@ bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
         ++context_.drops.overflow;
         return false;
     }
-    // It may be back at another endpoint.
+    // The member may have returned at another endpoint, so stop contacting its old endpoint.
     std::erase_if(out_of_touch_, [&](const auto& entry) {
         if (entry.second.id != from.sender) return false;
         peers_.vacate(entry.first, from.sender);
         return true;
     });
-    peers_.keep(from.sender, true);  // strangers may be many
+    peers_.keep(from.sender, true);  // Non-members must not displace it from the table.
     members.push_back({from.sender, peer.intro.name, peer.intro.endpoint, peer.intro.role});
     context_.status_changed();
     context_.story("meets " + peer.intro.name);
@@ -72,7 +72,7 @@ void LeaderlessGroup::part_with(MemberId id, Departure reason) {
     const MemberRecord member = *found;
     members.erase(found);
     peers_.keep(id, false);
-    peers_.shows(id, {});  // it tells them anew when it is met again
+    peers_.shows(id, {});  // The member resends its properties when it rejoins.
     context_.status_changed();
     context_.story("misses " + member.name);
     if (!dead && out_of_touch_.size() < max_out_of_touch) {

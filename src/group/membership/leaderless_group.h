@@ -1,8 +1,8 @@
-// A leaderless group: no leader and no log. A newcomer is in at once; each member finds out for
-// itself who else is there, by Hello and its answer, and tells its component
-// (docs/internals/protocol.md, Leaderless groups).
+// Membership of a leaderless group, which has no leader and no log. A newcomer joins immediately.
+// Each member discovers the others independently, by Hello and HelloReply, and notifies its
+// component (docs/internals/protocol.md, Leaderless groups).
 //
-// One loop owns it; the list of who is there is GroupState's.
+// Owned by a single GroupLoop. The member list is stored in GroupState.
 #pragma once
 
 #include <map>
@@ -19,16 +19,17 @@ public:
                     Detection& detection)
         : context_(context), group_(group), peers_(peers), post_(post), detection_(detection) {}
 
-    /// This member alone.
+    /// Starts the member list with only this member in it.
     void open();
-    /// Every heartbeat: who has been silent for peer-timeout is gone, unless this member was
-    /// stopped itself (rule 10).
+    /// Removes members that have been silent for peer_timeout. Silence during this member's own
+    /// stall is ignored.
     void on_heartbeat();
-    /// A fresh answer to a Hello: proof that somebody is there now, under that id. True: it is new.
+    /// Handles a HelloReply with a valid nonce, which proves that its sender is alive. Returns true
+    /// if the sender was added to the member list.
     bool met(const wire::Header& from, const Peer& peer);
     void part_with(MemberId id, Departure reason);
-    /// The component is told if anything of them is new; of a member that isn't met yet, once it
-    /// is.
+    /// Stores the properties of `id` and notifies the component if they changed. If `id` is not a
+    /// member yet, the notification follows when it joins.
     void shows(MemberId id, const std::vector<Property>& properties);
     void say_farewell();
 
@@ -44,8 +45,8 @@ private:
         MemberId id;
         Nanos since{};
     };
-    /// Endpoints of members that fell silent, unproven dead, and since when: the way back together
-    /// after a long cut.
+    /// The endpoints of members that timed out but were not declared dead. Hellos are still sent
+    /// there, so that the group merges again after a long partition.
     std::map<std::string, Missed> out_of_touch_;
 };
 

@@ -7,7 +7,7 @@ namespace quorate::group {
 Nanos Leadership::hung_at() const {
     const Nanos timeout = context_.options.member.component_timeout;
     if (timeout == Nanos{0}) return base::never;
-    // One that waits for events now may hang over the next of them.
+    // A component that is waiting for events now could hang in its next handler, so count from now.
     return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
 }
 
@@ -18,7 +18,7 @@ void Leadership::on_turn() {
                             : "its component shows life again");
     }
     declines_ = hung_ || context_.now() < resigned_until_;
-    tell();  // a lease may have run out
+    tell();  // The lease may have expired.
     tell_raft();
 }
 
@@ -29,13 +29,13 @@ void Leadership::release() {
 
 void Leadership::resign(Nanos pause) {
     resigned_until_ = context_.now() + pause;
-    declines_ = true;  // for this turn at least
+    declines_ = true;  // Decline for this loop iteration even if `pause` is zero.
     release();
 }
 
 void Leadership::tell_raft() const {
     if (!group_.raft) return;
-    // A leaver's last answer must not make its successor hand leadership back.
+    // A leaving member reports priority 0, so that its successor does not transfer leadership back.
     const bool goes = context_.leaving && (!group_.leads() || group_.raft->handing_on());
     group_.raft->set_wish(goes ? 0 : context_.options.member.priority, declines_);
     group_.raft->keep_lease_until(kept_until_);
@@ -44,9 +44,10 @@ void Leadership::tell_raft() const {
 Nanos Leadership::lease_until() const {
     if (!group_.leads() || declines_) return base::long_ago;
     const Raft& raft = *group_.raft;
-    // Who acts reads the registry first, and only a member of the roster is shown that.
+    // A leader must see the current registry before it acts. That requires being in the roster and
+    // having applied everything that earlier leaders committed.
     if (!context_.joined || !raft.is_up_to_date()) return base::long_ago;
-    // A kept lease has to run out before another member can lead, so it is renewed no more.
+    // With keeps_lease, the lease must expire before a leadership transfer, so stop renewing it.
     const bool yields = context_.options.member.keeps_lease &&
                         (context_.leaving || raft.handing_on() || raft.preferred(context_.time));
     return yields ? base::long_ago : raft.lease_until();
@@ -66,7 +67,7 @@ void Leadership::tell() {
     context_.outbox.post(told_);
 }
 
-/// A member that doesn't lead loses nothing by finding out with its next heartbeat.
+/// Only a leader needs an exact deadline. A follower can wait for its next heartbeat.
 Nanos Leadership::next_deadline() const {
     if (!group_.leads()) return base::never;
     Nanos next = hung_ ? base::never : hung_at();

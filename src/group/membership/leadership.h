@@ -1,11 +1,12 @@
-// Whether the component may act alone: Raft's lease, as far as the component is fit for it
-// (docs/internals/protocol.md, The component's lease).
+// Decides whether the component may act as the leader. The component is given Raft's leader lease
+// only while it is responsive and this member is up to date (docs/internals/protocol.md, The
+// component's lease).
 //
-//   leadership.on_turn();                          // before Raft acts: does this member decline?
-//   const Nanos until = leadership.lease_until();  // what the component may be shown
-//   leadership.shown(until);                       // it was: LeaseChanged tells of it
+//   leadership.on_turn();                          // before Raft runs: may decline leadership
+//   const Nanos until = leadership.lease_until();  // the lease that may be published
+//   leadership.shown(until);                       // after publishing: posts LeaseChanged
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include "group/core/context.h"
@@ -21,20 +22,23 @@ public:
     void on_turn();
     Nanos next_deadline() const;
 
-    /// The component acts no more by the lease that it was shown.
+    /// Records that the component no longer relies on the lease that was published to it.
     void release();
-    /// … and wants none for `pause`.
+    /// Releases the lease and declines leadership for `pause`.
     void resign(Nanos pause);
 
-    /// Moment::elapsed; long_ago: none. Invariant: never later than Raft::lease_until().
+    /// Returns when the component's lease ends (Moment::elapsed), or long_ago if there is no lease.
+    /// Invariant: the result is never later than Raft::lease_until().
     Nanos lease_until() const;
     void shown(Nanos until);
-    /// The component may still act by a lease that it was shown (MemberOptions::keeps_lease). No
-    /// word may leave that ends a lease early: neither TimeoutNow nor Farewell.
+    /// Returns whether the component may still rely on a published lease
+    /// (MemberOptions::keeps_lease). While it may, this member must send neither TimeoutNow nor
+    /// Farewell, because both end a lease early.
     bool is_kept() const { return context_.time.elapsed < kept_until_; }
 
 private:
-    /// When the component counts as hung, unless it shows life before.
+    /// Returns the time at which the component counts as hung if it stays unresponsive, or never if
+    /// component_timeout is off.
     Nanos hung_at() const;
     void tell();
     void tell_raft() const;
@@ -43,10 +47,11 @@ private:
     const GroupState& group_;
     const io::Mailbox& mailbox_;
     bool hung_ = false;
-    bool declines_ = false;                  ///< it is hung, or has resigned
-    Nanos resigned_until_ = base::long_ago;  ///< CLOCK_MONOTONIC
-    Nanos shown_until_ = base::long_ago;     ///< Moment::elapsed
-    Nanos kept_until_ = base::long_ago;      ///< Moment::elapsed
+    bool declines_ = false;                  ///< True if the component is hung or has resigned.
+    Nanos resigned_until_ = base::long_ago;  ///< The end of the resignation (CLOCK_MONOTONIC).
+    Nanos shown_until_ = base::long_ago;     ///< The end of the published lease (Moment::elapsed).
+    /// With keeps_lease: the latest published lease end, until released (Moment::elapsed).
+    Nanos kept_until_ = base::long_ago;
     LeaseChanged told_;
 };
 

@@ -15,9 +15,9 @@ void Leaving::begin(RequestId request, bool stays_member) {
     context_.story(stays_member ? "is stopped" : "wants to leave");
 }
 
-/// The next leader may leave as well, and then nobody could tell the others what was decided. So
-/// they know all of it before leadership is handed on; whoever doesn't answer soon is not waited
-/// for.
+/// Broadcasts the commit index. Returns true once all followers have acknowledged it, or after two
+/// heartbeats. This must precede the leadership transfer: if the next leader also leaves, the
+/// remaining members may never learn which entries were committed.
 bool Leaving::all_know() {
     Moment& told_at = under_way_->told_at;
     if (told_at.monotonic == base::never) {
@@ -35,7 +35,8 @@ bool Leaving::on_turn() {
         under_way_->stays_member || !group_.raft || !group_.has(context_.self);
     if (out_of_roster && group_.leads() && under_way_->hand_on_deadline == base::never &&
         all_know()) {
-        // The group has agreed that we are gone; whoever is best leads from here on.
+        // The departure is committed, or needs no log entry. Transfer leadership to the best
+        // successor.
         const bool started = group_.raft->transfer_leadership(context_.time).ok();
         under_way_->hand_on_deadline =
             context_.now() + (started ? context_.timing().election_max : Nanos{0});
@@ -49,7 +50,8 @@ bool Leaving::on_turn() {
         context_.look_again_at(under_way_->hand_on_deadline);
     } else if (context_.now() >= under_way_->ask_at && group_.leader()) {
         under_way_->ask_at = context_.now() + 2 * context_.timing().heartbeat;
-        propose_(consensus::Leave{context_.self, Departure::left});  // again until it is applied
+        // Repeated until it is applied.
+        propose_(consensus::Leave{context_.self, Departure::left});
     }
     return false;
 }

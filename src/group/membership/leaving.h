@@ -1,9 +1,9 @@
-// Leaving cleanly, within 2 s in any case (rule 4; docs/internals/protocol.md, Leaving).
+// Leaves the group cleanly, taking at most 2 s (docs/internals/protocol.md, Leaving).
 //
 //   leaving.begin(request);
-//   if (leaving.on_turn()) …     // every turn from then on; true: this member is free to go
+//   if (leaving.on_turn()) …     // every loop iteration; true when this member can stop
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <functional>
@@ -15,16 +15,18 @@ namespace quorate::group {
 
 class Leaving {
 public:
-    /// `propose`: tried once.
+    /// `propose` submits a command once. Leaving repeats the command until it is applied.
     Leaving(Context& context, const GroupState& group, const QuorumWatch& watch,
             std::function<void(const consensus::Command&)> propose)
         : context_(context), group_(group), watch_(watch), propose_(std::move(propose)) {}
 
-    /// `stays_member`: it only ends; its place in the group and its seat stay its own.
+    /// Starts leaving. With `stays_member`, the member only stops, and keeps its roster entry and
+    /// seat.
     void begin(RequestId request, bool stays_member);
-    /// True: it is over.
+    /// Proposes Leave, then transfers leadership. Returns true when that is done, is impossible, or
+    /// has timed out.
     bool on_turn();
-    /// The request that is answered when this member has left.
+    /// Returns the request to complete once this member has left, or 0 if it is not leaving.
     RequestId request() const { return under_way_ ? under_way_->request : 0; }
     Nanos next_deadline() const { return under_way_ ? under_way_->deadline : base::never; }
 
@@ -36,7 +38,8 @@ private:
         bool stays_member = false;
         Nanos deadline{};
         Nanos ask_at{};
-        Moment told_at{.monotonic = base::never};  ///< what is decided; never: not yet
+        /// When the final commit index was broadcast; never if that has not happened yet.
+        Moment told_at{.monotonic = base::never};
         Nanos hand_on_deadline = base::never;
     };
     Context& context_;

@@ -1,5 +1,5 @@
-// How often members that look for each other say Hello, and so how old an answer may be and still
-// say who is there; and who of those is outside, so that an incarnation could be founded with them.
+// Helpers for peer discovery: the interval between Hellos, how long a reply stays valid, and which
+// peers are available to found an incarnation.
 #pragma once
 
 #include <algorithm>
@@ -12,20 +12,22 @@
 
 namespace quorate::group {
 
-/// So many that what one member says must not grow with their number.
+/// Returns whether there are so many peers that this member must keep its traffic from growing with
+/// their number.
 inline bool in_a_crowd(const Context& context, const Peers& peers) {
     return peers.company() > context.options.crowd;
 }
 
-/// Between two Hellos to the same endpoint, while members look for each other: a heartbeat; in a
-/// crowd one for each endpoint, but no longer than half of what it takes to be forgotten.
+/// Returns the interval between Hellos to one endpoint during discovery. It is normally one
+/// heartbeat. In a large group it is one heartbeat per endpoint, capped at half the time after
+/// which peers forget a silent member.
 inline Nanos greeting_beat(const Context& context, const Peers& peers) {
     const Nanos heartbeat = context.timing().heartbeat;
     if (!in_a_crowd(context, peers)) return heartbeat;
     return std::min<Nanos>(heartbeat * peers.company(), context.forgets_after() / 2);
 }
 
-/// For so long an answer says how somebody is: the next one is late by then.
+/// Returns how long a HelloReply stays valid: until the next reply is three heartbeats overdue.
 inline Nanos fresh_for(const Context& context, const Peers& peers) {
     return greeting_beat(context, peers) + 3 * context.timing().heartbeat;
 }
@@ -42,7 +44,7 @@ inline bool may_found(const Context& context, const Peers& peers, const Peer& pe
            (peer.same_spec || (peer.same_but_size && peer.size == other_size));
 }
 
-/// By id, without this member.
+/// Returns the peers that are in no incarnation and can take part in a founding, sorted by id.
 inline std::vector<MemberId> visible_outsiders(const Context& context, const Peers& peers) {
     std::vector<MemberId> visible;
     for (const auto& [id, peer] : peers.all()) {
@@ -51,8 +53,8 @@ inline std::vector<MemberId> visible_outsiders(const Context& context, const Pee
     return visible;
 }
 
-/// Returns how many peers have not joined an incarnation, or are in an unused one without a quorum.
-/// It counts peers that have this member's size, or `size`.
+/// Returns how many peers are in no incarnation, or in an unused incarnation without a quorum.
+/// Counts only peers whose group size is this member's or `size`.
 inline std::size_t count_ungrouped(const Context& context, const Peers& peers, std::uint32_t size) {
     const auto& all = peers.all();
     return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {

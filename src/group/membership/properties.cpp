@@ -32,7 +32,7 @@ void Properties::on_heartbeat() {
     const MemberRecord* agreed = context_.joined ? group_.find(context_.self) : nullptr;
     if (agreed == nullptr || agreed->properties == own_) return;
     if (!context_.is_leaderless()) {
-        // What was proposed is on its way, or was lost.
+        // An earlier proposal may be in flight or lost. Repeat it every two heartbeats.
         if (context_.now() < again_at_ || !group_.leader()) return;
         again_at_ = context_.now() + 2 * context_.timing().heartbeat;
         propose_(consensus::SetProperties{context_.self, own_});

@@ -1,11 +1,11 @@
-// Small named values that a member shows beside its name. A coordinated group agrees on them; in a
-// leaderless group each member passes its own on.
+// Publishes this member's properties, which are small named values. A coordinated group replicates
+// them through the log. In a leaderless group each member sends its own directly to the others.
 //
-//   properties.set(command);     // the component's
-//   properties.on_heartbeat();   // and when something has changed
-//   properties.met(id);          // leaderless group: somebody who may not know them
+//   properties.set(command);     // handles the component's request
+//   properties.on_heartbeat();   // publishes any changes
+//   properties.met(id);          // leaderless group: sends them to a peer that may lack them
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <functional>
@@ -40,8 +40,9 @@ private:
     Post& post_;
     LeaderlessGroup& leaderless_;
     const Propose propose_;
-    std::vector<Property> own_;  ///< sorted by name
-    bool has_any_ = false;       ///< or had: others may know of one that is gone
+    std::vector<Property> own_;  ///< This member's properties, sorted by name.
+    /// True once a property was set. Stays true so that peers also learn of removals.
+    bool has_any_ = false;
     Nanos again_at_ = base::long_ago;
 };
 

@@ -37,16 +37,16 @@ bool QuorumWatch::begins_to_lead() {
 MemberId QuorumWatch::tell_leader() {
     const MemberId leader = group_.leader();
     const raft::Term term = group_.term();
-    // One that can't be answered brings nobody up to date: where the others wrongly hold this
-    // member dead, it may never learn where a newcomer that leads is.
+    // A leader counts only if its endpoint is known, because this member cannot catch up without
+    // replying. If the others wrongly declared this member dead, it may never learn the endpoint of
+    // a leader that joined later.
     const bool answerable = group_.leads() || (leader && !post_.endpoint_of(leader).empty());
     if (answerable && group_.raft->hears_leader(context_.time))
         seen_.leader_heard_at = context_.now();
     const bool changed = leader != seen_.told_leader || (leader && term != seen_.told_term);
     if (!changed || (!context_.joined && !seen_.told_leader)) return {};
-    // A late heartbeat makes this member ask around (pre-vote), and mostly its leader is still
-    // there: it is lost when a new term began, it is proven dead, or nothing came of it for a
-    // while.
+    // A late heartbeat starts a pre-vote, although the leader is usually still alive. Report the
+    // leader as lost only after a new term begins, it is declared dead, or 2 * election_max passes.
     const bool only_late =
         !leader && term == seen_.told_term && seen_.told_leader != context_.self &&
         !peers_.is_dead(seen_.told_leader) &&
@@ -80,7 +80,7 @@ bool QuorumWatch::hears_quorum() const {
     if (group_.leads() || (group_.leader() && group_.raft->hears_leader(context_.time))) {
         return true;
     }
-    // An election takes a moment, in which nobody has lost anything yet.
+    // Allow time for an election before reporting the quorum as lost.
     const Nanos grace = 2 * context_.timing().election_max;
     if (context_.now() < seen_.leader_heard_at + grace) return seen_.has_quorum;
     return raft::is_quorum(group_.raft->configuration(), [&](MemberId id) {
@@ -95,13 +95,13 @@ bool QuorumWatch::is_alive(MemberId id) const {
     if (peers_.is_dead(id)) return false;
     const Nanos election_max = context_.timing().election_max;
     if (group_.leads()) return detection_.last_sign(id) + election_max >= context_.now();
-    // Followers hear the leader alone; whom the leader has not evicted, it hears.
+    // A follower hears only the leader, so it assumes that members not yet evicted are alive.
     if (seen_.has_quorum) return true;
     const Peer* peer = peers_.find(id);
     return peer && peer->heard_at + 2 * election_max >= context_.now();
 }
 
-/// Of the N: observers are none of them.
+/// Returns the number of live members in the roster, excluding observers.
 std::uint32_t QuorumWatch::alive_count() const {
     const auto& roster = group_.roster();
     return static_cast<std::uint32_t>(
@@ -113,7 +113,7 @@ std::uint32_t QuorumWatch::alive_count() const {
 void QuorumWatch::tell_quorum() {
     if (!context_.joined || seen_.has_quorum != told_quorum_lost_) return;
     told_quorum_lost_ = !seen_.has_quorum;
-    // A group of one that grows has its second member before it has that size.
+    // When a group grows from one to two, the second member joins before the size changes.
     const std::uint32_t size = std::max(context_.options.spec.size, group_.machine->deployed());
     if (seen_.has_quorum) {
         context_.outbox.post(QuorumRegained{size, alive_count()});
@@ -133,8 +133,9 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     tell_quorum();
     std::optional<std::string> why = why_hopeless();
     if (seen_.has_quorum || !claim_of_heir(context_, group_, peers_)) return why;
-    // An heir stays until it can found. While it has hope, it goes only for others that could found
-    // without it: they wait for it.
+    // This member holds a registry to carry over, so it stays until a founding is possible. If the
+    // quorum may still return, it leaves only when enough others could found without it, because
+    // those members are waiting for its registry.
     const std::size_t others_needed = context_.options.spec.founders() - (why ? 1 : 0);
     if (count_founders(context_, peers_) < others_needed) return std::nullopt;
     return "enough members are there to found the next one, with its registry";
@@ -145,7 +146,8 @@ std::optional<std::string> QuorumWatch::why_hopeless() const {
     if (context_.leaving || !refound_after) return std::nullopt;
     if (context_.options.spec.durable && !has_come_to_nothing()) return std::nullopt;
     if (seen_.has_quorum) {
-        // What the last leader and a witness agreed on may be with nobody any more who could lead.
+        // A quorum can lack an electable member: entries that the last leader committed with a
+        // witness may be missing from every member that could lead.
         if (seen_.leader_heard_at + *refound_after > context_.now()) return std::nullopt;
         return "a quorum, and nobody to lead it, for " + in_ms(*refound_after);
     }
@@ -154,31 +156,35 @@ std::optional<std::string> QuorumWatch::why_hopeless() const {
     return "no quorum for " + in_ms(*refound_after);
 }
 
-/// What a durable group has decided is on the disks of a majority, and comes back with them. But
-/// others may have ended before they had written the founding down. So many that the rest is no
-/// quorum are enough for another one, with this member; nothing is lost if nobody has said
-/// anything. Some of them may be in other incarnations that have come to nothing likewise.
+/// Returns whether a durable incarnation can safely be replaced. Normally it cannot: its committed
+/// entries are on a majority of disks and return with those members. The exception is a founding
+/// that other members never persisted. If the incarnation is unused, no data is lost, and it may be
+/// replaced once so many members are free that the rest cannot form its quorum. Members of other
+/// unused incarnations count as free.
 bool QuorumWatch::has_come_to_nothing() const {
     if (!is_unused()) return false;
     const GroupSpec& spec = context_.options.spec;
-    // Of `size` members, enough must be free to found, and too few may remain for a quorum of this
-    // incarnation. A majority is not enough if there are more members than seats.
+    // Of `size` members, a majority must be free to found, and the rest must be too few for a
+    // quorum of this incarnation. The second bound is stricter if there are more members than
+    // seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - spec.seat_floor() + 1);
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
     };
-    // The operator may have configured a greater size, with which the others wait to found.
+    // The operator may have configured a larger size, and the others may be waiting to found with
+    // it.
     return can_replace_it(spec.size) ||
            (context_.configured_size > spec.size && can_replace_it(context_.configured_size));
 }
 
 bool QuorumWatch::is_unused() const {
-    // This is asked every heartbeat, and the first question mostly answers it.
+    // This runs every heartbeat. The cheap first test usually avoids scanning the log.
     return group_.raft->commit_index() == 0 && !was_used(group_.raft->log().last_index());
 }
 
-/// Whether ours has decided all the time since the other one was first seen. A leader is heard of
-/// in what was long on its way, too, or waited while this member was stopped: that ends by itself.
+/// Returns whether this incarnation has had a leader for 2 * election_max since the other one was
+/// first seen. The wait keeps delayed frames from a former leader, or frames that queued up while
+/// this member was stalled, from being mistaken for a split.
 bool QuorumWatch::decides_for_long(const wire::Standing& theirs) {
     const bool decides =
         group_.raft->commit_index() > 0 && group_.raft->hears_leader(context_.time);
@@ -190,7 +196,8 @@ bool QuorumWatch::decides_for_long(const wire::Standing& theirs) {
     return other_seen_at_ + 2 * context_.timing().election_max <= context_.now();
 }
 
-/// Whether anybody has said anything by then: who is there doesn't count.
+/// Returns whether the log up to `up_to` holds anything but roster changes and Raft's own entries.
+/// A compacted log counts as used.
 bool QuorumWatch::was_used(raft::Index up_to) const {
     const raft::Log& log = group_.raft->log();
     if (log.snapshot()->index > 0) return true;
@@ -209,7 +216,8 @@ std::optional<std::string> QuorumWatch::met_other_incarnation(MemberId id, const
     const wire::Standing& theirs = peer.standing;
     if (!theirs.quorum || context_.leaving || !peer.same_but_size) return std::nullopt;
     if (theirs.leader != id || !theirs.lease) {
-        // Only its leader, under a lease, is proof that it decides: ask there.
+        // Only a reply from its leader, under a lease, proves that the other incarnation is active.
+        // Send a Hello to that leader.
         if (!theirs.leader_endpoint.empty()) peers_.greet(theirs.leader_endpoint, context_.now());
         return std::nullopt;
     }
@@ -217,7 +225,7 @@ std::optional<std::string> QuorumWatch::met_other_incarnation(MemberId id, const
     const bool we_lead = group_.leads() && context_.time.elapsed < group_.raft->lease_until();
     const bool theirs_is_older =
         std::pair(theirs.epoch, theirs.incarnation) < std::pair(group_.epoch(), ours);
-    // Ours decided, and theirs decides now, or the other way round: more than N members run.
+    // Two incarnations are active at once, which means that more members run than the group's size.
     const bool split =
         seen_.has_quorum && (we_lead || (theirs_is_older && decides_for_long(theirs)));
     if (split && told_splits_.insert(theirs.incarnation).second) {
@@ -225,8 +233,8 @@ std::optional<std::string> QuorumWatch::met_other_incarnation(MemberId id, const
                        theirs.incarnation.hex().substr(0, 8));
         context_.outbox.post(Split{ours, theirs.incarnation});
     }
-    // Where something was decided that this member doesn't know of, no other could decide: too many
-    // would hold it.
+    // A durable member never abandons committed data. It need not check for commits that it has not
+    // seen: a majority would hold them, so the other incarnation could not have a quorum.
     const bool keeps = context_.options.spec.durable && context_.run > 0;
     if (keeps && was_used(group_.raft->commit_index())) return std::nullopt;
     if (seen_.has_quorum && !(split && theirs_is_older)) return std::nullopt;

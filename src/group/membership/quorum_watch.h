@@ -1,14 +1,15 @@
-// The room `membership` has who is there, who lives, who is let in and who is missed. Who leads is
-// decided in src/raft, who is dead in detection.h.
+// The `membership` module implements discovery, founding, joining, failure detection and leaving.
+// Leader election is in src/raft, and the failure detector is in detection.h.
 //
-// Leader and quorum as the component sees them, and when an incarnation is to be given up (rule 6).
+// QuorumWatch reports changes of the leader and the quorum to the component. It also decides when
+// this member must abandon its incarnation (docs/internals/protocol.md, Lost quorum and Split).
 //
 //   watch.entered();
-//   if (const MemberId leader = watch.tell_leader()) …   // every turn: a new one
-//   if (const auto why = watch.check_quorum()) …          // every heartbeat: to be given up
-//   if (const auto why = watch.met_other_incarnation(id, peer)) …  // … as well
+//   if (const MemberId leader = watch.tell_leader()) …   // every iteration: a new leader
+//   if (const auto why = watch.check_quorum()) …          // every heartbeat: must abandon
+//   if (const auto why = watch.met_other_incarnation(id, peer)) …  // must abandon
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <functional>
@@ -35,40 +36,45 @@ public:
 
     void entered();
     void left();
-    /// This member was stopped itself: it may have a leader still.
+    /// Restarts the leader timeout after this member stalled, because the leader may still be
+    /// alive.
     void on_local_stall() { seen_.leader_heard_at = context_.now(); }
 
     // ---- the leader ----
-    /// True once, when this member has begun to lead.
+    /// Returns true on the first call after this member became the leader.
     bool begins_to_lead();
-    /// Tells the component who is lost, and who leads from now on; returns that one.
+    /// Posts LeaderLost and LeaderElected if the leader changed. Returns the newly reported leader,
+    /// or an empty id if there is none.
     MemberId tell_leader();
     void tell_leader_lost();
-    /// When this member last had a leader that it can answer.
+    /// Returns when this member last heard a leader whose endpoint it knows.
     Nanos leader_heard_at() const { return seen_.leader_heard_at; }
-    /// That was no longer ago than an election takes.
+    /// Returns whether a leader was heard within the time that an election takes (2 *
+    /// election_max).
     bool is_led() const {
         return seen_.leader_heard_at + 2 * context_.timing().election_max >= context_.now();
     }
-    /// never: it does not lead.
+    /// Returns when this member became the leader, or never if it is not the leader.
     Nanos led_since() const { return seen_.led_since; }
 
     // ---- the quorum ----
     bool has_quorum() const { return seen_.has_quorum; }
-    /// Inside only: whether enough of those with a seat aren't proven dead.
+    /// Returns whether the voters that have not been declared dead could form a quorum. This member
+    /// must be in an incarnation.
     bool is_possible() const;
-    /// Tells the component whether there is a quorum; returns why the incarnation is to be given
-    /// up, if it is.
+    /// Reevaluates the quorum and notifies the component of a change. Returns the reason if the
+    /// incarnation must be abandoned, otherwise nullopt.
     std::optional<std::string> check_quorum();
-    /// Lost and regained take turns, also where an eviction or another incarnation lies between
-    /// them.
+    /// Posts QuorumLost or QuorumRegained if the state changed. The two events strictly alternate,
+    /// even across evictions and incarnations.
     void tell_quorum();
     bool is_alive(MemberId id) const;
 
-    /// A fresh answer from another incarnation of this group: why ours is to be given up for it, if
-    /// it is.
+    /// Handles a HelloReply from another incarnation of this group. Returns the reason if this
+    /// member must abandon its incarnation and join the other, otherwise nullopt.
     std::optional<std::string> met_other_incarnation(MemberId id, const Peer& peer);
-    /// Nobody has said anything in this incarnation, as far as this member knows.
+    /// Returns whether this member knows of no committed entry and no application data in this
+    /// incarnation.
     bool is_unused() const;
 
 private:
@@ -85,36 +91,37 @@ private:
     const Post& post_;
     const Detection& detection_;
     WhyElected why_elected_;
-    /// Of the incarnation that this member is in.
+    /// State that is reset when this member leaves its incarnation.
     struct Seen {
         MemberId told_leader;
         raft::Term told_term = 0;
         Nanos leader_heard_at{};
         Nanos led_since = base::never;
         bool has_quorum = false;
-        Nanos quorum_at{};  ///< when this member last had one
+        Nanos quorum_at{};  ///< The last time that this member had a quorum.
     } seen_;
-    bool told_quorum_lost_ = false;  ///< the last that was told of it
+    bool told_quorum_lost_ = false;  ///< True if the last quorum event was QuorumLost.
     std::set<IncarnationId> told_splits_;
-    IncarnationId other_seen_;  ///< another that decides, and since when it is seen beside ours
-    Nanos other_seen_at_{};
+    /// Another incarnation that has a leader at the same time as this member's.
+    IncarnationId other_seen_;
+    Nanos other_seen_at_{};  ///< The time when `other_seen_` was first observed.
 };
 
-/// The component's wish that another member leads from now on: one at a time, answered when that
-/// one does, or when it is over. Lives as long as an incarnation. Raft does the rest (raft.h,
-/// transfer_leadership).
+/// Tracks the component's request for a leadership transfer, which Raft::transfer_leadership()
+/// performs. The request succeeds when the target becomes the leader. It fails on timeout, or when
+/// another transfer replaces it. Lives as long as an incarnation.
 class LeadershipTransfer {
 public:
     explicit LeadershipTransfer(Context& context) : context_(context) {}
 
-    /// Raft has begun to hand over. `deadline`: that of a request which has waited.
+    /// Starts tracking a transfer that Raft has begun. `deadline` is set if the request was queued.
     void begin(RequestId request, MemberId to, Nanos deadline = base::never) {
         fail("another transfer was asked for");
         request_ = request;
         to_ = to;
         deadline_ = std::min(deadline, context_.now() + Nanos(request_timeout) / 2);
     }
-    /// The component was told that this one leads.
+    /// Completes the request if `leader`, just reported to the component, is the target.
     void follows(MemberId leader) {
         if (!request_ || leader != to_) return;
         context_.done(*request_);

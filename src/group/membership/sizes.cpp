@@ -6,7 +6,7 @@
 namespace quorate::group {
 
 void Sizes::entered() {
-    // The state may be older than the size that this member was let in with.
+    // The snapshot may predate the size that this member was admitted with, so remember that size.
     inside_.came_with = group_.has(context_.self) ? 0 : context_.options.spec.size;
     context_.set_size(group_.machine->spec().size);
     former_.reset();
@@ -42,8 +42,8 @@ std::optional<consensus::FinishResize> Sizes::finish() {
     return consensus::FinishResize{growing->since, std::max(group_.machine->applied(), known_at)};
 }
 
-/// The greatest size that was asked for as far as this member's log tells, agreed or not: others
-/// may have seen it take effect.
+/// Returns the largest size that this member's log requests, committed or not. Other members may
+/// have seen an uncommitted request take effect.
 std::uint32_t Sizes::largest_known() const {
     std::uint32_t largest = group_.machine->coming_size();
     group_.for_each_unapplied([&](const consensus::Command& command) {
@@ -53,8 +53,8 @@ std::uint32_t Sizes::largest_known() const {
     return largest;
 }
 
-/// The greatest size that was asked for behind this member's Join, if that is in its log and not
-/// applied yet: it counts among those who have acknowledged that size.
+/// Returns the largest size requested after this member's own unapplied Join, or 0 if there is
+/// none. The leader may have counted this member as having acknowledged that size.
 std::uint32_t Sizes::largest_behind_own_join() const {
     bool admitted = false;
     std::uint32_t largest = 0;
@@ -68,7 +68,7 @@ std::uint32_t Sizes::largest_behind_own_join() const {
 }
 
 void Sizes::take_along() {
-    // A newcomer was let in with a size, and is too short in to have seen that in the log.
+    // A newcomer's log may not yet contain the size that it was admitted with.
     const std::uint32_t came_with = std::exchange(inside_, {}).came_with;
     const bool newcomer = came_with != 0;
     if (newcomer) context_.set_size(came_with);

@@ -10,7 +10,8 @@
 namespace quorate::group {
 
 namespace {
-/// Parts of a group that were apart may each have come to another timing by as many changes.
+/// Returns a sort key that orders timings from older to newer. The values break ties, because the
+/// sides of a partition may reach different timings by the same number of changes.
 auto lateness_of(std::uint32_t retimings, const Timing& timing) {
     return std::tuple(retimings, timing.election_min, timing.election_max, timing.peer_timeout,
                       timing.heartbeat);
@@ -42,7 +43,8 @@ void Timings::started() {
     withhold_for(context_.timing().election_min);
 }
 
-/// A former life of this process may have promised its backing for so long, up to its start.
+/// Extends the startup wait to cover a promise of length `promise` that this member's previous
+/// process may have made just before this process started.
 void Timings::withhold_for(Nanos promise) {
     promises_.withhold(started_at_ +
                        base::longer_than(promise, context_.options.member.clock_drift));
@@ -85,7 +87,8 @@ bool Timings::take(const Timing& timing, std::uint32_t retimings) {
 
 void Timings::follow(raft::Index index) {
     const consensus::Founding& agreed = group_.machine->founding();
-    // A durable member that was started with another timing than this is to be refused.
+    // If the timing was never changed, keep the configured timing, so that a durable member that
+    // restarts with a different timing is refused.
     if (agreed.retimings == 0 && !context_.retimed.ever) return;
     const Timing& timing = agreed.spec.timing;
     if (take(timing, agreed.retimings)) {
@@ -95,7 +98,8 @@ void Timings::follow(raft::Index index) {
     expect_leases_of(longest_in_log());
 }
 
-/// A lease by the former timing began before this member led, or before it applied the Retime.
+/// Every lease under the previous timing began before this member became the leader or before it
+/// applied the Retime. So it is enough to wait one such lease from the later of the two.
 std::optional<consensus::FinishRetime> Timings::finish() {
     const auto& retiming = group_.machine->retiming();
     if (!retiming || !group_.leads()) return std::nullopt;
@@ -107,13 +111,13 @@ std::optional<consensus::FinishRetime> Timings::finish() {
             now + base::longer_than(retiming->former_lease, context_.options.member.clock_drift)};
     }
     if (now < wait_.until) return std::nullopt;
-    wait_.until = now + context_.timing().election_max;  // in case this entry gets lost
+    wait_.until = now + context_.timing().election_max;  // Retry in case the entry is lost.
     return consensus::FinishRetime{retiming->since};
 }
 
 void Timings::consider(MemberId from, const wire::HelloReply& reply, bool is_joining) {
     if (group_.raft || !both_follow_retiming(context_, reply)) return;
-    // An observer that keeps nothing may be in either kind.
+    // An observer without a data directory may join both durable and volatile groups.
     GroupSpec theirs = spec_once_retimed(context_, reply);
     if (context_.options.member.role == Role::observer)
         theirs.durable = context_.options.spec.durable;
@@ -123,7 +127,7 @@ void Timings::consider(MemberId from, const wire::HelloReply& reply, bool is_joi
     const bool later = lateness_of(standing.retimings, reply.spec.timing) >
                        lateness_of(context_.retimed.count, context_.timing());
     withhold_for(reply.spec.timing.election_min);
-    // A founding by all ends that wait, but observers' locks may last as long.
+    // A unanimous founding ends the startup wait, but observers' locks may still last this long.
     Nanos& lease = context_.retimed.configured_lease;
     lease = std::max<Nanos>(lease, reply.spec.timing.election_min);
     if (decides || (later && (standing.quorum || !is_joining))) {

@@ -1,12 +1,13 @@
-// The timing that this member goes by, where a group changes it (docs/internals/protocol.md,
-// Retiming). The one that holds now is context.timing(): inside, that of the agreed state; outside,
-// the latest that this member has heard of.
+// Tracks the timing (heartbeat and timeouts) that this member uses when a group changes it at run
+// time (docs/internals/protocol.md, Retiming). The current value is context.timing(). In an
+// incarnation it comes from the state machine; otherwise it is the latest timing that a peer
+// reported.
 //
-//   timings.follow(index);            // the state has changed, or is another one
-//   timings.consider(from, reply);    // outside, with each fresh answer to a Hello
+//   timings.follow(index);            // after a Retime is applied or a snapshot is installed
+//   timings.consider(from, reply);    // outside an incarnation, for each valid HelloReply
 //   if (auto finish = timings.finish()) propose(*finish);
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <functional>
@@ -20,38 +21,42 @@
 
 namespace quorate::group {
 
-/// Another's spec, with this member's timing where the two will come to the same one.
+/// Returns the peer's spec, with this member's timing substituted if the two members will converge
+/// on one timing.
 GroupSpec spec_once_retimed(const Context& context, const wire::HelloReply& reply);
-/// Whether the group has changed its timing as far as this member's log tells, agreed or not.
+/// Returns whether this member's state or log contains a timing change, committed or not.
 bool is_retimed(const GroupState& group);
 
 class Timings {
 public:
-    /// `changed`: context.timing() is another one.
+    /// `changed` is called after context.timing() has changed.
     Timings(Context& context, const GroupState& group, Promises& promises,
             std::function<void()> changed)
         : context_(context), group_(group), promises_(promises), changed_(std::move(changed)) {}
 
-    /// Begins the wait after a start, now (rule 5).
+    /// Begins the startup wait, during which promises made by this member's previous process
+    /// expire.
     void started();
 
-    // ---- inside ----
-    /// Goes by the agreed state, which is that of the log up to `index`.
+    // ---- in an incarnation ----
+    /// Adopts the timing of the state machine, which reflects the log up to `index`.
     void follow(raft::Index index);
-    /// The member is in the roster, or back from its disk, and so knows what its former life may
-    /// have promised.
+    /// Extends the startup wait to the longest election_min in the log, since the previous process
+    /// may have made promises of that length. Call it after joining or after recovering from disk.
     void wait_out_former_life();
-    /// Former leaders may have gone by a timing that this member has not applied yet.
+    /// Makes a new leader allow for the longest lease in its log. An earlier leader may have used a
+    /// timing that this member has not applied yet.
     void begins_to_lead() { expect_leases_of(longest_in_log()); }
-    /// The leader's: leases of a slower timing have run out. To be proposed.
+    /// Returns the FinishRetime for the leader to propose once all leases granted under the
+    /// previous, slower timing have expired. Returns nullopt otherwise.
     std::optional<consensus::FinishRetime> finish();
 
-    // ---- outside ----
-    /// Takes the other's timing if that is a later one, or if it decides by it.
+    // ---- outside an incarnation ----
+    /// Adopts the peer's timing if it is newer, or if the peer is a leader that holds a lease.
     void consider(MemberId from, const wire::HelloReply& reply, bool is_joining);
 
 private:
-    /// True: it is another one.
+    /// Adopts `timing`. Returns true if it differs from the previous timing.
     bool take(const Timing& timing, std::uint32_t retimings);
     void withhold_for(Nanos promise);
     void expect_leases_of(Nanos longest);
@@ -61,13 +66,13 @@ private:
     const GroupState& group_;
     Promises& promises_;
     const std::function<void()> changed_;
-    Nanos started_at_{};  ///< Moment::raw
-    /// A leader's, for the Retime at index `since`.
+    Nanos started_at_{};  ///< The time when this member started (Moment::raw).
+    /// The leader's wait for old leases to expire after the Retime at index `since`.
     struct Wait {
         IncarnationId incarnation;
         raft::Term term = 0;
         raft::Index since = 0;
-        Nanos until{};  ///< Moment::elapsed
+        Nanos until{};  ///< The end of the wait (Moment::elapsed).
     } wait_;
 };
 
