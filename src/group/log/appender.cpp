@@ -6,7 +6,8 @@ namespace quorate::group {
 
 namespace {
 
-/// Whether `command` is one that the member `sender` may hand in: about itself, in its own name.
+/// Returns whether `sender` may forward `command` to the leader. A member may propose commands only
+/// in its own name, and never those that are reserved for the leader.
 bool may_propose(MemberId sender, const consensus::Command& command) {
     struct Visitor {
         MemberId sender;
@@ -39,10 +40,11 @@ bool may_propose(MemberId sender, const consensus::Command& command) {
     return std::visit(Visitor{sender}, command);
 }
 
-/// A longer one would not fit into a frame of the log, with what belongs to it.
+/// The size limit of a command. A larger command would not fit into one Append frame.
 constexpr std::size_t max_command_bytes = std::size_t{48} << 20;
 
-/// What the group is made of goes to all. Witnesses do without the rest.
+/// Returns the entry kind for `command`. Witnesses receive the data of `command` entries, which
+/// describe the group, but not of `application` entries.
 raft::EntryKind kind_of(const consensus::Command& command) {
     const bool is_of_clients = std::holds_alternative<consensus::OpenClient>(command) ||
                                std::holds_alternative<consensus::CloseClient>(command);
@@ -52,8 +54,9 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 
 }  // namespace
 
-/// A durable group never gives up what somebody has said in it. So nobody says anything until its
-/// founding has come to something, and what was said first goes first.
+/// Returns whether `command` must wait for the first commit of a durable incarnation. A durable
+/// incarnation is never abandoned once its log holds application data, so such data waits until the
+/// founding is known to have succeeded. Later commands queue behind it to preserve order.
 bool Appender::is_too_early(const consensus::Command& command) const {
     return context_.options.spec.durable && (group_.raft->commit_index() == 0 || !early_.empty()) &&
            !consensus::is_of_the_roster(command);
@@ -86,7 +89,7 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
         polls_.collect(*vote);
         return std::nullopt;
     }
-    // A leaver's vote is counted first.
+    // Append the buffered votes first, so that a leaving member's vote is counted.
     if (std::holds_alternative<consensus::Leave>(command)) polls_.append_votes();
     const bool asks = std::holds_alternative<consensus::OpenPoll>(command);
     if (asks && polls_.is_full()) {
@@ -101,7 +104,7 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     return error;
 }
 
-/// True: there is something new in it.
+/// Adds the leader's timestamp to a command that needs one. Returns true if `command` changed.
 bool Appender::put_time_on(consensus::Command& command) const {
     if (auto* change = std::get_if<consensus::ChangeRegistry>(&command)) {
         change->now_ms = context_.realtime_ms();
@@ -129,13 +132,13 @@ void Appender::append(const consensus::Command& command) {
 }
 
 void Appender::take_early() {
-    // In a later term whoever asked was told that nobody knows what became of it.
+    // Drop commands from an earlier term. Their requests end as unknown_outcome.
     if (!early_.empty() && early_in_ != group_.term()) early_.clear();
     if (early_.empty() || !group_.leads() || group_.raft->commit_index() == 0) return;
     while (!early_.empty() && !context_.copy_budget.is_spent()) {
         Payload bytes = std::move(early_.front());
         early_.pop_front();
-        // The log tells whoever asked, or nobody knows.
+        // Ignore errors: the requester sees the entry in the log, or reports unknown_outcome.
         if (auto command = consensus::decode(bytes)) (void)take_now(*command, bytes);
     }
 }
@@ -160,10 +163,10 @@ void Appender::handed_in(const wire::Header& from, const wire::Proposal& proposa
     if (proposal.request != 0) post_.send_to(from.sender, reply);
 }
 
-// ---- at the others ----
+// ---- Forwarder ----
 
 namespace {
-/// Two Appends, which is what becomes of them.
+/// The target size of a Proposals frame. The leader replicates its commands in about two Appends.
 constexpr std::size_t frame_bytes = 64 * 1024;
 }  // namespace
 
@@ -183,7 +186,7 @@ bool Forwarder::send_if_long() {
 
 bool Forwarder::flush() {
     bool all_left = true;
-    // None overtakes one that was stuck.
+    // Once one frame is rejected, reject the rest too, so that commands are not reordered.
     for (wire::Proposals& together : frames_) all_left = send(std::move(together), all_left);
     frames_.clear();
     bytes_ = 0;

@@ -1,13 +1,15 @@
-// The two ways into the log.
+// The two paths by which a command reaches the Raft log: the leader appends it, and a follower
+// forwards it to the leader.
 //
-//   appender.take(command, bytes);        // at the leader: this member's
-//   appender.handed_in(from, proposal);   // … another one's
-//   appender.append(command);             // … what a leader itself has to say
+//   appender.take(command, bytes);        // leader: a command from this member
+//   appender.handed_in(from, proposal);   // leader: a command that a follower forwarded
+//   appender.append(command);             // leader: a command of the leader's own protocol
 //
-//   forwarder.add(request, command);      // at the others
-//   forwarder.flush();                    // … at the end of a turn
+//   forwarder.add(request, command);      // follower: queue a command
+//   forwarder.flush();                    // follower: send at the end of the loop iteration
 //
-// Every member has both, since anybody may lead next. They live as long as an incarnation.
+// Every member has both objects, because it may become the leader. They live as long as an
+// incarnation.
 #pragma once
 
 #include <cstdint>
@@ -23,25 +25,28 @@
 
 namespace quorate::group {
 
-/// A leader's way, whoever asks: itself, its component, or another member. A command gets the
-/// leader's time here, a vote waits for others of its poll, and what the group has no room for is
-/// refused.
+/// Appends commands to the leader's log, whether they come from the leader, its component or a
+/// follower. It timestamps commands, batches the votes of a poll, and rejects commands that exceed
+/// the group's limits.
 class Appender {
 public:
     Appender(Context& context, const GroupState& group, Post& post, const ActionClocks& clocks,
              PollKeeper& polls)
         : context_(context), group_(group), post_(post), clocks_(clocks), polls_(polls) {}
 
-    /// This member leads, and hands leadership on to nobody.
+    /// Returns whether this member is the leader and is not transferring leadership.
     bool is_open() const { return group_.leads() && !group_.raft->handing_on(); }
 
-    /// Only while this member leads. `bytes`: the command, encoded; empty: it is encoded where that
-    /// is needed, and stands there then.
+    /// Accepts `command` for the log, or returns the reason for rejecting it. This member must be
+    /// the leader. `bytes` is the encoded command; if it is empty, take() encodes the command when
+    /// needed and stores the result there.
     std::optional<Error> take(consensus::Command& command, Payload& bytes);
     void handed_in(const wire::Header& from, const wire::Proposal& proposal);
-    /// All that has to stand in it does. It may be refused, or get lost.
+    /// Appends a command as it is, without adding a timestamp. The command may be rejected or lost
+    /// without notice.
     void append(const consensus::Command& command);
-    /// Every turn: what was said before the group had decided anything.
+    /// Appends the commands that waited for the incarnation's first commit. Call it every loop
+    /// iteration.
     void take_early();
 
 private:
@@ -55,26 +60,26 @@ private:
     Post& post_;
     const ActionClocks& clocks_;
     PollKeeper& polls_;
-    std::deque<Payload> early_;  ///< encoded
-    raft::Term early_in_ = 0;    ///< the term that they were taken in
+    std::deque<Payload> early_;  ///< Encoded commands that wait for the first commit.
+    raft::Term early_in_ = 0;    ///< The term in which `early_` was filled.
 };
 
-/// Any other member's way: to the leader that it follows, all of a turn in one frame, unless that
-/// grows too long. Questions to the leader (Sync, KeepSession, KeepClients) are no commands, and
-/// have frames of their own.
+/// Forwards a follower's commands to the leader. The commands of one loop iteration share a frame,
+/// up to a size limit. Queries to the leader (Sync, KeepSession, KeepClients) are not commands, and
+/// use their own frames.
 class Forwarder {
 public:
-    /// Told of each command that has not left, because the link to the leader is full.
+    /// Called for each command that was not sent because the link to the leader is full.
     using Stuck = std::function<void(std::uint64_t request)>;
 
     Forwarder(const GroupState& group, Post& post, Stuck stuck)
         : group_(group), post_(post), stuck_(std::move(stuck)) {}
 
-    /// `request`: the leader names it where it refuses the command.
+    /// Queues `command`. If the leader rejects it, the ProposalReply carries `request`.
     void add(std::uint64_t request, Payload command);
-    /// For whoever has a lot: sends early what fills a frame. False: the link is full.
+    /// Sends the queued commands early if they fill a frame. Returns false if the link is full.
     bool send_if_long();
-    /// False: the link is full.
+    /// Sends all queued commands. Returns false if the link is full.
     bool flush();
 
 private:
@@ -83,8 +88,8 @@ private:
     const GroupState& group_;
     Post& post_;
     const Stuck stuck_;
-    std::vector<wire::Proposals> frames_;  ///< to be sent
-    std::size_t bytes_ = 0;                ///< in the last of them
+    std::vector<wire::Proposals> frames_;  ///< The frames that wait to be sent.
+    std::size_t bytes_ = 0;                ///< The bytes of commands in the last frame.
 };
 
 }  // namespace quorate::group

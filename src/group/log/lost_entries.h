@@ -1,10 +1,11 @@
-// Whether a member that has started again lacks entries that it had acknowledged: its directory is
-// a copy from before, or its disk has forgotten them. The group counts on it, so it must not go on
-// as the same member.
+// Detects a restarted member that lacks entries which it had acknowledged, because its data
+// directory was restored from a backup or its disk lost writes. Commits rest on those
+// acknowledgements, so the member must not continue under the same id.
 //
-//   if (lost_entries.are_shown_by(from, message, *group_.raft)) …   // the leader asks
+//   if (lost_entries.are_shown_by(from, message, *group_.raft)) …   // at the leader
 //
-// Only the leader that had the acknowledgement can tell. One value an incarnation.
+// Only the leader that received the acknowledgement can detect the loss. The loop creates one
+// LostEntries per incarnation.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +19,8 @@ namespace quorate::group {
 
 class LostEntries {
 public:
-    /// To be asked about every message before the core takes it.
+    /// Returns whether `message` shows that its sender lost acknowledged entries. The leader must
+    /// call this for every message before passing the message to Raft.
     bool are_shown_by(const wire::Header& from, const raft::Message& message,
                       const raft::Raft& leader) {
         const auto* reply = std::get_if<raft::AppendReply>(&message);
@@ -28,14 +30,15 @@ public:
             acknowledged_in = std::max(acknowledged_in, from.run);
             return false;
         }
-        // What a former start has refused may only have been late.
+        // Only a rejection from a later run is evidence. Any other rejection may just have been
+        // delayed.
         const bool started_again = acknowledged_in != 0 && from.run > acknowledged_in;
         return started_again && !reply->needs_snapshot &&
                reply->hint_index < leader.match_index(from.sender);
     }
 
 private:
-    std::map<MemberId, std::uint64_t> runs_;  ///< of their last acknowledgement
+    std::map<MemberId, std::uint64_t> runs_;  ///< The run in which each follower last acknowledged.
 };
 
 }  // namespace quorate::group

@@ -63,14 +63,16 @@ void Proposer::send_ordered(io::SendOrdered& message, base::Nanos deadline, Stag
     if (error) context_.failed(serial, *error);
 }
 
-/// Above all that the component still waits for, or may ask for again.
+/// Returns the lowest request number that is still pending or may be retried, at most `serial`. The
+/// state machine may discard its deduplication records below this number.
 RequestId Proposer::settled_below(RequestId serial) {
     const RequestId lowest = requests_.lowest(inside_.retries.lowest(serial));
     return changes_.empty() ? lowest : std::min(lowest, changes_.front().change.request);
 }
 
-/// For the next leader. Without a quorum nobody knows how long that would take. Nothing waits for
-/// another incarnation: there the same path may be another node.
+/// Returns whether a registry change must be queued until a leader can accept it. A change does not
+/// wait for a lost quorum, which may never return. It also never waits for a later incarnation, in
+/// which the same path may name a different node.
 bool Proposer::has_to_wait() const {
     if (!group_.raft || !context_.joined) return !context_.was_joined && !context_.leaving;
     if (const auto why = no_way_to_decide()) return why->code == ErrorCode::no_leader;
@@ -84,8 +86,7 @@ void Proposer::change_registry(io::SendTransaction& change) {
     changes_.push_back({std::move(change), deadline});
 }
 
-/// One that has waited may come behind what was asked for later, as one that is asked for again
-/// does.
+/// A change that was queued may reach the log after later requests, so it is marked like a retry.
 void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited) {
     const RequestId serial = change.request;
     const Asker asker{serial, serial, false, deadline};
@@ -141,7 +142,7 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     }
     Result<consensus::Command> command = consensus::decode(unknown.command);
     if (!command) {
-        // Nor could anybody else read it.
+        // No other member could decode the command either, so it was never applied.
         context_.failed(again.request, ErrorCode::bad_argument, command.error().message);
         inside_.retries.forget(*serial);
         return;
@@ -223,9 +224,9 @@ void Proposer::refused(const wire::ProposalReply& reply) {
                   "leader_elected, or try again");
 }
 
-/// Refused this time; what became of one that was asked for before is as open as it was. A change
-/// may be asked for again under its number: should a copy of it still come to the leader, it is
-/// done once.
+/// Fails a request whose latest attempt was rejected. A retry stays retryable, because the outcome
+/// of its original attempt is still unknown. A registry change also stays retryable under its
+/// number, so that it is applied only once if a copy still reaches the leader.
 void Proposer::refuse(RequestId serial, const Requests::Pending& request, ErrorCode code,
                       const std::string& why) {
     const auto command = consensus::decode(request.command);

@@ -1,17 +1,17 @@
-// The room `log` has the way from a request to an applied entry, and to its outcome. What an entry
-// means to the member is told in loop/effects.cpp.
+// The `log` module takes a request through the Raft log to its outcome. The effects of an applied
+// entry on this member are handled in loop/effects.cpp.
 //
-// Brings this member's commands into the log: by its Appender while it leads, else by its
-// Forwarder.
+// Proposer submits this member's commands: to its Appender while it is the leader, and otherwise to
+// its Forwarder.
 //
-//   proposer.ask(request, command);         // the component's
-//   proposer.on_turn();                     // once a turn, before the Forwarder sends
-//   proposer.settled(requester, request);   // its entry was applied
-//   proposer.applied(done);                 // … that of an ordered message, or a change
+//   proposer.ask(request, command);         // submits the component's request
+//   proposer.on_turn();                     // every loop iteration, before the Forwarder sends
+//   proposer.settled(requester, request);   // the request's entry was applied
+//   proposer.applied(done);                 // an ordered message or registry change was applied
 //
-// The proposer learns the outcome from its own copy of the log, so a commit costs no extra answer;
-// only a refusal is sent back. Every request of the component is answered exactly once. One loop
-// owns it.
+// The proposer learns the outcome from its own copy of the log, so the leader replies only to
+// reject a command. Every request of the component completes exactly once. Owned by a single
+// GroupLoop.
 #pragma once
 
 #include <deque>
@@ -31,68 +31,75 @@ public:
     Proposer(Context& context, const GroupState& group, const QuorumWatch& watch)
         : context_(context), group_(group), watch_(watch) {}
 
-    /// This member is in an incarnation, into whose log these two lead.
+    /// Attaches the Appender and Forwarder of the incarnation that this member has just entered.
     void entered(Appender& appender, Forwarder& forwarder) {
         inside_.appender = &appender;
         inside_.forwarder = &forwarder;
     }
-    /// Out of it: what was not decided there never will be, and nobody can ask again.
+    /// Detaches from the incarnation. Fails the queued registry changes and discards the requests
+    /// that were kept for a retry.
     void left();
-    /// This member will be in none again.
+    /// Fails all requests, because this member has left the group for good.
     void finished();
 
-    // ---- the component ----
-    /// `deadline`: that of a request which has waited; at most request_timeout from now.
+    // ---- requests of the component ----
+    /// Proposes `command` for `request`. `deadline` is set if the request was queued, and is capped
+    /// at request_timeout from now.
     void ask(RequestId request, consensus::Command command, base::Nanos deadline = base::never);
-    /// `staged`: null, or the message's data, with room for consensus::ordered_head_bytes.
+    /// Proposes an ordered message. `staged` is null, or a copy of the message's data with
+    /// consensus::ordered_head_bytes of header space.
     void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
                       StagedCopy* staged = nullptr);
-    /// One that comes before this member is in, or between two leaders, waits: that is short, and
-    /// most components could do nothing but ask again.
+    /// Proposes a registry change. Before the first join or during an election, the change is
+    /// queued instead of failed: the wait is short, and most components would only retry.
     void change_registry(io::SendTransaction& change);
-    /// `staged`: null, or a copy of message_to_retry(), as for send_ordered().
+    /// Retries a request under its original number. `staged` is null, or a copy of
+    /// message_to_retry() as for send_ordered().
     void retry(const io::RetryOrdered& again, StagedCopy* staged = nullptr);
     /// Returns the data that a retry of `request` would send; empty if no ordered message is kept.
     Payload message_to_retry(RequestId request) const;
-    /// Why nothing can be decided now, if so.
+    /// Returns an error if this member has not joined, or has no quorum or no leader; else nullopt.
     std::optional<Error> no_way_to_decide() const;
 
-    // ---- this member itself: no request of the component waits for the outcome ----
+    // ---- internal commands, for which no request of the component waits ----
     std::optional<Error> propose(consensus::Command command);
 
     void on_turn();
 
-    // ---- what has come of forwarding it ----
+    // ---- failures of forwarding ----
     void refused(const wire::ProposalReply& reply);
-    /// The link to the leader is full.
+    /// Fails the request with would_block, because the link to the leader is full.
     void stuck(RequestId serial);
 
-    // ---- the outcome, by the log ----
-    /// Of a request of `requester`: told if that is this member, and somebody waits for it.
+    // ---- outcomes from the log ----
+    /// Completes `request` successfully if `requester` is this member and the request is pending.
     void settled(MemberId requester, RequestId request, PollId poll = {});
     void failed(MemberId requester, RequestId request, const Error& error);
-    /// Of what is applied once, by the number under which it was proposed.
+    /// Completes an ordered message or registry change. `done.request` is the number under which
+    /// the command was proposed.
     void applied(RequestDone done);
     void too_old(RequestId serial);
-    /// An entry of `term` was applied: what was handed in under an earlier leader, and is not
-    /// applied by now, ends as unknown_outcome.
+    /// Called for the first applied entry of `term`. Fails the requests that were proposed in
+    /// earlier terms and are still pending, with unknown_outcome.
     void term_began(raft::Term term);
-    /// Nobody will ever tell.
+    /// Fails every pending request with unknown_outcome.
     void fail_all(std::string_view why) { fail_all(requests_.end_all(), why); }
     void on_heartbeat();
 
 private:
     struct Asker {
-        RequestId serial = 0;  ///< the number under which it is proposed; 0: nobody waits
-        RequestId component_request = 0;  ///< the one by which the component knows it
-        bool as_leader = false;           ///< not to be forwarded
+        /// The number under which the command is proposed; 0 if no request waits for it.
+        RequestId serial = 0;
+        /// The component's number for the request, which differs for a retry.
+        RequestId component_request = 0;
+        bool as_leader = false;  ///< True if the command must fail instead of being forwarded.
         base::Nanos deadline = base::never;
     };
     struct WaitingChange {
         io::SendTransaction change;
         base::Nanos deadline{};
     };
-    /// `staged`: only with an OrderedMessage.
+    /// Appends or forwards `command`, or returns an error. `staged` requires an OrderedMessage.
     std::optional<Error> propose(const Asker& asker, consensus::Command command,
                                  StagedCopy* staged = nullptr);
     void change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited);
@@ -108,14 +115,15 @@ private:
     const GroupState& group_;
     const QuorumWatch& watch_;
     Requests requests_;
-    std::deque<WaitingChange> changes_;  ///< for the next leader, in their order
-    /// Of the incarnation that this member is in.
+    std::deque<WaitingChange> changes_;  ///< Registry changes that wait for a leader, in order.
+    /// State that is reset when this member leaves its incarnation.
     struct Inside {
-        Appender* appender = nullptr;    ///< null outside
-        Forwarder* forwarder = nullptr;  ///< likewise
-        Retries retries;                 ///< out of it, none can be asked for again
-        raft::Term refused_in = 0;       ///< its leader takes nothing, as it said
-        base::Nanos refused_until{};     ///< but it may lead on
+        Appender* appender = nullptr;    ///< Null outside an incarnation.
+        Forwarder* forwarder = nullptr;  ///< Null outside an incarnation.
+        Retries retries;                 ///< Requests that can be retried in this incarnation.
+        raft::Term refused_in = 0;       ///< The term whose leader last rejected a command.
+        /// The time to try that leader again, since it may stay in office.
+        base::Nanos refused_until{};
     } inside_;
 };
 

@@ -1,6 +1,6 @@
-// What a durable member's log says when it starts again: the state that the group had come to, as
-// far as its component was told of it, and the ordered messages that the component wants to hear
-// once more.
+// Replays a durable member's log after a restart. The result is the state machine at the last entry
+// that was delivered to the component, and the ordered messages that the component wants
+// redelivered.
 //
 //   ReplayedLog again = replay_log(stored, role, options.replay_from);
 #pragma once
@@ -21,10 +21,11 @@ struct ReplayedLog {
     };
     std::unique_ptr<consensus::StateMachine> machine;
     std::deque<Said> messages;
-    raft::Index from = 0;  ///< all that was said from there on is among them
+    raft::Index from = 0;  ///< `messages` contains every ordered message from this log index on.
 };
 
-/// `wanted`: the index from which on messages are to come again; nothing: none.
+/// Replays `stored`. Collects the ordered messages from index `wanted` on, or none if `wanted` is
+/// nullopt.
 ReplayedLog replay_log(const io::LogStore::Stored& stored, Role role,
                        std::optional<raft::Index> wanted);
 

@@ -9,7 +9,7 @@ namespace quorate::group {
 
 namespace {
 
-/// What of the log, or of its state, goes with it.
+/// Returns the bytes of log entries or snapshot data that `message` carries.
 std::size_t log_bytes_in(const raft::Message& message) {
     std::size_t bytes = 0;
     if (const auto* append = std::get_if<raft::Append>(&message)) {
@@ -43,9 +43,9 @@ void Replica::go_on() {
         raft::Output output =
             group_.raft->take_output(context_.time, std::move(used_output_), may_apply_);
         const bool idle = output.idle();
-        // While a write is under way, Raft counts idle ones, too.
+        // While a disk write is pending, Raft expects persisted() for idle outputs too.
         if (!idle || writes_.under_way()) carry_out(output);
-        // What was in it is let go, and its room is used again.
+        // Release the contents, but keep the vectors' memory for the next output.
         output.entries.clear();
         output.committed.clear();
         output.send_now.clear();
@@ -100,10 +100,11 @@ void Replica::compact_log(raft::Index applied) {
     Raft& raft = *group_.raft;
     const raft::Log& log = raft.log();
     const CompactionLimits& limits = context_.options.compaction;
-    // A durable member writes the whole state with each cut: a large one not for little.
+    // A durable member writes the whole snapshot at each compaction. Wait until the applied entries
+    // amount to a quarter of the registry's size, so that the write is worth its cost.
     const bool writes = context_.options.spec.durable;
     const std::size_t patience = writes ? group_.machine->registry().tree().bytes() / 4 : 0;
-    // While a state is on its way, more is decided the longer it is.
+    // A larger snapshot takes longer to transfer, so more entries must be kept in the meantime.
     const std::size_t most_needed = std::max(limits.keep_bytes_needed, 2 * patience);
     const bool is_long = applied - log.snapshot()->index >= limits.after_entries;
     if (!is_long && applied_bytes_ < limits.after_bytes) return;
@@ -129,7 +130,7 @@ void Replica::free_compacted(std::size_t count) {
     compacted_.shorten_to(compacted_.size() - std::min(count, compacted_.size()));
 }
 
-// ---- the disk ----
+// ---- disk writes ----
 
 void Writes::begin(base::Moment now, MemberId self) {
     if (store_ == nullptr) return;

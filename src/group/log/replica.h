@@ -1,10 +1,10 @@
-// This member's replica of the group's log: what Raft puts out is written and sent, what is agreed
-// on is applied, and the log is cut.
+// Drives this member's Raft replica: persists and sends Raft's output, applies committed entries,
+// and compacts the log.
 //
 //   replica.begin_turn();
-//   replica.go_on();             // until Raft has nothing more, or enough for this turn
-//   if (!disk.take(written)) …   // the disk's answer: it has failed, and with it this member
-//   replica.written(written);    // … or messages may leave
+//   replica.go_on();             // until Raft is idle or this iteration's budget is spent
+//   if (!disk.take(written)) …   // a write failed, so this member must stop
+//   replica.written(written);    // a write completed: send the messages that waited for it
 #pragma once
 
 #include <cstddef>
@@ -24,29 +24,30 @@
 
 namespace quorate::group {
 
-/// What waits for the disk: messages that stand on a write leave when it is done, and a leader's
-/// own copy counts from then on. A volatile member writes nothing, and nothing waits. Which
-/// messages wait is Raft's to say (give_out_messages()): where the disk is slow, it answers early,
-/// for what is on disk. Lives as long as an incarnation.
+/// Tracks pending disk writes. A message that depends on a write is sent when the write completes,
+/// and only then does the leader's own copy count towards a commit. A volatile member writes
+/// nothing, so nothing waits. Raft decides which messages wait (give_out_messages()); if the disk
+/// is slow, it replies early and acknowledges only the entries on disk. Lives as long as an
+/// incarnation.
 class Writes {
 public:
     using Send = std::function<void(const std::vector<raft::Outgoing>&)>;
 
-    /// `store`: null for a volatile member. `number` goes on from one incarnation to the next, so a
-    /// late Written matches no new write.
+    /// `store` is null for a volatile member. The write counter `number` continues across
+    /// incarnations, so that a late Written cannot match a new write.
     Writes(raft::Raft& raft, io::LogStore* store, std::uint64_t& number, Send send)
         : raft_(raft), store_(store), number_(number), send_(std::move(send)) {}
 
-    /// In a new incarnation, first of all: who this member is there, and what it begins with.
+    /// Writes this member's id and the initial snapshot. Call it first in a new incarnation.
     void begin(base::Moment now, MemberId self);
 
     void add(base::Moment now, raft::Output& output);
-    /// The member stops: what it was told until now isn't told again.
+    /// Persists the applied index at shutdown, so that events are not redelivered after a restart.
     void note_told(raft::Index applied);
-    /// An action was done at that moment: whoever starts again doesn't do it once more.
+    /// Persists that the timed action at `moment` has run, so that a restart does not repeat it.
     void note_act(base::Nanos moment, raft::Index applied);
     void done(base::Moment now, const io::Written& written);
-    /// The log was cut: this is what stands for its beginning.
+    /// Passes the store the snapshot that replaces the compacted entries.
     void compact(std::shared_ptr<const raft::Snapshot> state) {
         if (store_ != nullptr) store_->compact(std::move(state));
     }
@@ -54,7 +55,7 @@ public:
 
 private:
     struct Waiting {
-        std::uint64_t number = 0;  ///< of the write that it stands on
+        std::uint64_t number = 0;  ///< The number of the write that must complete first.
         raft::Index last_persisting = 0;
         raft::Term term = 0;
         std::vector<raft::Outgoing> after;
@@ -66,15 +67,16 @@ private:
     std::deque<Waiting> waiting_;
 };
 
-/// How a durable member's disk is, as its component is told.
+/// Tracks the state of a durable member's disk and reports changes to the component.
 class DiskWatch {
 public:
     explicit DiskWatch(Context& context) : context_(context) {}
 
-    /// False: it can't be written to, so nothing that this member says could be relied on.
+    /// Handles the result of a write. Returns false if the disk has failed; the member must then
+    /// stop, because its votes and acknowledgements would not be durable.
     bool take(const io::Written& written);
-    /// Without room a member takes no part in what the group decides, as if it were cut off: what
-    /// it would say waits for its disk, and would only pile up.
+    /// Returns whether the disk is full. The member then takes no part in Raft, as if it were
+    /// partitioned, because its replies would only queue up behind the blocked writes.
     bool is_full() const { return is_full_; }
 
 private:
@@ -84,21 +86,24 @@ private:
     bool is_full_ = false;
 };
 
-/// Lives as long as an incarnation.
+/// Processes the output of the Raft core. Lives as long as an incarnation.
 class Replica {
 public:
     struct Steps {
-        std::function<void()> before_output;   ///< Raft is about to write what it tells others
-        std::function<void()> before_sending;  ///< a word may go out that lets another lead
+        std::function<void()> before_output;  ///< Called before Raft builds its outgoing messages.
+        /// Called before sending, since a message may let another member become the leader.
+        std::function<void()> before_sending;
         Writes::Send send;
-        std::function<void(consensus::Effect&)> take_effect;    ///< may move out what is in it
-        std::function<void(const raft::Snapshot&)> take_state;  ///< a given one, instead of entries
+        /// Handles an effect of an applied entry; may move from it.
+        std::function<void(consensus::Effect&)> take_effect;
+        /// Installs a snapshot from the leader.
+        std::function<void(const raft::Snapshot&)> take_state;
     };
-    /// `store` and `last_write`: as Writes has them.
+    /// `store` and `last_write` are passed to the constructor of Writes.
     Replica(Context& context, const GroupState& group, Proposer& proposer, SyncKeeper& sync_keeper,
             io::LogStore* store, std::uint64_t& last_write, Steps steps);
 
-    /// In a new incarnation, first of all: what it begins with goes to the disk.
+    /// Persists the initial state. Call it first in a new incarnation.
     void begin() { writes_.begin(context_.time, context_.self); }
     void machine_started_anew() { first_term_ = ~raft::Term{0}; }
 
@@ -107,20 +112,21 @@ public:
         may_send_ = context_.options.sent_a_turn;
     }
     void go_on();
-    /// To be applied or sent, and left for the next turn.
+    /// Returns whether entries remain to be applied or sent in the next loop iteration.
     bool has_more() const {
         return may_send_ == 0 || group_.raft->handed_out() < group_.raft->commit_index();
     }
     void written(const io::Written& written) { writes_.done(context_.time, written); }
-    /// Before the member stops.
+    /// Persists the applied index. Call it before the member stops.
     void note_told() { writes_.note_told(applied_index_); }
-    /// An action was done, or never will be, at that moment: no later start does it again.
+    /// Persists that the timed action at `moment` has run or was missed, so that it does not run
+    /// after a restart.
     void note_act(Nanos moment) { writes_.note_act(moment, group_.machine->applied()); }
 
     raft::Index applied_index() const { return applied_index_; }
-    /// Of the entry at applied_index().
+    /// Returns the term of the entry at applied_index().
     raft::Term applied_term() const { return applied_term_; }
-    /// Whether the entry that is being applied may be older than the machine's last start.
+    /// Returns whether the entry that is being applied may predate the host's last reboot.
     bool is_before_start() const { return applied_term_ < first_term_; }
 
 private:
@@ -135,15 +141,16 @@ private:
     SyncKeeper& sync_keeper_;
     const Steps steps_;
     Writes writes_;
-    raft::Output used_output_;   ///< its room is used again
-    std::size_t may_apply_ = 0;  ///< in this turn: bytes of entries
-    std::size_t may_send_ = 0;   ///< … and of what others lack
+    raft::Output used_output_;   ///< The previous output, kept to reuse its memory.
+    std::size_t may_apply_ = 0;  ///< The bytes of entries that this loop iteration may still apply.
+    /// The bytes of entries and snapshots that this loop iteration may still send.
+    std::size_t may_send_ = 0;
     raft::Index applied_index_ = 0;
     raft::Term applied_term_ = 0;
-    /// On a machine that was started anew: the term in which this member was told of the first
-    /// entry since. Else 0.
+    /// The term in which this member applied its first entry after the host rebooted, or 0 if the
+    /// host has not rebooted.
     raft::Term first_term_ = 0;
-    std::size_t applied_bytes_ = 0;  ///< since the log was cut
+    std::size_t applied_bytes_ = 0;  ///< The bytes applied since the last compaction.
     /// Entries that compaction removed. Freeing 200,000 at once takes longer than a lease of the
     /// profile `rt`, so go_on() frees a few, and one more for each entry that it applies.
     raft::Entries compacted_;

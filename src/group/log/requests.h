@@ -1,9 +1,9 @@
-// The component's requests whose outcome is in the log: accepted, and each answered exactly once.
+// Tracks the component's requests that wait for a log entry, so that each completes exactly once.
 //
-// A request ends when its own entry is applied here; when an entry of a later term than the one it
-// was handed in under is applied without it (its fate is decided then: it is not in the log before
-// that entry, and nobody will append it any more but by accident); or at its deadline. One loop
-// owns it.
+// A request ends when its entry is applied here, when its deadline passes, or when an entry of a
+// later term is applied first. In the last case the request is not in the log before that entry,
+// and could be appended later only if a delayed copy reached the new leader. Owned by a single
+// GroupLoop.
 #pragma once
 
 #include <algorithm>
@@ -24,23 +24,23 @@ namespace quorate::group {
 class Requests {
 public:
     struct Pending {
-        /// The component's number for it: another one when it asked again.
+        /// The component's number for the request. For a retry it differs from the proposed number.
         RequestId component_request = 0;
-        raft::Term term = 0;  ///< the leader's, when it was handed in
+        raft::Term term = 0;  ///< The term in which the request was proposed.
         base::Nanos deadline{};
-        Payload command;         ///< of what may be asked for again
-        bool as_leader = false;  ///< and only by the leader
+        Payload command;         ///< The encoded command if it can be retried; otherwise empty.
+        bool as_leader = false;  ///< True if only the leader may propose the command.
     };
     struct Ended {
         RequestId serial = 0;
         Pending pending;
     };
 
-    /// `serial`: the number under which it is proposed.
+    /// Adds a request under `serial`, the number with which its command is proposed.
     void add(RequestId serial, Pending pending) { pending_.add(serial, std::move(pending)); }
-    /// Ends one; nothing if nobody waits for it (any more).
+    /// Removes and returns a request. Returns nullopt if the request is not pending.
     std::optional<Pending> end(RequestId serial) { return pending_.take(serial); }
-    /// Ends and returns those handed in under an earlier term than `term`.
+    /// Removes and returns the requests that were proposed before `term`.
     std::vector<Ended> end_before_term(raft::Term term) {
         return end_if([&](const Pending& pending) { return pending.term < term; });
     }
@@ -51,7 +51,7 @@ public:
         return end_if([](const Pending&) { return true; });
     }
     std::size_t size() const { return pending_.size(); }
-    /// The lowest number that is waited for; `next` if there is none below it.
+    /// Returns the lowest pending request number, or `next` if there is none below `next`.
     RequestId lowest(RequestId next) const {
         return pending_.empty() ? next : std::min(next, pending_.lowest());
     }
@@ -68,22 +68,23 @@ private:
     base::Numbered<Pending> pending_;
 };
 
-/// Ordered messages and changes whose outcome this member never learned, kept so that the component
-/// can ask for them again: they are proposed under the number that they had, and applied once
-/// (section 6.3). Bounded in number, bytes and time, as all members keep what is above the lowest
-/// of them: the oldest are forgotten first.
+/// Keeps ordered messages and registry changes whose outcome is unknown, so that the component can
+/// retry them. A retry reuses the original request number and is applied at most once (Raft thesis,
+/// section 6.3). Every member must keep deduplication records from the lowest such number on, so
+/// this set is bounded in count, bytes and age. The oldest requests are dropped first.
 class Retries {
 public:
     static constexpr std::size_t most = 1024;
-    static constexpr std::size_t most_bytes = 16 << 20;  ///< of one at least, however long it is
+    /// A single request is kept even if it is larger.
+    static constexpr std::size_t most_bytes = 16 << 20;
     static constexpr base::Nanos patience = std::chrono::seconds(30);
 
     struct Unknown {
-        /// The number under which the component last asked for it.
+        /// The component's number for the latest attempt.
         RequestId component_request = 0;
-        Payload command;  ///< as it was proposed
+        Payload command;  ///< The encoded command, as it was proposed.
         base::Nanos since{};
-        std::optional<RequestDone> outcome;  ///< that came later on
+        std::optional<RequestDone> outcome;  ///< The outcome, if the entry was applied after all.
         bool as_leader = false;
     };
 
@@ -96,12 +97,13 @@ public:
             forget(unknown_.begin()->first);
         }
     }
-    /// It has an outcome after all, though nobody asked again.
+    /// Records the outcome of a kept request whose entry was applied before any retry.
     void settled(RequestId serial, RequestDone outcome) {
         const auto found = unknown_.find(serial);
         if (found != unknown_.end()) found->second.outcome = std::move(outcome);
     }
-    /// By any number that the component knows it by; what is found is its serial.
+    /// Returns the serial of a kept request, given its original or its latest request number.
+    /// Returns nullopt if the request is not kept.
     std::optional<RequestId> find(RequestId request) const {
         if (unknown_.contains(request)) return request;
         for (const auto& [serial, unknown] : unknown_) {
@@ -110,7 +112,7 @@ public:
         return std::nullopt;
     }
     const Unknown& at(RequestId serial) const { return unknown_.at(serial); }
-    /// Somebody has asked for it again, in vain: it is kept for as long from now on.
+    /// Restarts the request's expiry time after a retry that could not be proposed.
     void asked_again(RequestId serial, base::Nanos now) { unknown_.at(serial).since = now; }
     void forget(RequestId serial) {
         const auto found = unknown_.find(serial);
@@ -126,8 +128,9 @@ public:
             if (old) forget(serial);
         }
     }
-    /// The lowest number that may be asked for again, at most `next`; the others' sessions reach no
-    /// further back than half a window behind it.
+    /// Returns the lowest number that may still be retried, at most `next`. First drops requests
+    /// that are more than half a deduplication window behind `next`, since the other members'
+    /// records may not cover them.
     RequestId lowest(RequestId next) {
         const RequestId reach = consensus::SeenRequests::window / 2;
         while (next > reach && !unknown_.empty() && unknown_.begin()->first < next - reach) {

@@ -26,12 +26,12 @@ void Syncs::on_turn() {
     for (Waiting& each : waiting_) {
         if (each.round == 0) each.round = round_;
     }
-    // The question, its answer or the leader may get lost.
+    // Repeat the query in case it or its reply is lost, or the leader fails.
     ask_again_at_ = now + 2 * context_.timing().heartbeat;
     ask_leader_(round_);
 }
 
-/// What was decided when a round was asked covers all who had come by then.
+/// The commit index for `round` also satisfies every request that arrived before that round.
 void Syncs::answered(std::uint64_t round, std::uint64_t index) {
     if (round <= answered_ || round > round_) return;
     answered_ = round;

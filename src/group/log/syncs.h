@@ -1,11 +1,12 @@
-// Waits until this member has applied all that had been decided when it was asked (linearizable
-// reads: the dissertation's section 6.4, one question to the leader for all that wait).
+// Implements sync(), which waits until this member has applied every entry that was committed when
+// the request was made. This is ReadIndex (Raft thesis, section 6.4), with one query to the leader
+// for all waiting requests.
 //
-//   syncs.ask(request);             // the component's
-//   syncs.on_turn();                // one question for all new ones
-//   keeper.asked(member, round);    // … at the leader
-//   syncs.answered(round, index);   // its word: up to there it was decided
-//   syncs.applied(index);           // the component is answered
+//   syncs.ask(request);             // queues the component's request
+//   syncs.on_turn();                // sends one query for all new requests
+//   keeper.asked(member, round);    // the leader handles the query
+//   syncs.answered(round, index);   // the leader replied with its commit index
+//   syncs.applied(index);           // completes the requests that waited for `index`
 #pragma once
 
 #include <cstdint>
@@ -20,16 +21,16 @@
 
 namespace quorate::group {
 
-/// This member's. Lives as long as an incarnation.
+/// This member's pending sync requests. Lives as long as an incarnation.
 class Syncs {
 public:
-    /// Asks whoever leads what is decided; the answer names the round.
+    /// Queries the current leader for its commit index. The reply echoes `round`.
     using AskLeader = std::function<void(std::uint64_t round)>;
 
     Syncs(Context& context, AskLeader ask_leader)
         : context_(context), ask_leader_(std::move(ask_leader)) {}
 
-    /// `deadline`: that of a request which has waited.
+    /// Queues a sync request. `deadline` is set if the request has already waited in another queue.
     void ask(RequestId request, Nanos deadline = base::never);
     void on_turn();
     void answered(std::uint64_t round, std::uint64_t index);
@@ -40,37 +41,39 @@ public:
 private:
     struct Waiting {
         RequestId request = 0;
-        std::uint64_t round = 0;  ///< the first that was asked after it; 0: none yet
-        std::uint64_t index = 0;  ///< what had been decided; 0: not known yet
+        /// The first query round after the request arrived; 0 if none yet.
+        std::uint64_t round = 0;
+        std::uint64_t index = 0;  ///< The commit index to wait for; 0 if not yet known.
         Nanos deadline{};
     };
 
     Context& context_;
     const AskLeader ask_leader_;
-    std::vector<Waiting> waiting_;  ///< in the order of their coming
-    std::uint64_t round_ = 0;       ///< the last that was asked
-    std::uint64_t answered_ = 0;    ///< the last that was answered
+    std::vector<Waiting> waiting_;  ///< The pending requests, in order of arrival.
+    std::uint64_t round_ = 0;       ///< The last round that was sent.
+    std::uint64_t answered_ = 0;    ///< The last round that was answered.
     Nanos ask_again_at_ = base::never;
 };
 
-/// The leader's side: a quorum confirms that it still leads, then whoever asked is told what is
-/// decided. Every member has one, since anybody may lead next. Lives as long as an incarnation.
+/// The leader's side of sync(). The leader confirms its leadership with a quorum, then replies with
+/// its commit index. Every member has an instance, because it may become the leader. Lives as long
+/// as an incarnation.
 class SyncKeeper {
 public:
     SyncKeeper(Context& context, const GroupState& group, Post& post, Syncs& own)
         : context_(context), group_(group), post_(post), own_(own) {}
 
-    /// `round`: of the member that asks. Refused or lost, it is asked again.
+    /// Starts a Raft read for `member`'s query `round`. If the read fails, the member retries.
     void asked(MemberId member, std::uint64_t round);
-    /// What Raft says of the reads that it was asked for.
+    /// Replies to the queries whose reads are ready in `output`, and drops those that failed.
     void answer(const raft::Output& output);
 
 private:
     Context& context_;
     const GroupState& group_;
     Post& post_;
-    Syncs& own_;  ///< this member's own
-    /// Who asked, and in which round of its own, by the number of the read.
+    Syncs& own_;  ///< Receives the replies to the leader's own queries.
+    /// The requesting member and its round, by Raft read id.
     std::map<std::uint64_t, std::pair<MemberId, std::uint64_t>> reads_;
     std::uint64_t last_read_ = 0;
 };
