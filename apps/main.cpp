@@ -48,13 +48,13 @@ bool all_was_written() {
     errno = 0;
     if (std::cout.flush()) return true;
     const std::string why = errno != 0 ? ": " + std::generic_category().message(errno) : "";
-    complain("", "standard output can't be written" + why);
+    complain("", "cannot write to standard output" + why);
     return false;
 }
 
 int run(const Arguments& arguments) {
     if (arguments.empty()) {
-        complain("", "a subcommand is missing; see quorate --help");
+        complain("", "missing subcommand; see quorate --help");
         return exit_usage;
     }
     const std::string& first = arguments.front();
@@ -72,7 +72,7 @@ int run(const Arguments& arguments) {
     }
     std::vector<std::string> names;
     for (const Subcommand& subcommand : subcommands()) names.emplace_back(subcommand.name);
-    complain("", "there is no subcommand " + quoted(first) + "; see quorate --help" +
+    complain("", "unknown subcommand " + quoted(first) + "; see quorate --help" +
                      did_you_mean(first, names));
     return exit_usage;
 }

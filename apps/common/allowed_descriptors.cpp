@@ -20,9 +20,9 @@ std::optional<std::string> allow_descriptors(unsigned long wanted) {
     raised.rlim_cur = std::max(limit.rlim_cur, std::min<rlim_t>(limit.rlim_max, wanted));
     if (setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
     if (limit.rlim_cur >= fewest_descriptors) return std::nullopt;
-    return "needs " + std::to_string(fewest_descriptors) +
-           " file descriptors at least, and this process may have " +
-           std::to_string(limit.rlim_cur) + " (ulimit -n)";
+    return "a member needs at least " + std::to_string(fewest_descriptors) +
+           " file descriptors, but the limit is " + std::to_string(limit.rlim_cur) +
+           ": raise it with ulimit -n";
 }
 
 }  // namespace quorate::apps

@@ -46,7 +46,7 @@ po::variables_map read_command_line(const Arguments& arguments,
                       .run(),
                   map);
     } catch (const po::unknown_option& unknown) {
-        throw po::error("there is no option " + unknown.get_option_name() +
+        throw po::error("unknown option " + unknown.get_option_name() +
                         did_you_mean(unknown.get_option_name(), names_of(described)));
     }
     return map;

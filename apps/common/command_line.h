@@ -17,7 +17,8 @@ namespace quorate::apps {
 /// Whether `text` holds a %word%.
 bool holds_placeholder(const std::string& text);
 
-inline constexpr const char* placeholder_sentence = "%word% is in no option's name or value";
+inline constexpr const char* placeholder_sentence =
+    "option names and values must not contain a word between percent signs (%word%)";
 
 /// Throws boost::program_options::error with a sentence.
 boost::program_options::variables_map read_command_line(
@@ -42,7 +43,8 @@ std::variant<Options, HelpWanted, BadUsage> parse_options(
     } catch (const Unusable& unusable) {
         return BadUsage{unusable.sentence};
     } catch (const po::too_many_positional_options_error&) {
-        return BadUsage{"all arguments are options of the form --name value; see --help"};
+        return BadUsage{
+            "unexpected argument: expected only options, such as --name VALUE; see --help"};
     } catch (const po::error& error) {
         return BadUsage{error.what()};
     }

@@ -76,14 +76,15 @@ ConfigFile::ConfigFile(const std::string& file, const po::options_description& a
     for (const auto& option : all.options()) names_.push_back(option->long_name());
     std::ifstream stream(file, std::ios::binary);
     if (!stream || std::filesystem::is_directory(file)) {
-        throw Unusable{"--config " + quoted(file) + " can't be read"};
+        throw Unusable{"--config " + quoted(file) +
+                       " cannot be read: expected the path of a readable file"};
     }
     TextLines lines(stream, most_bytes);
     std::string line;
     for (std::size_t number = 1; lines.next(line); ++number) {
         // /dev/zero is a file too.
         if (lines.bytes_read() > most_bytes) {
-            throw Unusable{"--config " + quoted(file) + " is longer than 1 MiB"};
+            throw Unusable{"--config " + quoted(file) + " exceeds the size limit of 1 MiB"};
         }
         read_line(number, trimmed(line));
     }
@@ -98,24 +99,25 @@ void ConfigFile::read_line(std::size_t number, const std::string& line) {
     // A shell command may well have one (`date +%s%N`), and Boost finds no fault with any.
     const bool is_command = plain_name(line).starts_with("on-");
     if (!is_command && holds_placeholder(line)) refuse(number, placeholder_sentence);
-    if (line.find('\0') != std::string::npos) refuse(number, "this is no text");
+    if (line.find('\0') != std::string::npos)
+        refuse(number, "unexpected NUL byte: expected a text file");
     if (line.front() == '[') return begin_section(number, line);
     const std::size_t equals = line.find('=');
     if (equals == std::string::npos) {
-        refuse(number, shortened(line) + " is no option: write name = value");
+        refuse(number, "invalid line " + shortened(line) + ": expected name = value");
     }
     Line read{number, section_, read_name(number, trimmed(line.substr(0, equals))),
               trimmed(line.substr(equals + 1))};
     read.value = read_value(read);
     if (!section_.empty() && is_of_process(read.name)) {
-        refuse(number, read.name + " holds for all groups: write it above the first section");
+        refuse(number, read.name + " applies to all groups: move it above the first section");
     }
     const auto before = std::find_if(lines_.begin(), lines_.end(), [&](const Line& each) {
         return each.section == section_ && each.name == read.name;
     });
     if (before != lines_.end() && read.name != "seed") {
-        refuse(number, read.name + " stands in line " + std::to_string(before->number) +
-                           " already: leave one of them out");
+        refuse(number, read.name + " is already set on line " + std::to_string(before->number) +
+                           ": remove one of the two lines");
     }
     lines_.push_back(std::move(read));
 }
@@ -130,13 +132,15 @@ void ConfigFile::begin_section(std::size_t number, const std::string& line) {
         end < line.size() && dot < group.size() && (rest.empty() || is_comment(rest)) &&
         !find_problem_in_name(group.substr(0, dot)) && !find_problem_in_name(group.substr(dot + 1));
     if (!named)
-        refuse(number, shortened(line) + " begins no group's section: write [TYPE.INSTANCE]");
+        refuse(number, "invalid section header " + shortened(line) + ": expected [TYPE.INSTANCE]");
     for (const Line& before : lines_) {
         if (before.name != "group" || (!before.section.empty() && before.value != group)) continue;
-        refuse(number,
-               "line " + std::to_string(before.number) + " names " +
-                   (before.section.empty() ? "a group for the whole file: give it a section, too"
-                                           : group + " already: one section holds all of it"));
+        refuse(
+            number,
+            "line " + std::to_string(before.number) +
+                (before.section.empty()
+                     ? " sets a group for the whole file: give that group its own section instead"
+                     : " already starts a section for " + group + ": merge the two sections"));
     }
     section_ = group;
     lines_.push_back({number, section_, "group", group});
@@ -178,19 +182,20 @@ bool ConfigFile::says_the_same(const ConfigFile& other) const {
 std::string ConfigFile::read_name(std::size_t number, const std::string& written) const {
     const std::string name = plain_name(written);
     if (name == "config" || name == "help") {
-        refuse(number, shortened(written) + " is for the command line alone; one file holds all");
+        refuse(number, shortened(written) +
+                           " is allowed only on the command line, not in a configuration file");
     }
     if (std::find(names_.begin(), names_.end(), name) != names_.end()) return name;
-    refuse(number, "there is no option " + shortened(written) + did_you_mean(name, names_));
+    refuse(number, "unknown option " + shortened(written) + did_you_mean(name, names_));
 }
 
 std::string ConfigFile::read_value(const Line& line) const {
     const std::string& value = line.value;
     if (value.starts_with('"') || value.starts_with('\'')) return read_quoted(line);
     if (is_comment(value) || may_hold_comment(value)) {
-        refuse(line.number, shortened(value) + " may have a comment behind the value of --" +
-                                line.name +
-                                ": give it a line of its own, or put quotes around what is meant");
+        refuse(line.number, "the value " + shortened(value) + " of --" + line.name +
+                                " seems to contain a comment: move the comment to its own line, "
+                                "or put the value in quotes");
     }
     if (line.name == "name") check_name(line, value);
     check_signs(line, value);
@@ -202,8 +207,9 @@ std::string ConfigFile::read_quoted(const Line& line) const {
     const std::size_t end = value.find(value.front(), 1);
     const std::string rest = end == std::string::npos ? "" : trimmed(value.substr(end + 1));
     if (end == std::string::npos || (!rest.empty() && !is_comment(rest))) {
-        refuse(line.number, shortened(value) +
-                                " must end with the quote that it begins with, for --" + line.name);
+        refuse(line.number, "invalid quoting in the value " + shortened(value) + " of --" +
+                                line.name +
+                                ": the value must end with its opening quote character");
     }
     const std::string quoted = value.substr(1, end - 1);
     if (line.name == "name") check_name(line, quoted);
@@ -213,18 +219,16 @@ std::string ConfigFile::read_quoted(const Line& line) const {
 /// Others read it: what they would see has to be what was typed.
 void ConfigFile::check_name(const Line& line, const std::string& value) const {
     if (!is_utf8(value)) {
-        refuse(line.number,
-               "--name is not in UTF-8, so others would read another one: save the "
-               "file as UTF-8");
+        refuse(line.number, "--name is not valid UTF-8: save the file as UTF-8");
     }
     check_signs(line, value);
 }
 
 void ConfigFile::check_signs(const Line& line, const std::string& value) const {
     if (holds_lookalike(value)) {
-        refuse(line.number, shortened(value) +
-                                " has typographic quotes or blanks that can't be seen: type --" +
-                                line.name + " again, with plain ones");
+        refuse(line.number, "the value " + shortened(value) + " of --" + line.name +
+                                " contains typographic quotes or invisible spaces: "
+                                "retype it with plain ones");
     }
 }
 

@@ -32,7 +32,7 @@ std::uint64_t number_in(const Values& values, const std::string& option, std::ui
     const std::string text = values.text(option);
     const auto number = parse_number(text);
     if (!number || *number < low || *number > high) {
-        refuse(option, "takes a whole number from " + std::to_string(low) + " to " +
+        refuse(option, "must be an integer from " + std::to_string(low) + " to " +
                            std::to_string(high) + ", not " + quoted(text));
     }
     return *number;
@@ -63,7 +63,7 @@ std::string choice_in(const Values& values, const std::string& option) {
     if (std::find(all.begin(), all.end(), text) != all.end()) return text;
     std::string choices;
     for (const std::string& choice : all) choices += (choices.empty() ? "" : ", ") + choice;
-    refuse(option, "takes " + choices + ", not " + quoted(text));
+    refuse(option, "must be one of " + choices + ", not " + quoted(text));
 }
 
 }  // namespace quorate::apps

@@ -8,9 +8,9 @@ void add_security_options(po::options_description& described) {
     const auto none = [] { return po::value<std::string>(); };
     // clang-format off
     described.add_options()
-        ("key", none(), "file of this member's secret key (quorate keygen); encrypts everything")
-        ("authorized-keys", none(), "directory of the public keys (*.pub) that are let in")
-        ("token-file", none(), "file whose first line is the deployment's token; with --key");
+        ("key", none(), "file with this member's secret key (see quorate keygen); enables encryption")
+        ("authorized-keys", none(), "directory with the public keys (*.pub) of the authorized peers")
+        ("token-file", none(), "file whose first line is the token that the whole deployment shares; requires --key");
     // clang-format on
 }
 

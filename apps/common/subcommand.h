@@ -29,22 +29,22 @@ struct ExitStatus {
 };
 /// Those that this version ends with, as --help tells them.
 inline constexpr ExitStatus exit_statuses[] = {
-    {exit_ok, "done; of a member: it left its group, or stopped"},
+    {exit_ok, "success; for a member: it left its group or was stopped"},
     {exit_not_seen,
-     "demo: a step was not seen to happen; doctor: something is not well; registry: refused, or a "
-     "copy is not whole"},
+     "a step of the demo failed, doctor found a problem, a registry request was rejected, or a "
+     "registry copy is incomplete"},
     {exit_usage,
-     "bad usage or configuration, or more than this machine permits: a sentence names the option "
-     "or the limit"},
-    {exit_no_answer, "an address can't be listened on, or who was asked did not answer"},
+     "invalid usage or configuration, or a system limit or permission is insufficient; the error "
+     "message names the option or the limit"},
+    {exit_no_answer,
+     "cannot listen on an address, or the member or server was not found or did not respond"},
     {exit_internal,
-     "fewer file descriptors than any member needs, no measurement to be had, or a defect: a "
-     "sentence says which"},
+     "internal error, a limit of fewer than 64 file descriptors, or a benchmark that cannot run"},
     {exit_data_dir,
-     "the data directory is in use, another group's or damaged, or its disk fails: a sentence says "
-     "which"},
-    {exit_output, "standard output could not be written (a member goes on instead)"},
-    {exit_refused, "the group refuses this member"},
+     "the data directory is in use, belongs to another group or is damaged, or its disk has "
+     "failed"},
+    {exit_output, "cannot write to standard output (a member keeps running instead)"},
+    {exit_refused, "the group rejected this member"},
 };
 
 /// What a subcommand that could not begin, for that reason, exits with.

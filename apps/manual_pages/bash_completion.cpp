@@ -12,10 +12,10 @@ namespace quorate::apps {
 namespace {
 
 constexpr const char* script_head =
-    R"(# Tab completion of quorate for bash, made of the tables that --help prints.
+    R"(# Bash completion for quorate, generated from the same tables as --help.
 _quorate() {
     local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]} words=
-    # To bash --size=5 is three words.
+    # Bash splits --size=5 into three words.
     if [[ $word == = ]]; then
         word=
     elif [[ $before == = ]]; then

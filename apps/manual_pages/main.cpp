@@ -25,6 +25,6 @@ int main(int argc, char** argv) {
     for (const Subcommand& subcommand : subcommands()) {
         write(manual / ("quorate-" + std::string(subcommand.name) + ".1"), manual_page(subcommand));
     }
-    if (!written) std::cerr << "quorate_pages: can't write to " << directory << '\n';
+    if (!written) std::cerr << "quorate_pages: cannot write to " << directory << '\n';
     return written ? exit_ok : exit_output;
 }

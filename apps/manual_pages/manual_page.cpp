@@ -80,10 +80,10 @@ void describe(std::ostream& page, const std::vector<ExitStatus>& statuses) {
 
 std::string overview_page() {
     std::ostringstream page;
-    page << begin_page("quorate", "groups of components that elect, decide and act together")
+    page << begin_page("quorate", "Raft-based group coordination for real-time components")
          << ".SH SYNOPSIS\n.B quorate\n.I SUBCOMMAND\n[\\fIOPTION\\fR...]\n.br\n"
             ".B quorate \\-\\-help\n.br\n.B quorate \\-\\-version\n"
-            ".SH SUBCOMMANDS\nEach has a manual page of its own.\n";
+            ".SH SUBCOMMANDS\nEach subcommand has its own manual page.\n";
     for (const Subcommand& subcommand : subcommands()) {
         page << ".TP\n.BR quorate\\-" << subcommand.name << " (1)\n"
              << plain(subcommand.summary) << '\n';
