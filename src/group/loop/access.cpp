@@ -8,16 +8,16 @@ namespace quorate::group {
 
 namespace {
 
-/// How long a member that is outside puts up with being refused by all that it finds: longer than a
-/// key that was just added takes to be read everywhere.
+/// How long a member that has not joined keeps trying while every peer rejects it. This is longer
+/// than the peers need to load a newly authorized key.
 constexpr Nanos refusal_patience = std::chrono::seconds(5);
-/// A refusal that has not been repeated for so long says nothing any more.
+/// A rejection is forgotten if it is not repeated within this time.
 constexpr Nanos refusal_memory = std::chrono::seconds(2);
-/// Lines are for people: one a minute of each kind, and so many of all.
+/// The rate limit for notices: each text once per interval, and at most 10 notices in total.
 constexpr Nanos notice_interval = std::chrono::minutes(1);
 constexpr std::size_t notices_an_interval = 10;
 
-/// Whether somebody who can try a million tokens a second may come to this one.
+/// Returns whether an attacker who tries a million tokens per second might find `token`.
 bool is_guessable(const std::string& token) {
     constexpr std::size_t characters = 20;
     constexpr std::size_t different_ones = 8;
@@ -25,7 +25,8 @@ bool is_guessable(const std::string& token) {
            std::set<char>(token.begin(), token.end()).size() < different_ones;
 }
 
-/// A process may be in many groups, with one token for all.
+/// Returns whether `token` was the last token checked in this process. A process may use one token
+/// in many groups, and should warn only once.
 bool was_judged_before(const std::string& token) {
     static std::atomic<std::size_t> last{0};
     const std::size_t hash = std::hash<std::string>{}(token);
@@ -53,8 +54,8 @@ void Access::met_other_deployment(const io::FrameArrived& arrived, const wire::F
         for (const auto& [endpoint, greeting] : peers_.greetings()) {
             const bool ours = greeting.nonce == answer->nonce && greeting.sent_at != base::long_ago;
             if (!ours) continue;
-            // Only who was named as one to ask first is missed: others share the network, and
-            // perhaps the keys, and are another deployment.
+            // Only a seed's mismatch counts as a rejection. Other peers may belong to a separate
+            // deployment that shares the network, and perhaps the keys.
             const std::string sentence = name + "the member at " + endpoint;
             return greeting.seed ? refused(sentence) : tell(sentence);
         }
@@ -67,7 +68,7 @@ bool Access::may_speak_for(const io::FrameArrived& arrived, const wire::Header& 
         if (!nobody_has_one) ++context_.drops.forged_sender;
         return nobody_has_one;
     }
-    // A member that reaches this one has found its key among its authorized ones: we are let in.
+    // An authenticated frame shows that a peer has accepted this member's key.
     refused_since_ = base::never;
     const Peer* peer = peers_.find(header.sender);
     if (peer == nullptr || !peer->key || peer->key == arrived.key) return true;

@@ -1,5 +1,6 @@
-// Who may speak for whom, and what becomes of a member that the others don't let in
-// (docs/how-to/security.md). Without keys nothing of this happens.
+// Checks that a frame's key matches its claimed sender, and handles authentication failures
+// reported by other members (docs/how-to/security.md). These checks apply only if the group uses
+// keys.
 #pragma once
 
 #include <map>
@@ -15,19 +16,21 @@ public:
     Access(Context& context, const Peers& peers, Post& post, io::Transport& transport)
         : context_(context), peers_(peers), post_(post), transport_(transport) {}
 
-    /// An id belongs to the key that it was first heard with, for as long as that key is let in.
-    /// Where there are keys, what comes without one comes from nobody.
+    /// Returns whether the frame's key may be used for its sender id. An id is bound to the first
+    /// key that it used, for as long as that key is authorized. If the group uses keys, a frame
+    /// without a key is rejected.
     bool may_speak_for(const io::FrameArrived& arrived, const wire::Header& header);
-    /// A frame of our group from somebody whose key is trusted, but who doesn't know our token.
-    /// Whoever greets is told, so that both sides know; nothing else is done with it.
+    /// Drops a frame whose sender has an authorized key but a different deployment token. A Hello
+    /// is answered with OtherDeployment, so that both sides can report the mismatch.
     void met_other_deployment(const io::FrameArrived& arrived, const wire::Frame& frame);
-    /// Tells of a deployment's token that others could guess.
+    /// Warns the component if the deployment token is easy to guess.
     void judge_token();
-    /// Another member doesn't let this one in.
+    /// Records and reports that another member rejected this member's key or token.
     void refused(const std::string& reason);
-    /// Why to give in: nobody has let this member in for so long. Ask while it is alone.
+    /// Returns the latest reason if this member has been rejected for 5 s and accepted by no peer,
+    /// otherwise nullopt. Call it only while this member has not found its group.
     std::optional<std::string> refused_by_all() const;
-    /// Tells the component, the same sentence once a minute.
+    /// Posts a SecurityNotice to the component. The same text is posted at most once a minute.
     void tell(const std::string& sentence);
 
 private:
@@ -35,10 +38,11 @@ private:
     const Peers& peers_;
     Post& post_;
     io::Transport& transport_;
-    Nanos refused_since_ = base::never;  ///< never: not refused, or accepted since
-    Nanos refused_at_ = base::long_ago;  ///< last
+    /// The start of the current series of rejections; never if there is none.
+    Nanos refused_since_ = base::never;
+    Nanos refused_at_ = base::long_ago;  ///< The time of the latest rejection.
     std::string reason_;
-    std::map<std::string, Nanos> told_;  ///< sentences, and when
+    std::map<std::string, Nanos> told_;  ///< Recent notices and when they were posted.
 };
 
 }  // namespace quorate::group

@@ -1,5 +1,5 @@
-// What the component asks for. Every command that carries a request number is answered exactly
-// once: here at once, or later when its entry is applied, its fate is decided, or its time is over.
+// Handles the component's requests. Every request completes exactly once: either immediately, or
+// later when its entry is applied, its leader is replaced, or it times out.
 #include <algorithm>
 
 #include "consensus/ordered_bytes.h"
@@ -21,7 +21,7 @@ bool wants_result(const io::Command& command) {
     return action != nullptr && action->wants_result;
 }
 
-/// What only a coordinated group can do.
+/// Returns whether `command` is available only in a coordinated group.
 bool needs_a_leader(const io::Command& command) {
     return !std::holds_alternative<io::SendToGroup>(command) &&
            !std::holds_alternative<io::SendToMember>(command) &&
@@ -33,8 +33,9 @@ bool needs_a_leader(const io::Command& command) {
            !std::holds_alternative<io::LeaveGroup>(command);
 }
 
-/// Changes of the registry wait in the Proposer, also between leaders. What is to be asked for
-/// again was asked for inside. A member's wish to lead is its own affair.
+/// Returns whether `command` is queued while this member joins its first group. Registry changes
+/// have their own queue in the Proposer, a retry refers to a request made after joining, and Resign
+/// and SetPriority are local.
 bool waits_for_a_way_in(const io::Command& command) {
     return needs_a_leader(command) && !std::holds_alternative<io::SendTransaction>(command) &&
            !std::holds_alternative<io::RetryOrdered>(command) &&
@@ -42,7 +43,7 @@ bool waits_for_a_way_in(const io::Command& command) {
            !std::holds_alternative<io::SetPriority>(command);
 }
 
-/// Returns the data of a message that goes into a frame as it is, or null for any other command.
+/// Returns the data of a message that is sent without encoding, or null for any other command.
 Payload* unencoded_data_of(io::Command& command) {
     if (auto* message = std::get_if<io::SendToGroup>(&command)) return &message->data;
     if (auto* message = std::get_if<io::SendToMember>(&command)) return &message->data;
@@ -53,11 +54,11 @@ Payload* unencoded_data_of(io::Command& command) {
 }
 }  // namespace
 
-/// Group has looked at how long they are.
+/// Handles each kind of command. Group has already checked the commands' sizes.
 struct GroupLoop::Impl::Commands {
     Impl& loop;
-    StagedCopy* staged = nullptr;  ///< the data of a long one
-    Nanos deadline = base::never;  ///< of one that has waited
+    StagedCopy* staged = nullptr;  ///< The copied data of a long command, or null.
+    Nanos deadline = base::never;  ///< The deadline of a command that was queued.
     Context& context = loop.context_;
 
     void operator()(io::SendToGroup& command) const {
@@ -185,7 +186,8 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::AskForTiming& command) const {
-        // An older leader could not read the request, and would not answer it.
+        // Reject it here, because a leader of an older version could not decode it and would not
+        // reply.
         const auto refusal = context.joined
                                  ? consensus::find_refusal_of_retiming(loop.group_.machine->level())
                                  : std::nullopt;
@@ -258,23 +260,24 @@ struct GroupLoop::Impl::Commands {
     void operator()(io::RetryOrdered& command) const { loop.proposer_.retry(command, staged); }
 };
 
-/// Handles the backlog and then `commands`, in order, until the turn's copy budget is spent.
+/// Handles the backlog and then `commands`, in order, until this iteration's copy budget is spent.
 void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
     while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
     for (io::Command& command : commands) {
         if (auto* woke = std::get_if<io::ActionWoke>(&command)) {
-            Commands{*this}(*woke);  // not a request, so it need not wait for any
+            Commands{*this}(*woke);  // This is a notification, so it may overtake requests.
         } else if (!backlog_.empty() || !try_command(command)) {
             backlog_.push_back(std::move(command));
         }
     }
 }
 
-/// Returns false if the budget is spent. `command` must then be the next one to be tried.
+/// Handles `command`, or returns false if the copy budget is spent. The caller must then retry
+/// `command` before any other.
 bool GroupLoop::Impl::try_command(io::Command& command) {
     if (!finished_ && !context_.leaving) {
-        // Whatever still waits comes first: behind a later change, the group would take it for
-        // settled.
+        // Propose the queued requests first. If a later request overtook them, the state machine
+        // would treat their numbers as already settled.
         if (!early_requests_.empty()) go_on_with_requests();
         if (context_.copy_budget.is_spent()) return false;
         if (!staged_) stage_if_long(command);
@@ -287,9 +290,9 @@ bool GroupLoop::Impl::try_command(io::Command& command) {
     return true;
 }
 
-/// Moves the command's data into staged_ if encoding it would copy more than a turn's budget, or if
-/// a frame would refer to it: frames outlive the outcome, after which a caller may reuse its
-/// buffer.
+/// Moves the command's data into staged_ if encoding it would exceed one iteration's copy budget,
+/// or if a frame would reference the data. A frame can outlive the request, and the caller may
+/// reuse its buffer once the request completes.
 void GroupLoop::Impl::stage_if_long(io::Command& command) {
     if (Payload* const data = unencoded_data_of(command)) {
         if (data->size() <= wire::longest_copied_payload) return;
@@ -313,7 +316,7 @@ void GroupLoop::Impl::stage_if_long(io::Command& command) {
 }
 
 void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCopy> staged) {
-    // Each run of a member counts its requests from 1: the group tells them apart.
+    // Each run of a member numbers its requests from 1. The offset makes them unique across runs.
     std::visit([this](auto& each) { each.request += context_.outbox.requests_before(); }, command);
     if (auto* again = std::get_if<io::RetryOrdered>(&command)) {
         again->of += context_.outbox.requests_before();
@@ -338,8 +341,9 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     std::visit(Commands{*this, staged.get()}, command);
 }
 
-/// Into its first group. Alone there is none to get into; who has just started doesn't know yet. A
-/// durable member may have come back before the others: nobody knows how long they take.
+/// Returns whether this member is about to join its first group, so that requests should wait. That
+/// is assumed during the startup wait and while any peer replies. A durable member that has
+/// restarted without a quorum does not qualify, because the others may stay down indefinitely.
 bool GroupLoop::Impl::is_on_its_way_in() const {
     if (came_in_ || context_.leaving) return false;
     if (inside_) return watch_.has_quorum();
@@ -350,13 +354,13 @@ bool GroupLoop::Impl::is_on_its_way_in() const {
            });
 }
 
-/// What came too early, in its order. Where nobody lets this member in, each is refused as it would
-/// have been at first.
+/// Handles the requests that were queued while joining, in order. If this member is not admitted in
+/// time, each request fails with the error that it would have received at first.
 void GroupLoop::Impl::go_on_with_requests() {
     if (!came_in_) came_in_ = !proposer_.no_way_to_decide();
     while (!early_requests_.empty() && !context_.copy_budget.is_spent()) {
         if (is_on_its_way_in() && now() < early_requests_.front().deadline) return;
-        // It waits no more, whatever comes of it.
+        // Dequeue the request first: it is not queued again, even if it fails.
         EarlyRequest next = std::move(early_requests_.front());
         early_requests_.pop_front();
         std::visit(Commands{*this, next.staged.get(), next.deadline}, next.command);

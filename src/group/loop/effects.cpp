@@ -1,4 +1,5 @@
-// What an applied entry, or a state that is given instead, means to this member and its component.
+// Handles the effects of applied entries and installed snapshots: updates the parts of the loop and
+// posts events to the component.
 
 #include <set>
 
@@ -10,7 +11,7 @@ namespace quorate::group {
 
 namespace {
 
-/// What became of a transaction on the registry, as the component is told.
+/// Returns the RequestDone event for a registry transaction.
 RequestDone outcome_of(const consensus::RegistryChanged& effect) {
     const registry::Outcome& outcome = effect.outcome;
     RequestDone done{effect.request, outcome.error, effect.index, {}};
@@ -67,7 +68,8 @@ struct GroupLoop::Impl::Effects {
         if (context.joined) {
             context.outbox.post(MemberLeft{member.id, member.name, effect.reason});
         }
-        // What is still on the link (a leaver's last commit) is flushed by the transport.
+        // The transport still flushes queued frames, such as the leaving member's final commit
+        // index.
         loop.post_.close_unless_reused(member.endpoint);
     }
 
@@ -76,11 +78,11 @@ struct GroupLoop::Impl::Effects {
         if (message.from == context.self) {
             loop.proposer_.applied(RequestDone{message.request, {}, effect.index, {}});
         }
-        // A message comes to every member whose admission stands before it in the log; to one that
-        // wants them from a place on, those too that were said while it was away and evicted.
+        // Deliver the message if this member's Join precedes it in the log. With replay_from, also
+        // deliver the messages that were committed while this member was evicted.
         const bool wants_all = context.options.member.replay_from.has_value();
         if (!(context.joined || wants_all) || context.options.member.role == Role::witness) return;
-        // The entry is of the term that was applied last.
+        // This entry is the last applied entry, so applied_term() is its term.
         context.outbox.post(
             loop.message_of(std::move(effect), loop.inside_->replica.applied_term()));
     }
@@ -127,7 +129,7 @@ struct GroupLoop::Impl::Effects {
     }
 
     void operator()(const consensus::VoteRejected& effect) const {
-        // The poll closed first, or this member was gone for it: nothing to send again.
+        // The poll had closed, or this member was no longer in it. Stop resending the vote.
         if (effect.voter == context.self) loop.inside_->own_votes.settled(effect.poll);
     }
 
@@ -221,16 +223,17 @@ Message GroupLoop::Impl::message_of(consensus::Ordered&& effect, raft::Term term
             message.as_leader ? term : 0};
 }
 
-/// A member that is too far behind is given the agreed state instead of entries: here it takes the
-/// place of the old one, and the component is told what it has missed.
+/// Replaces the state machine with the leader's snapshot, which a member receives when it is too
+/// far behind. Notifies the component of the outcomes that it missed.
 void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     const consensus::StateMachine& restored = codec::LoadedImage::in(snapshot).machine();
     consensus::StateMachine& machine = *group_.machine;
     OwnVotes& own_votes = inside_->own_votes;
-    if (restored.applied() == machine.applied()) return;  // what this member entered with
+    // This is the snapshot that the member entered with.
+    if (restored.applied() == machine.applied()) return;
     const bool was_in = context_.joined;
     poll_recorder_.will_restore(restored);
-    // The component is told what it would have been told of each entry before the state.
+    // Report the poll results and missed actions that the skipped entries would have produced.
     for (const auto& missed : restored.results_since(machine.applied())) {
         own_votes.tell(missed);
         if (restored.actions().contains(missed.poll)) continue;
@@ -240,7 +243,7 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     std::set<PollId> told;
     for (const auto& [id, poll] : machine.open_polls()) {
         told.insert(id);
-        // So many have closed since that nobody knows any more how this one did.
+        // The poll's result is lost: so many polls have closed since that the snapshot omits it.
         if (!restored.find_poll(id) && !restored.find_result(id)) own_votes.tell_lost(poll);
     }
     std::set<PollId> known_actions;

@@ -11,12 +11,12 @@ bool is_one_of(const wire::Body& body) {
     return (std::holds_alternative<Bodies>(body) || ...);
 }
 
-/// What is said to whoever listens at an endpoint.
+/// Returns whether `body` is addressed to an endpoint, and so carries no receiver id.
 bool is_to_anyone(const wire::Body& body) {
     return is_one_of<wire::Hello, wire::Beacon, wire::Inspect>(body);
 }
 
-/// What members of a leaderless group say to each other.
+/// Returns whether `body` is a kind of frame that leaderless groups use.
 bool is_of_a_leaderless_group(const wire::Body& body) {
     return is_one_of<wire::Hello, wire::HelloReply, wire::AppMessages, wire::Properties,
                      wire::Farewell, wire::Beacon, wire::Inspect, wire::Inspection>(body);
@@ -58,7 +58,7 @@ std::optional<wire::Frame> FrameGate::read(const Payload& bytes) {
 bool FrameGate::lets_in(const wire::Header& header, const wire::Body& body) {
     if (header.sender == context_.self) return false;
     DropCounters& drops = context_.drops;
-    // Of the dead only their farewell is news: it proves more than a refused connection.
+    // Accept only a Farewell from a dead member: it is stronger evidence than a refused connection.
     const bool gone =
         peers_.is_dead(header.sender) && !std::holds_alternative<wire::Farewell>(body);
     if (!header.sender || gone) {
@@ -76,11 +76,12 @@ bool FrameGate::lets_in(const wire::Header& header, const wire::Body& body) {
     }
     if (!is_of_an_incarnation(body)) return true;
     if (context_.is_leaderless()) {
-        // A leaderless group has none.
+        // A leaderless group has no incarnation, so the header must not name one.
         if (header.incarnation) ++drops.other_incarnation;
         return !header.incarnation;
     }
-    // Outside, only what may bring us in is taken: from the incarnation we asked, or founded.
+    // Before entering an incarnation, accept frames only from the incarnation that this member is
+    // joining or whose founding it accepted.
     const bool ours = group_.machine ? header.incarnation == group_.incarnation()
                                      : joining_.asks(header.incarnation) ||
                                            promises_.has_accepted(header.incarnation);

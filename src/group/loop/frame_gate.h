@@ -1,9 +1,9 @@
-// Which frames this member takes in: of its group, to itself, and of the incarnation that it is in,
-// or wants to be in. What is turned away is counted (rule 12).
+// Filters incoming frames. A frame must belong to this group, be addressed to this member, and come
+// from the incarnation that this member is in or is joining. Dropped frames are counted by cause.
 //
 //   if (const auto frame = gate.read(bytes); frame && gate.lets_in(frame->header, frame->body)) …
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <optional>
@@ -25,8 +25,10 @@ public:
           promises_(promises),
           access_(access) {}
 
-    /// Nothing if it is no frame, or another group's.
+    /// Decodes `bytes`. Returns nullopt if the frame is malformed, too large, or belongs to another
+    /// group or protocol version.
     std::optional<wire::Frame> read(const Payload& bytes);
+    /// Returns whether the frame's sender, receiver and incarnation are acceptable.
     bool lets_in(const wire::Header& header, const wire::Body& body);
 
 private:

@@ -1,5 +1,5 @@
-// What comes from the network: checked here once, counted if it isn't ours, and handed to the part
-// that it concerns (rule 12). And what Raft says to the other replicas.
+// Handles incoming frames, which are untrusted. Each is checked once here, then counted as dropped
+// or dispatched to the responsible part. This file also sends Raft's messages.
 #include <algorithm>
 
 #include "group/loop/loop_impl.h"
@@ -8,11 +8,12 @@ namespace quorate::group {
 
 namespace {
 
-/// Before it, a connection that was cut is not given up (net/transport/cut.h).
+/// A silence of this length suggests a partition. The transport does not drop a stalled connection
+/// any earlier (net/transport/cut.h).
 constexpr Nanos silence_of_a_cut = std::chrono::milliseconds(1500);
 
-/// Returns true for an acknowledgement, and for the Append that ends a batch at `last_index`. The
-/// earlier Appends of a batch wait for that one, so that all are written together.
+/// Returns whether a commit waits for `outgoing`: an acknowledgement, or the Append that ends a
+/// batch at `last_index`. Earlier Appends of the batch are flushed together with the last Append.
 bool is_awaited_by_commit(const raft::Outgoing& outgoing, raft::Index last_index) {
     const auto* append = std::get_if<raft::Append>(&outgoing.message);
     if (append != nullptr)
@@ -45,9 +46,9 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     }
     if (!arrived.same_deployment) return access_.met_other_deployment(arrived, *frame);
     const wire::Header& header = frame->header;
-    // A seed list may name this very member.
+    // Ignore this member's own frames, which arrive if its seed list contains its own endpoint.
     if (header.sender == context_.self || !access_.may_speak_for(arrived, header)) return;
-    // A late message or farewell must not be attributed to its sender's next run.
+    // A late message or Farewell must not be attributed to its sender's next run.
     const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame->body) ||
                                std::holds_alternative<wire::Farewell>(frame->body);
     if (header.run <
@@ -63,7 +64,7 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     detection_.speaks(header.sender);
     if (!gate_.lets_in(header, frame->body)) return;
     if (context_.options.probe.accepted) context_.options.probe.accepted(header);
-    // A stranger that only asks is nobody's peer.
+    // The sender of an Inspect query is an external client, so do not record it as a peer.
     if (!std::holds_alternative<wire::Inspect>(frame->body)) {
         const Nanos before = peers_.heard(header.sender, arrived.key, now());
         if (before + silence_of_a_cut < now()) messages_.heard_again(header.sender, before);
@@ -72,39 +73,42 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
         }
         peers_.connected(arrived.connection, header.sender);
     }
-    // Else nobody might tell a leader that it is not heard.
+    // Verify the claim with a Hello. Otherwise an outdated leader might never learn why the others
+    // ignore it.
     if (is_outdated_copy(header)) ask_for_proof(header.sender);
     hand_out(header, frame->body);
 }
 
-/// An earlier start than the latest that this member knows of answers what was asked since then:
-/// its directory was put back. If it leads, with a quorum, while nobody leads this member, the
-/// group goes on from copies.
+/// Handles a HelloReply from an earlier run than the latest known. If the Hello was sent after the
+/// later run became known, the sender was restored from a backup. If that sender leads under a
+/// lease while this member has no leader, the group has continued from backups, and this member
+/// must yield.
 void GroupLoop::Impl::take_reply_of_copy(const wire::Header& from, const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
-    // A quorum alone says too little: those who follow the copy answer this member's pre-votes.
+    // A quorum alone is not enough, because the restored leader's followers also answer pre-votes.
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = introductions_.asked_at(reply);
     if ((is_led && group_.leader()) || peer == nullptr || asked_at == base::long_ago) return;
     if (!is_led && asked_at > peer->run_known_at && theirs.leader == from.sender && theirs.lease) {
         return give_way_to(from.sender);
     }
-    // A member that has just started must note this endpoint too: the copy is about to exit, and
-    // may be its only seed.
+    // A member that has just started must also record the leader's endpoint: the outdated sender is
+    // about to exit, and may be this member's only seed.
     if (!theirs.leader_endpoint.empty()) peers_.greet(theirs.leader_endpoint, now());
 }
 
-/// Whether a member of the group says that it has met a later start of this one. A seat is enough:
-/// who was evicted on the day of the copy may lead by now.
+/// Returns whether the sender claims to know a later run of this member, which means that this
+/// member's data directory is an old copy. The sender need not be in the roster if it has a seat: a
+/// member that was evicted when the copy was made may be the leader by now.
 bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
     return context_.options.spec.durable && inside_ && group_.counts(from.sender) &&
            from.receiver_run > context_.run;
 }
 
-/// Greets a member: its answer proves what frames in its name only claim. The next greeting makes
-/// that answer stale, so each is left the time for it.
+/// Sends a Hello to `id`, because only a reply with a fresh nonce proves a claim made in its name.
+/// Sends at most one per heartbeat, since each Hello invalidates the previous nonce.
 void GroupLoop::Impl::ask_for_proof(MemberId id) {
     const std::string& place = post_.endpoint_of(id);
     if (place.empty()) return;
@@ -113,8 +117,8 @@ void GroupLoop::Impl::ask_for_proof(MemberId id) {
     peers_.greet_now(place, now());
 }
 
-/// Anybody can send one, in anybody's name, with keys and without: it is a hint where somebody may
-/// be, and nothing else that it could say is heard.
+/// Handles a beacon datagram. Datagrams are unauthenticated even if the group uses keys, so a
+/// Beacon is only a hint of an endpoint, and any other kind of frame is dropped.
 void GroupLoop::Impl::take_datagram(const Payload& bytes) {
     const std::optional<wire::Frame> frame = gate_.read(bytes);
     if (!frame) return;
@@ -188,10 +192,10 @@ void GroupLoop::Impl::hand_out(const wire::Header& from, const wire::Body& body)
                 loop.leaderless_.part_with(from.sender, Departure::left);
             loop.detection_.prove_dead(from.sender, "it said farewell", raft::Proof::farewell);
         }
-        void operator()(const wire::Beacon&) {}           // by datagram alone
-        void operator()(const wire::OtherDeployment&) {}  // from those with another token alone
+        void operator()(const wire::Beacon&) {}           // Handled in take_datagram().
+        void operator()(const wire::OtherDeployment&) {}  // Handled in Access.
         void operator()(const wire::Inspect& m) { loop.inspections_.asked(from, m); }
-        // An answer that nobody here asked for.
+        // Members never send Inspect, so this response is unsolicited.
         void operator()(const wire::Inspection&) { ++loop.context_.drops.stale; }
     };
     std::visit(Visitor{*this, from}, body);
@@ -226,7 +230,7 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     if (!inside_ || !theirs.incarnation || theirs.incarnation == group_.incarnation()) return;
     if (const auto why = watch_.met_other_incarnation(from.sender, *peer)) {
         give_up(*why);
-        sizes_.consider_former(from.sender, reply);  // before the join request states a size
+        sizes_.consider_former(from.sender, reply);  // The JoinRequest must carry the right size.
         joining_.ask(theirs.incarnation, theirs.leader_endpoint);
     }
 }
@@ -250,7 +254,7 @@ void GroupLoop::Impl::take_sync_reply(const wire::Header& from, const wire::Sync
     inside_->syncs.answered(reply.round, reply.index);
 }
 
-/// A reason to look, not proof of anything (rule 7).
+/// Starts probing the peer. A closed connection alone is not evidence that the peer has died.
 void GroupLoop::Impl::connection_closed(io::ConnectionId connection) {
     const MemberId id = peers_.disconnected(connection);
     if (!id) return;
@@ -262,12 +266,12 @@ void GroupLoop::Impl::connection_closed(io::ConnectionId connection) {
     if ((group_.has(id) || seated) && links_.looks_after(id)) detection_.suspect(id);
 }
 
-// ---- Raft's messages: what the others' replicas say, and what is said to them ----
+// ---- Raft messages ----
 
 void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& message) {
     if (!inside_) {
         if (context_.leaving) return;
-        // Of an incarnation that has let this member in: its state is the way in.
+        // The sender's incarnation has admitted this member, which needs a snapshot to enter it.
         const auto* append = std::get_if<raft::Append>(&message);
         const auto* install = std::get_if<raft::InstallSnapshot>(&message);
         if (append != nullptr) joining_.wish_for_state(from, *append);
@@ -278,13 +282,14 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
         if (group_.leads() && inside_->lost_entries.are_shown_by(from, message, *group_.raft)) {
             context_.story("finds that " + post_.name_of(from.sender) +
                            " lacks what it had acknowledged");
-            // Nothing of this start counts, and it is told so when it asks why.
+            // Mark the sender's run as outdated. Its frames are then dropped, and the reply to its
+            // next Hello makes it exit.
             return peers_.set_run(from.sender, from.run + 1);
         }
     }
     group_.raft->receive(context_.time, from.sender, message);
     observation_.on_raft_step();
-    // Somebody holds our leader proven dead: a reason to look ourselves (rule 7).
+    // The candidate claims that the leader is dead. Probe the leader instead of trusting the claim.
     const auto* request = std::get_if<raft::ElectionRequest>(&message);
     if (request && request->dead_leader && request->dead_leader == group_.leader() &&
         request->dead_leader != context_.self) {
@@ -292,7 +297,7 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
     }
 }
 
-/// Followers that are as far as each other get the same entries: what is long is built once.
+/// Sends Raft's messages. Consecutive Appends with the same entries are encoded only once.
 void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
     std::optional<wire::FrameEncoder> shared;
     const raft::Append* built = nullptr;
@@ -313,10 +318,11 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         }
         post_.send_bytes(endpoint, shared->append_for(outgoing.to, append->successor_rank, tick));
     }
-    // A durable member first hands the entries to its own disk, which takes longer than sending.
-    // One sync also releases many acknowledgements, which should leave in one write.
+    // A durable member does not flush here. It first passes the entries to its disk, which is
+    // slower than sending. One fsync also releases many acknowledgements, which should share one
+    // write.
     if (store_ != nullptr) return;
-    // The other members work on these while this one applies entries and wakes its component.
+    // Flush now, so that the peers process these frames while this member applies entries.
     const auto is_awaited = [this](const raft::Outgoing& outgoing) {
         return is_awaited_by_commit(outgoing, group_.raft->log().last_index());
     };

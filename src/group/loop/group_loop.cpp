@@ -8,9 +8,9 @@
 namespace quorate::group {
 
 namespace {
-/// How often it is looked whether a request has waited for too long.
+/// The longest interval between checks for request timeouts.
 constexpr Nanos request_grain = std::chrono::milliseconds(100);
-/// More requests than one run of a member makes.
+/// The number of low bits that count requests within one run. The run occupies the higher bits.
 constexpr int requests_bits = 40;
 }  // namespace
 
@@ -136,7 +136,8 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         stored_.reset();
     }
     if (finished_) {
-        // Left may wait for room still: what is asked for now is answered before it.
+        // The Left event may still wait for mailbox space. Fail new requests so that they precede
+        // it.
         take_commands(inputs.commands);
         context_.outbox.flush();
         next_deadline_ = find_next_deadline();
@@ -159,13 +160,13 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     }
     for (const io::TransportEvent& event : inputs.arrived) {
         if (finished_) break;
-        // Read anew for each: a pause in the middle of a turn must not make old promises look
-        // young.
+        // Read the clock for each event. After a pause in mid-iteration, a stale reading would make
+        // expired lease grants appear valid.
         read_clock();
         take(event);
     }
     if (interrupted && !finished_) {
-        // Requests that the last turn had no budget for precede the new ones.
+        // Requests that exceeded the previous iteration's copy budget precede the new requests.
         go_on_with_requests();
         proposer_.on_turn();
     }
@@ -175,8 +176,8 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     read_clock();
     if (!finished_) settle();
     if (finished_) {
-        take_commands({});             // fails the backlog
-        context_.outbox.post(Left{});  // behind the answers to this turn's commands
+        take_commands({});             // Fails the backlog.
+        context_.outbox.post(Left{});  // Follows the responses to this iteration's commands.
     }
     last_turn_ = context_.time;
     next_deadline_ = find_next_deadline();
@@ -194,10 +195,10 @@ void GroupLoop::Impl::notice_lateness() {
     messages_.on_local_stall();
     if (group_.raft) group_.raft->stalled(time, late);
     if (late < context_.timing().election_min) return;
-    // This member was stopped itself: what it didn't hear says nothing about the others (rule 10).
+    // This member was stalled, so its peers' silence during that time does not indicate a failure.
     context_.story("was late by " + std::to_string(late.count() / 1000000) + " ms");
     context_.stall_ended_at = now();
-    context_.status_changed();  // what was true before it stopped may not be
+    context_.status_changed();  // The published status may be out of date.
     context_.measurements.on_local_stall();
     watch_.on_local_stall();
     if (founding_.is_under_way()) founding_.abandon("this member was stopped meanwhile");
@@ -230,7 +231,7 @@ void GroupLoop::Impl::settle() {
     client_desk_.on_turn();
     inspections_.on_turn();
     introductions_.on_turn();
-    // What all of this has led to.
+    // Propose, send and apply whatever the steps above have produced.
     go_on_with_requests();
     proposer_.on_turn();
     if (inside_) inside_->forwarder.flush();
@@ -241,7 +242,7 @@ void GroupLoop::Impl::settle() {
     client_desk_.publish();
     board_.publish();
     if (inside_) inside_->session_lease.publish();
-    // Behind the status: who is answered sees what it asked for.
+    // Complete syncs after publishing, so that the caller reads the state that it waited for.
     if (inside_) inside_->syncs.applied(inside_->replica.applied_index());
 }
 
@@ -263,7 +264,7 @@ void GroupLoop::Impl::notice_leader() {
 
 void GroupLoop::Impl::on_other_timing() {
     messages_.on_other_timing();
-    // Who accepted it has promised by the former one.
+    // The members that accepted the proposal made their promises under the previous timing.
     if (!group_.raft && founding_.is_under_way()) founding_.abandon("its timing is another one");
 }
 
@@ -311,8 +312,9 @@ void GroupLoop::Impl::on_heartbeat() {
     properties_.on_heartbeat();
     peers_.forget_silent(now(), context_.forgets_after(),
                          [&](MemberId id) { return group_.counts(id); });
-    // Inside of an incarnation, or in company, a member goes on trying: keys may be on their way,
-    // and the group's own rules say when the incarnation is given up.
+    // Only a member that has not found its group exits on authentication failures. Any other member
+    // keeps trying: keys may still be in distribution, and QuorumWatch decides when to abandon an
+    // incarnation.
     if (!inside_ && group_.members_met.size() <= 1 && !context_.leaving) {
         if (const auto why = access_.refused_by_all()) refuse(*why);
     }
@@ -320,7 +322,7 @@ void GroupLoop::Impl::on_heartbeat() {
     observation_.publish_metrics();
 }
 
-/// Evicted, or out of touch with its leader, a member asks to be let in again.
+/// Requests readmission if this member was evicted or has lost contact with the leader.
 void GroupLoop::Impl::look_after_membership() {
     if (group_.has(context_.self, context_.run) && watch_.is_led()) return;
     if (group_.leads()) {
@@ -339,7 +341,7 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
                            detection_.next_deadline(), joining_.next_deadline(),
                            leaving_.next_deadline(), questions_.next_deadline(),
                            inspections_.next_deadline(), client_desk_.next_deadline()});
-    // The component makes room as it reads, and nothing tells when.
+    // Poll during a replay, because the component does not signal when it frees mailbox space.
     if (context_.outbox.replays()) next = std::min(next, now() + context_.timing().heartbeat / 10);
     if (inside_) {
         if (inside_->replica.has_more() && !disk_.is_full()) return now();

@@ -1,17 +1,18 @@
-// What lives as long as this member is in an incarnation: made on entering, gone on giving it up.
+// The parts of the loop that exist only while this member is in an incarnation. They are created
+// when the member enters, and destroyed when it leaves or abandons the incarnation.
 //
-// What stands elsewhere, and why:
-// - Raft and the agreed state end with it, too. They stand in GroupState, because parts that
-//   live longer look at them, too.
-// - Proposer, QuorumWatch and Sizes go on. Each keeps what it knows of an incarnation in one
-//   struct, and drops that struct.
-// - ClientDesk goes on, because whoever serves clients does. It is told to begin anew.
-// - ArmedActions go on: whatever has woken up by the end of an incarnation is still told.
-// - The group's clock goes on: the acts that wait go by it.
-// - Questions go on, which are asked beside the log. Those under way are ended.
-// - Promises go on: they bind this member in whatever incarnation it is (rule 5).
-// - Post, Links, Messages and Detection know others by their ids, inside and outside. They begin
-//   anew because this member takes another id when it gives an incarnation up.
+// Related state that is stored elsewhere:
+// - Raft and the state machine have the same lifetime, but are in GroupState, because
+//   longer-lived parts also read them.
+// - Proposer, QuorumWatch and Sizes survive. Each keeps its per-incarnation state in one struct,
+//   which it resets.
+// - ClientDesk survives, because the server of the clients does. It is reset.
+// - ArmedActions survives, so that an action that has already fired is still reported.
+// - The group clock survives, because pending actions depend on it.
+// - Questions survives, because questions do not use the log. Pending questions fail.
+// - Promises survives, because a lease grant binds this member in every incarnation.
+// - Post, Links, Messages and Detection track peers by id, in and out of incarnations. They are
+//   reset, because this member takes a new id when it abandons an incarnation.
 #pragma once
 
 #include "group/log/appender.h"
@@ -35,7 +36,7 @@ struct Incarnation {
                 const ActionClocks& clocks, Proposer& proposer, io::Mailbox& mailbox,
                 io::LogStore* store, std::uint64_t& last_write, Forwarder::Stuck stuck,
                 Replica::Steps steps);
-    Incarnation(const Incarnation&) = delete;  // its parts know each other
+    Incarnation(const Incarnation&) = delete;  // The parts hold references to each other.
     Incarnation& operator=(const Incarnation&) = delete;
 
     OwnVotes own_votes;

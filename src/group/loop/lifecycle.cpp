@@ -1,4 +1,4 @@
-// Into an incarnation, into the group, and out of them.
+// Enters, recovers, abandons and leaves incarnations.
 #include <algorithm>
 #include <deque>
 #include <utility>
@@ -9,10 +9,10 @@
 namespace quorate::group {
 
 namespace {
-/// Large enough for the cost of a frame to vanish, small enough for followers to work on one while
-/// the next is written.
+/// The size of an Append. It is large enough to amortize the per-frame cost, and small enough that
+/// a follower processes one Append while the leader writes the next.
 constexpr std::size_t append_bytes = 32 * 1024;
-/// 4 MiB on their way to a follower: at 200 ms there and back 20 MiB a second.
+/// This allows 4 MiB in flight per follower, or 20 MiB/s at a round-trip time of 200 ms.
 constexpr std::size_t appends_in_flight = 128;
 }  // namespace
 
@@ -35,8 +35,8 @@ raft::Options GroupLoop::Impl::raft_options(Nanos withhold_until) {
     options.snapshot_chunk_bytes = chunk;
     options.max_snapshot_in_flight_bytes = 8 * chunk;
     options.max_snapshot_bytes = context_.options.max_state_bytes;
-    // Anybody may have sent what contradicts the group, or a state that nobody can read (rule 12).
-    // With keys it is known who did; that one member must not stop the others all the same.
+    // Treat conflicting entries and unreadable snapshots as bad input, never as a broken invariant.
+    // Even with keys, one faulty member must not be able to stop the others.
     options.senders_are_authenticated = false;
     options.read_state = [this] {
         return std::make_shared<ReceivedStateReader>(context_, group_.incarnation());
@@ -53,7 +53,7 @@ void GroupLoop::Impl::enter(std::shared_ptr<const raft::Snapshot> snapshot,
 }
 
 void GroupLoop::Impl::come_back(io::LogStore::Stored stored) {
-    // What the component was told of before is not told again, but for messages that it wants.
+    // Events delivered before the restart are not redelivered, except as requested by replay_from.
     const MemberOptions& member = context_.options.member;
     ReplayedLog again = replay_log(stored, member.role, member.replay_from);
     context_.story("comes back, run " + std::to_string(context_.run) + ", applied " +
@@ -69,7 +69,8 @@ void GroupLoop::Impl::come_back(io::LogStore::Stored stored) {
     armed_actions_.acted_before(base::long_ago);
     if (stored.rebooted) inside_->replica.machine_started_anew();
     for (const auto& [poll, action] : group_.machine->actions()) miss_for_good(action);
-    // They may have started again elsewhere meanwhile: that nobody listens there proves nothing.
+    // Peers may have restarted at other endpoints, so a refusal at a stored endpoint proves
+    // nothing.
     peers_.forget_places();
     if (member.replay_from) replay(std::move(again));
 }
@@ -81,7 +82,7 @@ void GroupLoop::Impl::miss_for_good(const consensus::Action& action) {
 
 void GroupLoop::Impl::replay(ReplayedLog again) {
     std::deque<Event> events{Replay{again.from}};
-    // There may be a million: none is held twice.
+    // Move the messages one by one, so that a replay of a million messages is not in memory twice.
     for (; !again.messages.empty(); again.messages.pop_front()) {
         ReplayedLog::Said& said = again.messages.front();
         events.emplace_back(message_of(std::move(said.message), said.term));
@@ -130,9 +131,9 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
     inside_->own_votes.ask_for_missed({});
 }
 
-/// A member of the roster, as that has it.
+/// Records the endpoint and run that the roster lists for `member`.
 void GroupLoop::Impl::meet(const MemberRecord& member) {
-    // What it has said itself since it started again is newer.
+    // If the member has restarted since, its own introduction is newer than the roster's record.
     if (post_.has_started_since(member)) return;
     notice_run(member.id, member.run);
     post_.remember(member);
@@ -157,7 +158,7 @@ void GroupLoop::Impl::tell_joined() {
     messages_.admit_waiting();
 }
 
-/// Gives up the incarnation, and with it the id; the promises stay (rules 3, 5 and 6).
+/// The member takes a new id, but its lease grants remain binding in the next incarnation.
 void GroupLoop::Impl::give_up(const std::string& why) {
     if (context_.options.probe.gives_up) context_.options.probe.gives_up();
     context_.story("gives its incarnation up: " + why);
@@ -165,7 +166,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     promises_.back(previous, promised_until());
     withdraw_leases();
     sizes_.take_along();
-    // The id is gone for good: who waits for it needn't.
+    // Send Farewell, so that peers need not wait for the old id to time out.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
         if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept()) continue;
         post_.send_to(id, wire::Farewell{group_.term(), group_.inheritance.has_value()});
@@ -188,13 +189,13 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     joining_.stop();
     founding_.look_anew();
     founding_.may_try_at_once();
-    // A peer may have become somebody else: everybody is asked anew.
+    // Peers may also have taken new ids, so send a Hello to every endpoint.
     peers_.greet_all_again(now());
     context_.status_changed();
     context_.outbox.post(GroupReset{previous, context_.self});
 }
 
-/// What is gone with it is in `inside_`; incarnation.h tells what isn't, and why.
+/// Destroys the per-incarnation state. incarnation.h lists the state that survives, and why.
 void GroupLoop::Impl::leave_incarnation() {
     poll_recorder_.will_give_up();
     inside_.reset();
@@ -205,7 +206,7 @@ void GroupLoop::Impl::leave_incarnation() {
     client_desk_.begin_anew();
 }
 
-/// Nobody knows this member by the id that it takes now: whatever goes by ids begins anew.
+/// Takes a new id, which no peer knows yet, and resets all state that is keyed by member id.
 void GroupLoop::Impl::become_another() {
     context_.take_another_id();
     post_.forget_all();
@@ -216,15 +217,16 @@ void GroupLoop::Impl::become_another() {
     if (context_.run == 0) peers_.forget_runs();
 }
 
-/// Before a word goes out by which others may have leadership, or its locks.
+/// Withdraws the component's leader lease and session lease. Call it before sending any message
+/// that lets another member take over leadership or this member's locks.
 void GroupLoop::Impl::withdraw_leases() {
     board_.withdraw_lease();
     if (inside_) inside_->session_lease.withdraw();
 }
 
-/// Whether the leader that contradicts this member has a quorum behind it, and has had for a while.
-/// Anybody may have sent frames in its name: so it is asked itself, again and again, and each
-/// answer has to say that it holds its lease (rule 12).
+/// Returns whether a leader with a quorum has contradicted this member's committed entries for 2 *
+/// election_max. Appends can be forged, so this member repeatedly sends the leader Hellos, and each
+/// reply must confirm that the leader holds its lease.
 bool GroupLoop::Impl::is_overruled() {
     const Nanos election_max = context_.timing().election_max;
     const Nanos since = inside_ ? group_.raft->contradicted_since() : base::never;
@@ -234,12 +236,12 @@ bool GroupLoop::Impl::is_overruled() {
                        leader->standing.incarnation == group_.incarnation() &&
                        leader->answered_at >= since && leader->answered_at + election_max >= now();
     if (!leads) not_overruled_at_ = now();
-    // While this member was stopped itself, it asked nobody (rule 10).
+    // Do not count time during which this member was stalled and could not send Hellos.
     return now() - std::max(not_overruled_at_, context_.stall_ended_at) >= 2 * election_max;
 }
 
-/// The group goes on without what this member holds to be agreed. Nobody goes on from a disk in a
-/// volatile group, so that comes about in durable ones alone.
+/// Stops or resets this member because the group continues without entries that it knows to be
+/// committed. That takes a member restored from disk, so it happens only in durable groups.
 void GroupLoop::Impl::give_way_to(MemberId leader) {
     if (context_.run == 0) return give_up("its leader contradicts what was agreed");
     refuse(
@@ -249,7 +251,7 @@ void GroupLoop::Impl::give_way_to(MemberId leader) {
         leader);
 }
 
-/// The group doesn't let this member in, ever.
+/// Reports that the group has permanently refused this member, and stops the member.
 void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
     const std::string who = by ? " by " + by.hex().substr(0, 8) : "";
     context_.story("is refused" + who + ": " + why);
@@ -291,7 +293,8 @@ void GroupLoop::Impl::say_farewell() {
     if (!inside_ || leadership_.is_kept()) return;
     const raft::Configuration& configuration = group_.raft->configuration();
     const wire::Farewell farewell{group_.term(), context_.leaving};
-    // The log tells the others; only those whose votes it may cost a moment need another word.
+    // If this member's Leave is committed, the log informs the others. Only voters also need a
+    // Farewell, to avoid a delay in the next election.
     const bool told = !group_.has(context_.self);
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
@@ -299,7 +302,7 @@ void GroupLoop::Impl::say_farewell() {
         post_.send(member.id, post_.endpoint_of(member), farewell);
     }
     for (const MemberId& id : configuration.distinct_voters()) {
-        // One that said nothing lately is gone: a link to it would only hold up the end.
+        // Skip voters that have been silent: flushing a link to them would only delay the shutdown.
         const Peer* peer = peers_.find(id);
         const bool heard = peer && peer->raft_heard_at + context_.timing().peer_timeout > now();
         if (id != context_.self && !group_.has(id) && !peers_.is_dead(id) && heard) {

@@ -8,9 +8,9 @@ bool Links::in_a_crowd() const {
     return group_.raft && group_.roster().size() > context_.options.crowd;
 }
 
-/// Whether a link to that member is of use for more than a moment. In a crowd a member that does
-/// not lead talks to the leader, and about leadership to those that have a seat, like itself;
-/// messages go to whom the component likes.
+/// Returns whether the link to `id` should stay open. In a large group a follower keeps links only
+/// to the leader, to the other voters if it is a voter, and to recent receivers of its component's
+/// messages.
 bool Links::talks_to(MemberId id) const {
     if (!in_a_crowd() || !introductions_.is_settled()) return true;
     if (group_.leads() || !group_.has(id)) return true;
@@ -22,7 +22,8 @@ bool Links::talks_to(MemberId id) const {
 
 bool Links::looks_after(MemberId id) const {
     if (!in_a_crowd() || group_.leads() || id == group_.leader()) return true;
-    // Where nobody leads it is everybody's: without a quorum the group has to be founded anew.
+    // Without a leader every member monitors the voters, to detect when the group must be
+    // refounded.
     const bool matters = group_.raft->is_voter() || !group_.leader();
     return matters && group_.raft->configuration().is_voter(id);
 }

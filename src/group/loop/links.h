@@ -1,7 +1,7 @@
-// Which links this member keeps. Each costs descriptors, and dials for ever where nobody answers;
-// in a crowd most members needn't talk to each other.
+// Decides which links to peers stay open. Each link uses file descriptors and redials a dead
+// endpoint forever. In a large group, most pairs of members need no link.
 //
-// One loop owns it.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <map>
@@ -29,14 +29,15 @@ public:
           joining_(joining),
           inspections_(inspections) {}
 
-    /// Closes those that are of no use any more, now and then.
+    /// Closes unused links, at most once per peer_timeout.
     void on_heartbeat();
-    /// Whether it is this member's business that another may be gone.
+    /// Returns whether this member should probe `id` when its connection closes.
     bool looks_after(MemberId id) const;
-    /// Whether Raft's messages go there now. A lost voter keeps its seat, and may only be cut off:
-    /// it is tried now and then, on a fresh link so that nothing piles up on the old one.
+    /// Returns whether to send Raft messages to `id` now. An evicted voter keeps its seat and may
+    /// only be partitioned, so it is retried every peer_timeout / 2. Each retry uses a new link, so
+    /// that frames do not accumulate.
     bool reaches(MemberId id);
-    /// This member has given its incarnation up.
+    /// Resets the retry times. Called when this member abandons its incarnation.
     void begin_anew() { retry_at_.clear(); }
 
 private:
@@ -53,8 +54,8 @@ private:
     const Joining& joining_;
     Inspections& inspections_;
     Nanos tidied_at_{};
-    std::vector<std::string_view> in_use_;  ///< while links are tidied up
-    std::map<MemberId, Nanos> retry_at_;    ///< lost voters: when to try them again
+    std::vector<std::string_view> in_use_;  ///< Scratch space for on_heartbeat().
+    std::map<MemberId, Nanos> retry_at_;    ///< The next retry time of each evicted voter.
 };
 
 }  // namespace quorate::group

@@ -1,8 +1,8 @@
-// GroupLoop's inside: its parts, and what they do together.
-// docs/internals/protocol.md tells the story that they follow.
+// The implementation of GroupLoop: its parts, and the functions that coordinate them.
+// docs/internals/protocol.md describes the protocol.
 //
-// Two states: outside, looking for an incarnation to found or join; and inside, from enter() to
-// give_up() or the end.
+// A member is either looking for an incarnation to found or join, or it is in one (`inside_`). It
+// is in an incarnation from enter() until give_up() or finish().
 #pragma once
 
 #include <deque>
@@ -42,7 +42,7 @@ public:
     Impl(LoopOptions options, io::Clock& clock, io::Transport& transport, io::Mailbox& mailbox,
          io::Alarm& alarm, io::LogStore* store, io::LogStore::Stored stored);
 
-    // ---- group_loop.cpp: the turn ----
+    // ---- group_loop.cpp: the loop iteration ----
     void turn(io::Inputs& inputs);
     Nanos next_deadline() const { return next_deadline_; }
     bool finished() const { return finished_; }
@@ -53,8 +53,9 @@ private:
 
     // ---- group_loop.cpp ----
     void notice_lateness();
-    void settle();        ///< after the inputs: what is due, what follows from it, and what to tell
-    void on_heartbeat();  ///< every heartbeat: what need not be exact
+    /// Runs timers, processes Raft's output and publishes the results, after the inputs.
+    void settle();
+    void on_heartbeat();  ///< Runs the periodic work that needs no exact deadline.
     void notice_leader();
     void on_other_timing();
     void look_for_group();
@@ -63,7 +64,7 @@ private:
     void read_clock() { context_.time = context_.clock.now(); }
     Nanos now() const { return context_.now(); }
 
-    // ---- frames.cpp: what comes from the network, and what replicas say to each other ----
+    // ---- frames.cpp: incoming frames and Raft messages ----
     void take(const io::TransportEvent& event);
     void take_frame(const io::FrameArrived& arrived);
     bool is_outdated_copy(const wire::Header& from) const;
@@ -76,7 +77,7 @@ private:
     void take_sync_reply(const wire::Header& from, const wire::SyncReply& reply);
     void connection_closed(io::ConnectionId connection);
 
-    // ---- commands.cpp: what the component asks for ----
+    // ---- commands.cpp: the component's requests ----
     void take_commands(std::span<io::Command> commands);
     bool try_command(io::Command& command);
     void stage_if_long(io::Command& command);
@@ -89,31 +90,33 @@ private:
     void take_raft(const wire::Header& from, const raft::Message& message);
     void send_raft(const std::vector<raft::Outgoing>& messages);
 
-    // ---- effects.cpp: what an applied entry means to this member and its component ----
+    // ---- effects.cpp: the effects of applied entries and snapshots ----
     void take_effect(consensus::Effect& effect);
     struct Effects;
-    /// As the component is told it. `term`: of its entry.
+    /// Returns the Message event for an ordered message. `term` is the term of its log entry.
     Message message_of(consensus::Ordered&& effect, raft::Term term) const;
-    /// Instead of the entries before it.
+    /// Installs a snapshot from the leader in place of the entries that it covers.
     void take_state(const raft::Snapshot& snapshot);
 
-    // ---- lifecycle.cpp: into an incarnation, into the group, and out of them ----
+    // ---- lifecycle.cpp: entering and leaving incarnations and the group ----
     void enter(std::shared_ptr<const raft::Snapshot> snapshot,
                std::unique_ptr<consensus::StateMachine> machine, Nanos withhold_until);
     void enter(std::unique_ptr<Raft> raft, std::unique_ptr<consensus::StateMachine> machine);
-    /// A durable member is where it was before it ended.
+    /// Recovers a durable member's incarnation from its data directory after a restart.
     void come_back(io::LogStore::Stored stored);
     void replay(ReplayedLog again);
-    /// Should its moment be by a clock that has ended: not at a later start either.
+    /// Persists `action` as missed if it was scheduled on the monotonic clock before the host
+    /// rebooted, so that it does not run after a later restart either.
     void miss_for_good(const consensus::Action& action);
     raft::Options raft_options(Nanos withhold_until);
     void meet(const MemberRecord& member);
-    /// Another process may go by that id, of a durable member.
+    /// Resets the state that is kept about `id` if `run` shows that the durable member has
+    /// restarted.
     void notice_run(MemberId id, std::uint64_t run);
     void tell_joined();
-    /// In this order: the lease is withdrawn; the others are told farewell, and the component that
-    /// its leader is lost; whatever is open fails; the incarnation is gone, and with it the id;
-    /// everybody is greeted anew.
+    /// Abandons the incarnation, in this order: withdraws the leases, sends Farewell, posts
+    /// LeaderLost, fails all pending requests, destroys the replica, takes a new id, and restarts
+    /// discovery.
     void give_up(const std::string& why);
     bool is_overruled();
     void give_way_to(MemberId leader);
@@ -125,9 +128,10 @@ private:
     void become_another();
 
     io::Transport& transport_;
-    io::LogStore* store_;  ///< null: volatile
+    io::LogStore* store_;  ///< Null for a volatile member.
     std::uint64_t last_write_ = 0;
-    std::optional<io::LogStore::Stored> stored_;  ///< until the first turn
+    /// The state read from disk, until the first loop iteration.
+    std::optional<io::LogStore::Stored> stored_;
     io::Mailbox& mailbox_;
     Context context_;
     DiskWatch disk_{context_};
@@ -136,7 +140,7 @@ private:
     Post post_{context_, group_, peers_, transport_};
     Promises promises_;
 
-    // ---- who is there, who lives, who leads ----
+    // ---- discovery, membership and leadership ----
     Access access_{context_, peers_, post_, transport_};
     Detection detection_;
     QuorumWatch watch_;
@@ -151,7 +155,7 @@ private:
     LeaderlessGroup leaderless_{context_, group_, peers_, post_, detection_};
     Leaving leaving_;
 
-    // ---- what the component does with the others ----
+    // ---- services for the component ----
     Messages messages_;
     Questions questions_{context_, group_, messages_};
     NewsDesk news_{context_, messages_};
@@ -166,20 +170,24 @@ private:
         [this](const consensus::Command& command) { proposer_.propose(command); }};
     ClientDesk client_desk_;
     std::optional<Incarnation> inside_;
-    /// Commands that exceeded their turn's copy budget, in order. Empty unless the budget is spent.
+    /// Commands that exceeded their loop iteration's copy budget, in order. Empty unless the budget
+    /// is spent.
     std::deque<io::Command> backlog_;
-    std::unique_ptr<StagedCopy> staged_;  ///< the data of the first of them, if that is long
-    /// Asked for on the way into a first group, where only a leader can help.
+    /// The partial copy of the first backlog command's data, if that is long.
+    std::unique_ptr<StagedCopy> staged_;
+    /// A request that needs a leader and was made while this member was still joining its first
+    /// group.
     struct EarlyRequest {
         io::Command command;
         Nanos deadline{};
-        std::unique_ptr<StagedCopy> staged;  ///< the data of a long one
+        std::unique_ptr<StagedCopy> staged;  ///< The copied data, if it is long.
     };
     std::deque<EarlyRequest> early_requests_;
-    bool came_in_ = false;      ///< the group could decide something for this member, once
-    Nanos not_overruled_at_{};  ///< when no leader was last known to go on without what it holds
+    bool came_in_ = false;  ///< True once this member has been joined with a quorum and a leader.
+    /// The last time when no confirmed leader contradicted this member's committed entries.
+    Nanos not_overruled_at_{};
 
-    // ---- what is shown ----
+    // ---- status and diagnostics ----
     Observation observation_{context_,   group_,     peers_, post_,
                              transport_, detection_, watch_, mailbox_};
     SeatWatch seats_{context_, group_, peers_, detection_, watch_};
