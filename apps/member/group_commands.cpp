@@ -32,7 +32,7 @@ void GroupSession::carry_out(const CommandName& name, const command::SendToMembe
     // typed that id did not mean this, so it is rejected.
     if (!*to) {
         return fail(name,
-                    {ErrorCode::unknown_member, "no member " + (*to).hex() + " is in the roster"});
+                    {ErrorCode::unknown_member, "member " + (*to).hex() + " is not in the group"});
     }
     expect(name, group_.send_to_member(*to, command.text));
 }
@@ -57,7 +57,10 @@ void GroupSession::carry_out(const CommandName& name, const command::SetProperty
 }
 void GroupSession::carry_out(const CommandName& name, const command::Get& command) {
     if (reads_.size() >= options_.member.mailbox_commands) {
-        return fail(name, {ErrorCode::would_block, "too many commands wait for those before them"});
+        return fail(name,
+                    {ErrorCode::would_block, "too many get commands are waiting (the limit is " +
+                                                 std::to_string(options_.member.mailbox_commands) +
+                                                 "): wait for replies, then retry"});
     }
     reads_.add({name, command.path}, now_ms());
     answer_reads();

@@ -19,9 +19,9 @@ std::string what_it_waits_for(const GroupOptions& options) {
     const GroupSpec& spec = options.spec;
     const bool observes = options.member.role == Role::observer;
     if (spec.kind != Kind::coordinated || (spec.founders() == 1 && !observes)) return {};
-    return "Waiting for others: " + options.name() + " begins with " +
+    return "Waiting for other members: " + options.name() + " needs " +
            std::to_string(spec.founders()) + " of its " + std::to_string(spec.size) +
-           " members. If they run and don't come, ask quorate doctor.\n";
+           " members to start. If they are running but do not join, run quorate doctor.\n";
 }
 
 }  // namespace
@@ -69,7 +69,7 @@ void GroupSession::tell(const Event& event) {
         if (output_.style() == Style::readable) output_.write_text(what_it_waits_for(options_));
     } else if (const auto* refused = std::get_if<Refused>(&event)) {
         refused_ = true;
-        complain("refused: " + refused->reason);
+        complain("the group refused this member: " + refused->reason);
     } else if (const auto* notice = std::get_if<SecurityNotice>(&event)) {
         complain(notice->sentence);
     } else if (const auto* disk = std::get_if<DiskChanged>(&event)) {

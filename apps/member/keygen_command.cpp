@@ -16,8 +16,8 @@ OptionGroups keygen_options() {
     OptionGroups all;
     // clang-format off
     all.add("Options").add_options()
-        ("help,h", "print this")
-        ("token", po::bool_switch(), "make a deployment's token instead, for --token-file of all its members");
+        ("help,h", "print this help and exit")
+        ("token", po::bool_switch(), "generate a shared token instead of a key pair, for the --token-file option of all members");
     // clang-format on
     return all;
 }
@@ -51,10 +51,16 @@ int make_token(const std::string& file) {
 Manual keygen_manual() {
     return {.usage = {"keygen FILE", "keygen --token FILE"},
             .about =
-                "Makes a key pair: FILE gets the secret key, readable by its owner alone, for "
-                "--key;\nFILE.pub gets the public key: put it into the --authorized-keys "
-                "directory of the other\nmembers. Nothing is ever overwritten.\n",
+                "Generates a key pair for a member. The secret key is written to FILE, which only\n"
+                "its owner can read; pass FILE to --key. The public key is written to FILE.pub;\n"
+                "copy it into the --authorized-keys directory of the other members. Existing\n"
+                "files are never overwritten.\n",
             .options = keygen_options(),
+            .chapters = {{"Examples",
+                          "  # Write relay-1.key and relay-1.key.pub:\n"
+                          "  quorate keygen relay-1.key\n"
+                          "  # Write a token for all members of a deployment:\n"
+                          "  quorate keygen --token plant.token\n"}},
             .ends_with = {exit_ok, exit_usage, exit_internal, exit_output}};
 }
 
@@ -73,9 +79,9 @@ int keygen_command(const Arguments& arguments) {
             const auto& file = map["file"].as<std::string>();
             return map["token"].as<bool>() ? make_token(file) : make_keys(file);
         }
-        complain("keygen", "the file for the secret is missing: quorate keygen FILE");
+        complain("keygen", "missing output file: expected quorate keygen [--token] FILE");
     } catch (const po::too_many_positional_options_error&) {
-        complain("keygen", "takes one file; see quorate keygen --help");
+        complain("keygen", "too many arguments: expected one FILE; see quorate keygen --help");
     } catch (const po::error& error) {
         complain("keygen", error.what());
     }

@@ -30,9 +30,9 @@ std::optional<std::string> find_unwanted_loopback(const MemberOptions& member,
     const bool meant = strcasecmp(name.c_str(), "localhost") == 0 || name == "*" ||
                        support::is_numeric_host(name) || if_nametoindex(name.c_str()) != 0;
     if (meant) return {};
-    return "--listen: " + name + " stands for " + told +
-           " on this machine, which no other host reaches: for members of other hosts, listen on "
-           "an address or an interface (tcp://eth0:5600), or correct /etc/hosts";
+    return "--listen: " + name + " resolves to " + told +
+           ", a loopback address that other hosts cannot reach: listen on an IP address or an "
+           "interface (tcp://eth0:5600), or correct /etc/hosts";
 }
 
 }  // namespace quorate::apps

@@ -28,7 +28,7 @@ std::string list_of(const std::vector<MemberInfo>& members) {
     if (members.size() > shown) {
         list += " and " + std::to_string(members.size() - shown) + " others";
     }
-    return list.empty() ? "nobody" : list;
+    return list.empty() ? "none" : list;
 }
 
 /// Returns `written` if it is a complete id, and otherwise the only entry of `ids` with that
@@ -44,7 +44,7 @@ Result<SomeId> find_one(const std::string& written, const std::deque<SomeId>& id
     }
     if (meant.size() == 1) return meant.front();
     if (meant.empty()) {
-        return Error{unknown, "no " + what + " is known whose id begins with " + written};
+        return Error{unknown, "no known " + what + " has an id that begins with " + written};
     }
     return bad("several " + what + "s have ids that begin with " + written + ": give more digits");
 }
@@ -61,9 +61,10 @@ Result<MemberId> find_member(const std::string& written, const std::vector<Membe
     }
     if (meant.size() == 1) return meant.front().id;
     if (meant.empty()) {
-        return bad("no member is called " + quoted(written) + "; there are " + list_of(members));
+        return bad("unknown member " + quoted(written) + "; known members: " + list_of(members));
     }
-    return bad(quoted(written) + " could be " + list_of(meant) + ": give the id");
+    return bad(quoted(written) + " is ambiguous and matches " + list_of(meant) +
+               ": use the full id");
 }
 
 void KnownPolls::remember(PollId poll, bool open) {
@@ -83,7 +84,7 @@ void KnownPolls::closed(PollId poll) {
 Result<PollId> KnownPolls::latest_open() const {
     const auto latest =
         std::find_if(polls_.rbegin(), polls_.rend(), [](const Known& known) { return known.open; });
-    if (latest == polls_.rend()) return Error{ErrorCode::unknown_poll, "no vote is open"};
+    if (latest == polls_.rend()) return Error{ErrorCode::unknown_poll, "no poll is open"};
     return latest->id;
 }
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t longest_word = 64;
 
-constexpr const char* no_text = "takes a text, or bytes as {\"base64\": \"...\"}";
+constexpr const char* no_text = "expects TEXT: a message, or binary data as {\"base64\": \"...\"}";
 
 template <class Sent>
 MemberCommand parse_send(Words words) {
@@ -26,10 +26,12 @@ MemberCommand parse_send_member(Words words) {
     const bool quoted = words.at_quote();
     auto to = words.next_name();
     if (!to || to->empty()) {
-        return command::Bad{"takes a member's name or id, or -, and a text"};
+        return command::Bad{
+            "expects MEMBER TEXT, where MEMBER is a name, an id, or - for the sender of the "
+            "last direct message"};
     }
     auto text = read_text(words);
-    if (!text) return command::Bad{no_text + std::string(" after the member")};
+    if (!text) return command::Bad{no_text + std::string(", after MEMBER")};
     if (!quoted && *to == "-") return command::SendToMember{std::nullopt, std::move(*text)};
     return command::SendToMember{std::move(*to), std::move(*text)};
 }
@@ -62,8 +64,7 @@ MemberCommand parse_request_vote(Words words) {
     auto topic = read_text(words);
     if (!kind || !timeout || !topic) {
         return command::Bad{
-            "takes majority or consensus, a timeout in milliseconds (1 to "
-            "86400000), and a topic"};
+            "expects majority|consensus TIMEOUT_MS TOPIC, where TIMEOUT_MS is 1 to 86400000"};
     }
     return command::RequestVote{*kind, *timeout, std::move(*topic)};
 }
@@ -75,8 +76,8 @@ MemberCommand parse_request_action(Words words) {
     auto topic = read_text(words);
     if (!kind || !timeout || !in || *in <= *timeout || !topic) {
         return command::Bad{
-            "takes majority or consensus, the vote's timeout in milliseconds, a greater number of "
-            "milliseconds until the moment (up to 86400000), and a topic"};
+            "expects majority|consensus TIMEOUT_MS IN_MS TOPIC, where both times are 1 to 86400000 "
+            "and IN_MS (the delay until the action) is greater than TIMEOUT_MS"};
     }
     return command::RequestAction{*kind, *timeout, *in, std::move(*topic)};
 }
@@ -96,7 +97,8 @@ MemberCommand parse_ask(Words words) {
     auto text = read_text(words);
     if (!to || to->empty() || !timeout || !text) {
         return command::Bad{
-            "takes a member's name or id, a timeout in milliseconds (1 to 86400000), and a text"};
+            "expects MEMBER TIMEOUT_MS TEXT, where MEMBER is a name or an id and TIMEOUT_MS is 1 "
+            "to 86400000"};
     }
     return command::Ask{std::move(*to), *timeout, std::move(*text)};
 }
@@ -105,7 +107,9 @@ MemberCommand parse_answer(Words words) {
     const std::string_view question = words.next();
     auto text = read_text(words);
     if (!is_id(question) || !text) {
-        return command::Bad{"takes the question's id, or its first digits, and a text"};
+        return command::Bad{
+            "expects QUESTION TEXT, where QUESTION is a question's id or at least its first 4 "
+            "digits"};
     }
     return command::Answer{Written(question), std::move(*text)};
 }
@@ -114,7 +118,7 @@ MemberCommand parse_publish(Words words) {
     auto topic = words.next_name();
     auto text = read_text(words);
     if (!topic || topic->empty() || !text) {
-        return command::Bad{"takes a topic, in quotes where it has blanks, and a text"};
+        return command::Bad{"expects TOPIC TEXT; put TOPIC in quotes if it contains spaces"};
     }
     return command::Publish{std::move(*topic), std::move(*text)};
 }
@@ -122,7 +126,7 @@ MemberCommand parse_publish(Words words) {
 MemberCommand parse_subscribe(Words words) {
     auto topic = words.next_name();
     if (!topic || !words.at_end()) {
-        return command::Bad{"takes the beginning of a topic, in quotes where it has blanks"};
+        return command::Bad{"expects one topic prefix; put it in quotes if it contains spaces"};
     }
     return command::Subscribe{std::move(*topic)};
 }
@@ -132,8 +136,8 @@ MemberCommand parse_set_property(Words words) {
     auto value = Words(words).at_end() ? std::string() : read_data(words);
     if (!name || name->empty() || !value) {
         return command::Bad{
-            "takes a name, in quotes where it has blanks, and a value (none: it is "
-            "taken away)"};
+            "expects NAME [VALUE]; put NAME in quotes if it contains spaces, and omit VALUE to "
+            "remove the property"};
     }
     return command::SetProperty{std::move(*name), std::move(*value)};
 }
@@ -141,7 +145,7 @@ MemberCommand parse_set_property(Words words) {
 MemberCommand parse_cancel(Words words) {
     const std::string_view poll = words.next();
     if (!is_id(poll) || !words.at_end()) {
-        return command::Bad{"takes the action's id, or its first digits"};
+        return command::Bad{"expects POLL: the action's id or at least its first 4 digits"};
     }
     return command::Cancel{Written(poll)};
 }
@@ -152,8 +156,8 @@ MemberCommand parse_vote(Words words) {
     const std::string_view choice = latest ? first : words.next();
     if ((!latest && !is_id(first)) || (choice != "yes" && choice != "no") || !words.at_end()) {
         return command::Bad{
-            "takes yes or no, and before it the poll's id, or its first digits, unless it is the "
-            "latest that is open"};
+            "expects [POLL] yes|no, where POLL is a poll's id or at least its first 4 digits "
+            "(default: the latest open poll)"};
     }
     if (latest) return command::Vote{std::nullopt, choice == "yes"};
     return command::Vote{Written(first), choice == "yes"};
@@ -162,14 +166,14 @@ MemberCommand parse_vote(Words words) {
 MemberCommand parse_transfer(Words words) {
     auto to = words.next_name();
     if (!to || to->empty() || !words.at_end()) {
-        return command::Bad{"takes a member's name (in quotes where it has blanks) or id"};
+        return command::Bad{"expects MEMBER: an id, or a name (in quotes if it contains spaces)"};
     }
     return command::Transfer{std::move(*to)};
 }
 
 MemberCommand parse_resize(Words words) {
     const auto size = read_number(words.next(), GroupSpec::max_size);
-    if (!size || !words.at_end()) return command::Bad{"takes the group's new size, 1 to 1000"};
+    if (!size || !words.at_end()) return command::Bad{"expects the group's new size, 1 to 1000"};
     return command::Resize{static_cast<std::uint32_t>(*size)};
 }
 
@@ -180,15 +184,15 @@ MemberCommand parse_retime(Words words) {
     const auto peer_timeout = read_milliseconds(words.next());
     if (!heartbeat || !election_min || !election_max || !peer_timeout || !words.at_end()) {
         return command::Bad{
-            "takes four times in milliseconds (1 to 86400000), each greater than the one before: "
-            "heartbeat, shortest and longest election timeout, peer timeout"};
+            "expects HEARTBEAT ELECTION_MIN ELECTION_MAX PEER_TIMEOUT: four increasing times in "
+            "milliseconds, each 1 to 86400000"};
     }
     return command::Retime{{*heartbeat, *election_min, *election_max, *peer_timeout}};
 }
 
 template <class Plain>
 MemberCommand parse_plain(Words words) {
-    if (!words.at_end()) return command::Bad{"takes nothing after it"};
+    if (!words.at_end()) return command::Bad{"takes no arguments"};
     return Plain{};
 }
 
@@ -198,55 +202,61 @@ struct Command {
 };
 
 constexpr Command command_table[] = {
-    {{"send", "TEXT", "to every member"}, parse_send<command::Send>},
-    {{"send-ordered", "TEXT", "to every member, in one order for all"},
+    {{"send", "TEXT", "send a message to every member"}, parse_send<command::Send>},
+    {{"send-ordered", "TEXT", "send to every member through the log, in total order"},
      parse_send<command::SendOrdered>},
-    {{"send-leader", "TEXT", "to the leader"}, parse_send<command::SendToLeader>},
-    {{"send-member", "MEMBER TEXT", "to one member; - is the sender of the last direct message"},
+    {{"send-leader", "TEXT", "send a message to the leader"}, parse_send<command::SendToLeader>},
+    {{"send-member", "MEMBER TEXT", "send to one member; - replies to the last direct message"},
      parse_send_member},
-    {{"ask", "MEMBER TIMEOUT_MS TEXT", "ask one member, and wait for its answer"}, parse_ask},
+    {{"ask", "MEMBER TIMEOUT_MS TEXT", "send a question to one member and wait for its answer"},
+     parse_ask},
     {{"answer", "QUESTION TEXT", "answer another member's question"}, parse_answer},
-    {{"publish", "TOPIC TEXT", "to every member that has subscribed to the topic"}, parse_publish},
-    {{"subscribe", "[TOPIC]", "be told news whose topic begins with that"}, parse_subscribe},
-    {{"set-property", "NAME [VALUE]", "show a value beside this member's name"},
+    {{"publish", "TOPIC TEXT", "send a message to the subscribers of TOPIC"}, parse_publish},
+    {{"subscribe", "[TOPIC]", "receive the messages whose topic begins with TOPIC"},
+     parse_subscribe},
+    {{"set-property", "NAME [VALUE]", "set a property of this member, or remove it if no VALUE"},
      parse_set_property},
-    {{"create", "[--ephemeral] [--sequential] [--parents] PATH [DATA]", "make a node"},
+    {{"create", "[--ephemeral] [--sequential] [--parents] PATH [DATA]", "create a registry node"},
      parse_create},
-    {{"get", "PATH", "a node as this member knows it"}, parse_path<command::Get>},
+    {{"get", "PATH", "read a node from this member's copy of the registry"},
+     parse_path<command::Get>},
     {{"set", "[--version VERSION] PATH DATA", "change a node's data"}, parse_set},
-    {{"remove", "[--version VERSION|--recursive] PATH", "remove a node, or all below it, too"},
+    {{"remove", "[--version VERSION|--recursive] PATH",
+      "remove a node; with --recursive, its descendants too"},
      parse_remove},
-    {{"transaction", "JSON", "several changes, of which all are done or none"}, parse_transaction},
-    {{"view", "[--changes] PATH", "be told how a node is, and of each change"}, parse_view},
-    {{"unview", "PATH", "be told no more"}, parse_path<command::Unview>},
-    {{"announce", "PATH [DATA]", "keep a node there that says that this member is"},
+    {{"transaction", "JSON", "apply several registry changes atomically"}, parse_transaction},
+    {{"view", "[--changes] PATH", "watch a node: print its state now and after each change"},
+     parse_view},
+    {{"unview", "PATH", "stop watching a node"}, parse_path<command::Unview>},
+    {{"announce", "PATH [DATA]", "keep an ephemeral node at PATH while in the group"},
      parse_announce},
-    {{"withdraw", "PATH", "remove it"}, parse_path<command::Withdraw>},
-    {{"lock", "PATH", "queue for a lock"}, parse_path<command::Lock>},
-    {{"unlock", "PATH", "give it up"}, parse_path<command::Unlock>},
-    {{"request-vote", "majority|consensus TIMEOUT_MS TOPIC", "ask all members to vote"},
+    {{"withdraw", "PATH", "remove an announced node"}, parse_path<command::Withdraw>},
+    {{"lock", "PATH", "queue for the lock at PATH"}, parse_path<command::Lock>},
+    {{"unlock", "PATH", "release the lock at PATH, or leave its queue"},
+     parse_path<command::Unlock>},
+    {{"request-vote", "majority|consensus TIMEOUT_MS TOPIC", "ask all members to vote on TOPIC"},
      parse_request_vote},
     {{"request-action", "majority|consensus TIMEOUT_MS IN_MS TOPIC",
-      "ask all whether to act together, IN_MS from now"},
+      "propose that all members act together, IN_MS from now"},
      parse_request_action},
-    {{"cancel", "POLL", "call an action off"}, parse_cancel},
-    {{"vote", "[POLL] yes|no", "answer a vote: the latest that is open, or POLL"}, parse_vote},
-    {{"status", "", "what this member knows of its group"}, parse_plain<command::Status>},
-    {{"sync", "", "wait until this member knows all that is decided by now"},
+    {{"cancel", "POLL", "cancel a scheduled action"}, parse_cancel},
+    {{"vote", "[POLL] yes|no", "vote in POLL (default: the latest open poll)"}, parse_vote},
+    {{"status", "", "print this member's view of its group"}, parse_plain<command::Status>},
+    {{"sync", "", "wait until this member has applied all committed entries"},
      parse_plain<command::Sync>},
-    {{"transfer", "MEMBER", "hand leadership on"}, parse_transfer},
-    {{"resize", "N", "the group is deployed with N members from now on"}, parse_resize},
+    {{"transfer", "MEMBER", "transfer leadership to MEMBER"}, parse_transfer},
+    {{"resize", "N", "change the group's size to N members"}, parse_resize},
     {{"retime", "HEARTBEAT ELECTION_MIN ELECTION_MAX PEER_TIMEOUT",
-      "the group goes by this timing from now on (ms)"},
+      "change the group's timing; all values are in ms"},
      parse_retime},
-    {{"help", "", "these commands"}, parse_plain<command::Help>},
-    {{"leave", "", "leave the group, and end"}, parse_plain<command::Leave>},
+    {{"help", "", "list these commands"}, parse_plain<command::Help>},
+    {{"leave", "", "leave the group; exit if it was the last one"}, parse_plain<command::Leave>},
 };
 
 MemberCommand refuse_word(std::string_view word) {
     std::vector<std::string> words;
     for (const Command& command : command_table) words.emplace_back(command.form.word);
-    return command::Bad{"there is no such command; help lists them" +
+    return command::Bad{"unknown command; type help for a list" +
                         did_you_mean(std::string(word), words)};
 }
 

@@ -21,73 +21,74 @@ OptionGroups member_options() {
     };
     const auto none = [] { return po::value<std::string>(); };
     // clang-format off
-    all.add("The group").add_options()
-        ("group", none(), "the group, as TYPE.INSTANCE (required)")
-        ("name", none(), "the component's name, shown to the others (default: host name and process id)")
-        ("kind", text("coordinated"), "coordinated: with a leader; membership (or default): membership and messages alone")
-        ("size", text("3"), "how many members the group is deployed with, 1 to 1000")
-        ("max-voters", text("7"), "seats: the most Raft voters, 1 to 15, odd")
-        ("role", text("member"), "member, observer (no part in founding, no seat) or witness (a seat, no data)");
-    all.add("Who leads").add_options()
-        ("priority", none(), "the member with the greatest leads, 0 to 255 (default: 0; of quorate run: 1)")
-        ("component-timeout", text("0"), "ms without a line on standard input before it hands leadership on; 0: never");
-    all.add("How members find each other").add_options()
-        ("listen", text("tcp://127.0.0.1:0"), "where to accept peers; port 0 picks one")
-        ("advertise", none(), "what the others are told to connect to (default: what was bound)")
-        ("seed", po::value<std::vector<std::string>>(), "a member to ask first; may be given many times")
-        ("beacon", text("127.255.255.255:17670"), "UDP broadcast or multicast address to meet on, or off")
-        ("beacon-interface", none(), "network interface of the beacon, by name (default: that of --listen)")
-        ("beacon-hops", text("1"), "how many networks a beacon by multicast may cross, 1 to 255");
-    add_security_options(all.add("Keys"));
-    all.add("Data that survives a restart").add_options()
-        ("data-dir", none(), "keep identity, log and state there: started again with it, it is the same member")
-        ("replay-from", none(), "with --data-dir: ordered messages from this index on come again first");
+    all.add("Group").add_options()
+        ("group", none(), "group to join, as TYPE.INSTANCE (required)")
+        ("name", none(), "name that other members see, 1 to 64 characters (default: host name and process id)")
+        ("kind", text("coordinated"), "coordinated: a Raft group with a leader; membership (alias: default): only membership and messaging")
+        ("size", text("3"), "planned number of members, running or not, 1 to 1000")
+        ("max-voters", text("7"), "maximum number of Raft voters (seats); an odd number from 1 to 15")
+        ("role", text("member"), "member; observer (never a Raft voter); or witness (a Raft voter that stores no data and never leads)");
+    all.add("Leadership").add_options()
+        ("priority", none(), "leadership priority, 0 to 255; the member with the highest priority leads (default: 0, or 1 for quorate run)")
+        ("component-timeout", text("0"), "give up leadership after this many ms without a line on standard input, up to 86400000; 0 disables the timeout");
+    all.add("Network and discovery").add_options()
+        ("listen", text("tcp://127.0.0.1:0"), "address to accept peer connections on, as tcp://HOST:PORT; port 0 picks a free port")
+        ("advertise", none(), "address that peers should connect to, as tcp://HOST:PORT (default: the bound address)")
+        ("seed", po::value<std::vector<std::string>>(), "address of a member to contact first, as tcp://HOST:PORT; may be repeated")
+        ("beacon", text("127.255.255.255:17670"), "UDP broadcast or multicast address for discovering peers, as HOST:PORT, or off")
+        ("beacon-interface", none(), "name of the network interface for the beacon (default: that of --listen)")
+        ("beacon-hops", text("1"), "hop limit (TTL) of a multicast beacon, 1 to 255; 1 stays in the local network");
+    add_security_options(all.add("Security"));
+    all.add("Durability").add_options()
+        ("data-dir", none(), "directory for the member's identity, log and snapshot, so that they survive a restart (default: memory only)")
+        ("replay-from", none(), "at startup, redeliver the ordered messages from this log index (1 or more) onwards; requires --data-dir");
     all.add("Timing").add_options()
-        ("profile", text("lan"), "timing: rt, lan, wan or riaps; the four options below win over it")
-        ("heartbeat-ms", text("50"), "between the leader's signs of life")
-        ("election-min-ms", text("150"), "shortest silence before an election")
-        ("election-max-ms", text("300"), "longest silence before an election")
-        ("peer-timeout-ms", text("1000"), "silence before a member is evicted")
-        ("refound-after-ms", text("10000"), "how long to stay in an incarnation without a quorum, or never");
+        ("profile", text("lan"), "timing preset: rt, lan, wan or riaps; the next four options override it")
+        ("heartbeat-ms", text("50"), "interval between the leader's heartbeats, in ms; less than --election-min-ms")
+        ("election-min-ms", text("150"), "minimum election timeout, in ms; less than --election-max-ms")
+        ("election-max-ms", text("300"), "maximum election timeout, in ms; less than --peer-timeout-ms")
+        ("peer-timeout-ms", text("1000"), "evict a member after this many ms without a message from it")
+        ("refound-after-ms", text("10000"), "without --data-dir: found the group again after this many ms without a quorum; at least --election-max-ms, or never");
     all.add("Timed actions and real time").add_options()
-        ("clock", text("realtime"), "the clock of timed actions: realtime, tai, monotonic on one host, or group: its own timeline")
-        ("clock-error-us", none(), "that clock's error bound, instead of asking the kernel")
-        ("rt-policy", none(), "scheduling of the group's threads: other, fifo, rr (default: as started)")
-        ("rt-priority", none(), "their real-time priority, 1 to 99; fifo unless --rt-policy says rr")
-        ("cpus", none(), "processors they run on, as 0,2-3")
-        ("lock-memory", po::bool_switch(), "keep the whole process in memory");
-    all.add("What it takes and tells").add_options()
-        ("help,h", "print this")
-        ("config", none(), "a file of any of these options as name = value lines; the command line wins")
-        ("vote", text("ask"), "answer every vote request with yes or no, or only when told: ask")
-        ("json", po::bool_switch(), "events and replies as one JSON object per line")
-        ("hold", po::bool_switch(), "stay when standard input closes")
-        ("metrics", text("off"), "HOST:PORT for Prometheus to ask at, /metrics; port 0 picks one; or off")
-        ("log", text("off"), "to standard error: off, error, warning, info, debug, trace, or MODULE=LEVEL,...");
+        ("clock", text("realtime"), "clock for timed actions: realtime, tai, monotonic (one host only), or group (the group's own timeline)")
+        ("clock-error-us", none(), "error bound of that clock in microseconds, 0 to 3600000000 (default: the kernel's estimate)")
+        ("rt-policy", none(), "scheduling policy of the group's threads: other, fifo or rr (default: inherited)")
+        ("rt-priority", none(), "real-time priority of the group's threads, 1 to 99; implies fifo unless --rt-policy is rr")
+        ("cpus", none(), "CPUs that the group's threads may run on, such as 0,2-3")
+        ("lock-memory", po::bool_switch(), "lock the whole process into RAM");
+    all.add("Input and output").add_options()
+        ("help,h", "print this help and exit")
+        ("config", none(), "file with any of these options as name = value lines; the command line overrides it")
+        ("vote", text("ask"), "yes or no: cast this vote in every poll; ask: wait for a vote command")
+        ("json", po::bool_switch(), "print one JSON object per line")
+        ("hold", po::bool_switch(), "keep running when standard input closes")
+        ("metrics", text("off"), "serve Prometheus metrics at /metrics on HOST:PORT, or off; port 0 picks a free port")
+        ("log", text("off"), "level of the log on standard error: off, error, warning, info, debug, trace, or MODULE=LEVEL,...");
     // clang-format on
     return all;
 }
 
 void take_data_directory(const Values& values, GroupOptions& options) {
     if (values.has("data-dir") && values.text("data-dir").empty())
-        refuse("data-dir", "takes a path");
+        refuse("data-dir", "must not be empty: expected the path of a directory");
     if (values.has("data-dir")) options.member.data_dir = values.text("data-dir");
     options.spec.durable = !options.member.data_dir.empty();
     if (!values.has("replay-from")) return;
-    if (!options.spec.durable) refuse("replay-from", "is for members with --data-dir");
+    if (!options.spec.durable) refuse("replay-from", "requires --data-dir");
     options.member.replay_from =
         static_cast<std::uint64_t>(number_in(values, "replay-from", 1, 1'000'000'000'000'000));
 }
 
 void take_group_name(const Values& values, GroupOptions& options) {
-    if (!values.has("group")) refuse("group", "is required, as TYPE.INSTANCE");
+    if (!values.has("group"))
+        refuse("group", "is required: name the group as TYPE.INSTANCE, such as plant.A");
     const std::string group = values.text("group");
     const std::size_t dot = group.find('.');
     options.type = group.substr(0, dot);
     options.instance = dot == std::string::npos ? "" : group.substr(dot + 1);
     if (find_problem_in_name(options.type) || find_problem_in_name(options.instance)) {
-        refuse("group",
-               "takes TYPE.INSTANCE, each 1 to 64 letters, digits, _ or -, not " + quoted(group));
+        refuse("group", "must be TYPE.INSTANCE, each part 1 to 64 letters, digits, _ or -, not " +
+                            quoted(group));
     }
 }
 
@@ -127,7 +128,7 @@ void take_addresses(const Values& values, MemberOptions& member) {
     if (values.has("advertise")) member.advertise = values.text("advertise");
     if (values.has("seed")) member.seeds = values.map["seed"].as<std::vector<std::string>>();
     member.beacon = values.text("beacon");
-    if (member.beacon.empty()) refuse("beacon", "takes HOST:PORT or off");
+    if (member.beacon.empty()) refuse("beacon", "must not be empty: expected HOST:PORT or off");
     if (member.beacon == "off") member.beacon.clear();
     member.beacon_hops = static_cast<std::uint32_t>(number_in(values, "beacon-hops", 1, 255));
     if (values.has("beacon-interface")) member.beacon_interface = values.text("beacon-interface");
@@ -160,7 +161,7 @@ void take_leadership(const Values& values, MemberOptions& member) {
 
 void take_log(const Values& values, LogOptions& log) {
     const auto levels = parse_log_levels(values.text("log"));
-    if (!levels) refuse("log", "is unusable: " + levels.error().message);
+    if (!levels) refuse("log", "is invalid: " + levels.error().message);
     log.levels = *levels;
 }
 
@@ -180,8 +181,8 @@ void take_real_time(const Values& values, MemberOptions& member) {
     if (values.has("cpus")) {
         const auto cpus = parse_cpu_list(values.text("cpus"));
         if (!cpus) {
-            refuse("cpus",
-                   "takes processors by number, as 0,2-3, not " + quoted(values.text("cpus")));
+            refuse("cpus", "must be a list of CPU numbers from 0 to 1023, such as 0,2-3, not " +
+                               quoted(values.text("cpus")));
         }
         threads.cpus = *cpus;
     }
@@ -231,7 +232,8 @@ std::vector<ConfigFile> parts_of(const ConfigFile& file, const Values& line) {
         if (!line.has("group") || line.text("group") == group)
             parts.push_back(file.part_for(group));
     }
-    if (parts.empty()) refuse("group", "is none that the file has a section for");
+    if (parts.empty())
+        refuse("group", quoted(line.text("group")) + " has no section in the configuration file");
     return parts;
 }
 
@@ -263,9 +265,10 @@ std::variant<Options, HelpWanted, BadUsage> parse(const Arguments& arguments,
 
 OptionGroups doctor_options() {
     OptionGroups all = member_options();
-    all.add("What has to be there")
-        .add_options()("expect", po::value<std::string>()->default_value("0"),
-                       "how many others must be heard on the beacon within 5 s, 0 to 1000");
+    all.add("Connectivity check")
+        .add_options()(
+            "expect", po::value<std::string>()->default_value("0"),
+            "number of other members or doctors that must be discovered within 5 s, 0 to 1000");
     return all;
 }
 
@@ -307,9 +310,15 @@ std::variant<DoctorCommandOptions, HelpWanted, BadUsage> parse_doctor_options(
 Manual doctor_manual() {
     return {.usage = {"doctor [OPTION...]"},
             .about =
-                "Looks whether this machine and its network let a member live by these options, "
-                "which\nare those of quorate member. Something may not be well: exit status 1.\n",
+                "Checks whether this machine and its network can run a member with the given\n"
+                "options, and suggests a fix for each problem. It accepts the options of quorate\n"
+                "member, but does not require --group. Exits with 1 if a check fails.\n",
             .options = doctor_options(),
+            .chapters = {{"Examples",
+                          "  # Check the default options:\n"
+                          "  quorate doctor\n"
+                          "  # Check that real-time scheduling and locked memory are permitted:\n"
+                          "  quorate doctor --rt-priority 50 --lock-memory\n"}},
             .ends_with = {exit_ok, exit_not_seen, exit_usage, exit_output}};
 }
 
@@ -317,12 +326,20 @@ Manual member_manual() {
     return {
         .usage = {"member --group TYPE.INSTANCE [OPTION...]", "member --config FILE [OPTION...]"},
         .about =
-            "Joins a group as one member, or each group that the file has a section for, and "
-            "stays\nuntil told to leave, until standard input closes (without --hold), or until "
-            "SIGINT,\nSIGTERM or SIGHUP. SIGUSR1 has the file read again. In several groups, "
-            "a\ncommand says for which it is: @GROUP status.\n",
+            "Joins a group as one member, reads commands from standard input, and prints\n"
+            "events and replies on standard output. It runs until the leave command, the end\n"
+            "of standard input (unless --hold is given), SIGINT, SIGTERM or SIGHUP.\n"
+            "\n"
+            "With --config, it joins every group that has a section in FILE, and SIGUSR1\n"
+            "reloads the file. If there are several groups, prefix each command with its\n"
+            "group: @GROUP status.\n",
         .options = member_options(),
-        .chapters = {{"Commands, one a line on standard input", command_help()}},
+        .chapters = {{"Commands on standard input, one per line", command_help()},
+                     {"Examples",
+                      "  # Run a group of one member, and type help for the commands:\n"
+                      "  quorate member --group plant.A --size 1\n"
+                      "  # Run this in three terminals to form a group of three:\n"
+                      "  quorate member --group plant.B --size 3\n"}},
         .ends_with = {exit_ok, exit_usage, exit_cannot_bind, exit_internal, exit_data_dir,
                       exit_refused}};
 }

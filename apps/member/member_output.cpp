@@ -52,16 +52,16 @@ void MemberOutput::try_again() {
     }
     failing_ = false;
     accounted_ += lost;
-    complain("standard output can be written again; lines that were lost: " + std::to_string(lost));
+    complain("standard output is writable again; lines lost: " + std::to_string(lost));
 }
 
 void MemberOutput::notice_failure() {
     again_at_ = Clock::now() + until_tried_again;
     if (failing_) return;
     failing_ = true;
-    complain("standard output can't be written (" +
+    complain("cannot write to standard output (" +
              std::generic_category().message(events_.failure()) +
-             "): events and replies are lost, and this member goes on");
+             "): this member keeps running, but its events and replies are lost");
 }
 
 void MemberOutput::complain(const std::string& sentence) {
@@ -84,7 +84,7 @@ void MemberOutput::finish() {
     if (failing_) try_again();
     events_.flush_for(last_events_ms);
     if (!events_.empty() && !failing_) {
-        complain("nobody reads standard output: its last lines are missing");
+        complain("standard output is not being read: exiting without writing the last lines");
     }
     errors_.flush_for(last_errors_ms);
 }

@@ -44,7 +44,7 @@ int MemberSession::run() {
             group->answer_overdue();
         }
         if (groups_.started() && std::exchange(owes_hint, false)) {
-            output_.write_text("Type help for the commands, or Ctrl-C to end.\n");
+            output_.write_text("Type help to list the commands, or press Ctrl-C to exit.\n");
         }
         groups_.join_waiting();
         take_lines();
@@ -106,15 +106,15 @@ void MemberSession::change_options() {
     if (groups_.leaving()) return;
     const MemberUsage read = read_again_();
     if (const auto* bad = std::get_if<BadUsage>(&read)) {
-        return output_.complain(bad->sentence + "; everything stays as it is");
+        return output_.complain(bad->sentence + "; keeping the previous configuration");
     }
     const auto* wanted = std::get_if<MemberCommandOptions>(&read);
     if (wanted == nullptr) return;
     if (!options_.process_is_as_in(*wanted)) {
-        output_.complain("--name, --json, --hold and --metrics change with the next start only");
+        output_.complain("changes to --name, --json, --hold and --metrics require a restart");
     }
     groups_.change_to(*wanted);
-    output_.complain("the options were read again");
+    output_.complain("reloaded the configuration");
 }
 
 void MemberSession::take_events(GroupSession& group) {
@@ -181,20 +181,23 @@ void MemberSession::take_line(const LineSplitter::Line& line) {
         const std::string address = text.substr(1, text.find_first_of(" \t") - 1);
         text.erase(0, std::min(text.find_first_not_of(" \t", address.size() + 1), text.size()));
         group = groups_.find(address);
-        if (group == nullptr) problem = "this process is in no group \"" + address + '"';
+        if (group == nullptr) problem = "this process is not a member of group \"" + address + '"';
     }
     const CommandName name{first_word(text), commands_};
     if (group == nullptr) {
         group = groups_.all().front().get();  // whoever can tell
         if (!addressed && name.word != "help") {
-            problem = "say for which group: @" + group->group().name() + " " + name.word;
+            problem =
+                "this process is in several groups: prefix the command with its group, as in @" +
+                group->group().name() + " " + name.word;
         }
     }
     if (!problem.empty()) return group->fail(name, {ErrorCode::bad_argument, problem});
     if (line.cut) {
         const bool message = carries_message(name.word);
-        return group->fail(name, {message ? ErrorCode::too_large : ErrorCode::bad_argument,
-                                  "a line is at most " + std::to_string(longest_line) + " bytes"});
+        return group->fail(
+            name, {message ? ErrorCode::too_large : ErrorCode::bad_argument,
+                   "the line exceeds the limit of " + std::to_string(longest_line) + " bytes"});
     }
     group->carry_out(name, text);
 }

@@ -120,10 +120,7 @@ MemberCommand parse_create(Words words) {
     auto path = words.next_name();
     auto data = Words(words).at_end() ? std::string() : read_data(words);
     if (!path || path->empty() || !data) {
-        return command::Bad{
-            "takes --ephemeral, --sequential and --parents, as many as are wanted, a path, and "
-            "data "
-            "if there is any"};
+        return command::Bad{"expects [--ephemeral] [--sequential] [--parents] PATH [DATA]"};
     }
     create.path = std::move(*path);
     create.data = std::move(*data);
@@ -134,7 +131,7 @@ MemberCommand parse_announce(Words words) {
     auto path = words.next_name();
     auto data = Words(words).at_end() ? std::string() : read_data(words);
     if (!path || !is_path(*path) || !data) {
-        return command::Bad{"takes a path, which begins with /, and data if there is any"};
+        return command::Bad{"expects PATH [DATA], where PATH begins with /"};
     }
     return command::Announce{std::move(*path), std::move(*data)};
 }
@@ -147,9 +144,7 @@ MemberCommand parse_set(Words words) {
     auto data = words.remaining_text().empty() ? std::nullopt : read_data(words);
     if (!good || !path || path->empty() || !data) {
         return command::Bad{
-            "takes a path and data ({\"base64\": \"\"} for none), and before them --version and "
-            "the "
-            "version that the node must have, if that matters"};
+            "expects [--version VERSION] PATH DATA; write empty data as {\"base64\": \"\"}"};
     }
     set.path = std::move(*path);
     set.data = std::move(*data);
@@ -165,9 +160,7 @@ MemberCommand parse_remove(Words words) {
     if (auto bad = refuse_option(words, {"--version", "--recursive"}); good && bad) return *bad;
     auto path = words.next_name();
     if (!good || !path || path->empty() || !words.at_end()) {
-        return command::Bad{
-            "takes a path, and before it --version and the version that the node must have, if "
-            "that matters, or --recursive"};
+        return command::Bad{"expects [--version VERSION|--recursive] PATH"};
     }
     remove.path = std::move(*path);
     return remove;
@@ -186,7 +179,7 @@ MemberCommand parse_view(Words words) {
 
 MemberCommand parse_transaction(Words words) {
     const std::string usage =
-        R"(takes a JSON list of {"do": "check", "create", "set" or "remove", "path": "...", )"
+        R"(expects a JSON array of {"do": "check", "create", "set" or "remove", "path": "...", )"
         R"("data": "...", "version": N})";
     if (Words(words).at_end()) return command::Bad{usage};
     const auto list = parse_strict_json(words.remaining_text());

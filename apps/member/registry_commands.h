@@ -24,7 +24,8 @@ template <class OfPath>
 MemberCommand parse_path(Words words) {
     auto path = words.next_name();
     if (!path || !is_path(*path) || !words.at_end()) {
-        return command::Bad{"takes a path, which begins with /, in quotes where it has blanks"};
+        return command::Bad{
+            "expects one PATH that begins with /; put it in quotes if it contains spaces"};
     }
     return OfPath{std::move(*path)};
 }

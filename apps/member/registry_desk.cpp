@@ -51,7 +51,7 @@ void RegistryDesk::tell_session() {
 Result<Json> RegistryDesk::get(const std::string& path) const {
     if (auto why = registry_.problem()) return *why;
     const Node node = registry_.find(path);
-    if (!node) return Error{ErrorCode::no_node, path + ": there is no such node"};
+    if (!node) return Error{ErrorCode::no_node, path + ": no such node"};
     return Json{{"data", describe_bytes(node.data())},
                 {"version", node.version()},
                 {"children", names_of(node)},
@@ -61,7 +61,7 @@ Result<Json> RegistryDesk::get(const std::string& path) const {
 Result<> RegistryDesk::view(const std::string& path, bool only_changes) {
     if (auto why = registry_.problem()) return *why;
     if (views_.contains(path)) {
-        return Error{ErrorCode::bad_argument, path + " is viewed already"};
+        return Error{ErrorCode::bad_argument, path + " is already being viewed"};
     }
     // A `node` event does not include the children's data, so a change to only that data is
     // skipped.
@@ -79,13 +79,14 @@ Result<> RegistryDesk::view(const std::string& path, bool only_changes) {
 
 Result<> RegistryDesk::unview(const std::string& path) {
     if (views_.erase(path) == 1) return Done{};
-    return Error{ErrorCode::bad_argument, path + " is not viewed"};
+    return Error{ErrorCode::bad_argument, path + " is not being viewed"};
 }
 
 void RegistryDesk::announce(const command::Announce& command, Told told) {
     const std::string& path = command.path;
     const auto [at, fresh] = presences_.try_emplace(path);
-    if (!fresh) return told(Error{ErrorCode::bad_argument, path + " is announced already"});
+    if (!fresh)
+        return told(Error{ErrorCode::bad_argument, path + " is already announced by this member"});
     const auto announced = std::make_shared<Announced>(
         Announced{.told = std::move(told), .deadline_ms = now_ms() + told_within_ms});
     at->second = announced;
@@ -113,7 +114,8 @@ void RegistryDesk::tell(Announced& announced, const Result<>& outcome) {
 
 void RegistryDesk::withdraw(const std::string& path, const Told& told) {
     const auto known = presences_.extract(path);
-    if (known.empty()) return told(Error{ErrorCode::bad_argument, path + " is not announced"});
+    if (known.empty())
+        return told(Error{ErrorCode::bad_argument, path + " is not announced by this member"});
     const std::shared_ptr<Announced> announced = known.mapped();
     const auto end = [this, presence = &announced->presence, told] { this->end(*presence, told); };
     // If the node is still being created, its removal has to wait until `announce` has completed.
@@ -167,7 +169,9 @@ Result<> RegistryDesk::lock(const std::string& path, const std::string& name) {
     const std::string in_queue = path + "/" + longest_in_queue;
     if (auto why = Transaction{}.create(in_queue).problem()) return *why;
     const auto [at, fresh] = locks_.try_emplace(path, registry_, path, LockOptions{.name = name});
-    if (!fresh) return Error{ErrorCode::bad_argument, path + " is asked for already"};
+    if (!fresh)
+        return Error{ErrorCode::bad_argument,
+                     "this member already holds or is waiting for the lock " + path};
     at->second.on_granted([this, path](std::uint64_t token) {
         tokens_[path] = token;
         tell_({{"event", "lock_granted"}, {"path", path}, {"token", token}});
@@ -183,7 +187,8 @@ Result<> RegistryDesk::lock(const std::string& path, const std::string& name) {
 void RegistryDesk::unlock(const std::string& path, const Told& told) {
     const auto known = locks_.find(path);
     if (known == locks_.end()) {
-        return told(Error{ErrorCode::bad_argument, path + " is not locked"});
+        return told(Error{ErrorCode::bad_argument,
+                          "this member neither holds nor is waiting for the lock " + path});
     }
     locks_.erase(known);
     const auto granted = tokens_.extract(path);
@@ -206,11 +211,12 @@ void RegistryDesk::tell_overdue() {
         if (comes) {
             const std::shared_ptr<Announced> late = untold_.front();
             tell(*late, Error{ErrorCode::no_quorum,
-                              "the group can't make the node now, and does so as soon as it can"});
+                              "the node was not created within 5 s: it will be created as soon as "
+                              "the group can commit changes"});
         } else {
-            tell(leaving_.front(),
-                 Error{ErrorCode::no_quorum,
-                       "the group can't remove the node now, and does so as soon as it can"});
+            tell(leaving_.front(), Error{ErrorCode::no_quorum,
+                                         "the node was not removed within 5 s: it will be removed "
+                                         "as soon as the group can commit changes"});
         }
     }
 }

@@ -51,7 +51,7 @@ std::string cut(std::string status) {
 /// Returns a summary of `group`, such as "feeder.A: leader relay-7, 3 members".
 std::string status_line(const Group& group) {
     const GroupStatus status = group.status();
-    if (status.members.empty()) return "looking for the others of " + group.name();
+    if (status.members.empty()) return "searching for the other members of " + group.name();
     std::string line = group.name() + ": ";
     if (group.spec().kind == Kind::coordinated) {
         const auto leader =
@@ -86,7 +86,8 @@ void ServiceManager::connect(const std::string& address) {
     sockaddr_un to{};
     to.sun_family = AF_UNIX;
     if (address.size() >= sizeof to.sun_path) {
-        problem_ = "NOTIFY_SOCKET is too long";
+        problem_ = "NOTIFY_SOCKET is too long: " + std::to_string(address.size()) +
+                   " bytes, but the limit is " + std::to_string(sizeof to.sun_path - 1);
         return;
     }
     std::memcpy(to.sun_path, address.data(), address.size());
@@ -95,7 +96,7 @@ void ServiceManager::connect(const std::string& address) {
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + address.size());
     socket_ = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (socket_ < 0 || ::connect(socket_, reinterpret_cast<const sockaddr*>(&to), size) != 0) {
-        problem_ = "the service manager can't be told anything at NOTIFY_SOCKET " + address + ": " +
+        problem_ = "cannot connect to the service manager at NOTIFY_SOCKET " + address + ": " +
                    std::generic_category().message(errno);
     }
 }
@@ -113,8 +114,8 @@ void ServiceManager::start_watchdog() {
     const itimerspec both{interval, interval};
     timer_ = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
     if (timer_ < 0 || timerfd_settime(timer_, 0, &both, nullptr) != 0) {
-        problem_ =
-            "the service manager gets no signs of life: " + std::generic_category().message(errno);
+        problem_ = "cannot start the timer for the service manager's watchdog: " +
+                   std::generic_category().message(errno);
     }
 }
 
