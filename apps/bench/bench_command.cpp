@@ -21,9 +21,11 @@ namespace {
 
 OptionGroups bench_options() {
     OptionGroups options;
-    options.add("Options").add_options()("help,h", "print this")("list", "name the measurements")(
-        "profile", po::value<std::string>()->default_value("lan"), "timing: rt, lan, wan or riaps")(
-        "json", po::bool_switch(), "one JSON object per line");
+    options.add("Options").add_options()("help,h", "print this help and exit")(
+        "list", "list the benchmarks and exit")("profile",
+                                                po::value<std::string>()->default_value("lan"),
+                                                "timing preset: rt, lan, wan or riaps")(
+        "json", po::bool_switch(), "print one JSON object per line");
     return options;
 }
 
@@ -91,15 +93,15 @@ void print_row(const bench::Figure& figure) {
     add("per second", figure.per_second, 0);
     add("KiB", figure.resident_kib, 0);
     add("evicted", figure.evicted, 0);
-    add("by state", figure.by_state, 0);
-    add("ns a step", figure.step_ns, 1);
-    add("allocations an entry", figure.allocations_per_entry, 3);
-    add("and of its payload", figure.payload_allocations_per_entry, 3);
+    add("by snapshot", figure.by_state, 0);
+    add("ns per step", figure.step_ns, 1);
+    add("allocations per entry", figure.allocations_per_entry, 3);
+    add("payload allocations per entry", figure.payload_allocations_per_entry, 3);
     row << '\n';
     add("p50 us", figure.baseline_p50_us, time_digits);
     add("per second", figure.baseline_per_second, 0);
     add("KiB", figure.baseline_resident_kib, 0);
-    add("allocations an entry", figure.baseline_allocations_per_entry, 3);
+    add("allocations per entry", figure.baseline_allocations_per_entry, 3);
     row << "   baseline: " << figure.baseline << '\n';
     add("ratio ", figure.ratio(), 2);
     std::cout << row.str() << std::endl;
@@ -116,14 +118,14 @@ int measure(const po::variables_map& map) {
     const std::string timing = map["profile"].as<std::string>();
     const bench::Profile* profile = bench::find_profile(timing);
     if (profile == nullptr) {
-        complain("bench", "--profile takes one of " + names_of(bench::profiles()) + ", not " +
+        complain("bench", "--profile must be one of " + names_of(bench::profiles()) + ", not " +
                               quoted(timing));
         return exit_usage;
     }
     try {
         measurement->run(*profile, map["json"].as<bool>() ? print_json : print_row);
     } catch (const bench::Failed& failed) {
-        complain("bench", name + " could not be measured: " + failed.what());
+        complain("bench", "cannot run benchmark " + name + ": " + failed.what());
         return exit_internal;
     }
     return exit_ok;
@@ -132,10 +134,18 @@ int measure(const po::variables_map& map) {
 }  // namespace
 
 Manual bench_manual() {
-    Manual manual{.usage = {"bench NAME [--profile rt|lan|wan|riaps] [--json]", "bench --list"},
-                  .about = "Takes one measurement beside its own baseline in the same run.\n",
-                  .options = bench_options(),
-                  .ends_with = {exit_ok, exit_usage, exit_internal, exit_output}};
+    Manual manual{
+        .usage = {"bench NAME [--profile rt|lan|wan|riaps] [--json]", "bench --list"},
+        .about =
+            "Runs the benchmark NAME on this machine, measures a baseline in the same run,\n"
+            "and prints both results and their ratio.\n",
+        .options = bench_options(),
+        .chapters = {{"Examples",
+                      "  # List the benchmarks:\n"
+                      "  quorate bench --list\n"
+                      "  # Measure the commit latency of a group of three:\n"
+                      "  quorate bench ordered-commit\n"}},
+        .ends_with = {exit_ok, exit_usage, exit_internal, exit_output}};
     for (const bench::Measurement& each : bench::measurements()) {
         manual.words.emplace_back(each.name);
     }

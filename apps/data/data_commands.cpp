@@ -26,10 +26,12 @@ struct DataOptions {
 OptionGroups data_options(bool json, bool yes) {
     OptionGroups all;
     po::options_description& options = all.add("Options");
-    options.add_options()("help,h", "print this");
-    options.add_options()("data-dir", po::value<std::string>(), "the directory (required)");
-    if (json) options.add_options()("json", po::bool_switch(), "one line of JSON");
-    if (yes) options.add_options()("yes", po::bool_switch(), "go on without a question");
+    options.add_options()("help,h", "print this help and exit");
+    options.add_options()("data-dir", po::value<std::string>(),
+                          "the member's data directory (required)");
+    if (json)
+        options.add_options()("json", po::bool_switch(), "print the result as one JSON object");
+    if (yes) options.add_options()("yes", po::bool_switch(), "do not ask for confirmation");
     return all;
 }
 
@@ -38,7 +40,8 @@ std::variant<DataOptions, HelpWanted, BadUsage> parse(const Arguments& arguments
         arguments, data_options(true, true).together(),
         [](const po::variables_map& map) -> std::variant<DataOptions, HelpWanted, BadUsage> {
             if (map.count("data-dir") == 0 || map["data-dir"].as<std::string>().empty()) {
-                return BadUsage{"--data-dir is missing: the directory that the member was given"};
+                return BadUsage{
+                    "--data-dir is required: give the path of the member's data directory"};
             }
             return DataOptions{map["data-dir"].as<std::string>(), map["json"].as<bool>(),
                                map["yes"].as<bool>()};
@@ -104,8 +107,8 @@ void print(const KeptData& kept) {
               << "members  ";
     for (const std::string& name : kept.members) std::cout << ' ' << name;
     std::cout << "\nterm      " << kept.term
-              << (kept.vote ? ", vote for " + kept.vote.hex().substr(0, 8) : ", no vote") << '\n'
-              << "state     up to entry " << kept.state_index << ", " << kept.state_bytes
+              << (kept.vote ? ", voted for " + kept.vote.hex().substr(0, 8) : ", no vote") << '\n'
+              << "snapshot  up to entry " << kept.state_index << ", " << kept.state_bytes
               << " bytes\n"
               << "log       up to entry " << kept.last_index
               << "; delivered to the component up to entry " << kept.told_index << "\n\n";
@@ -116,7 +119,7 @@ void print(const KeptData& kept) {
         } else if (file.last_index > 0) {
             std::cout << ", up to entry " << file.last_index;
         }
-        if (file.last_index > 0) std::cout << ", which is of term " << file.term;
+        if (file.last_index > 0) std::cout << ", last term " << file.term;
         std::cout << '\n';
         if (file.damage) std::cout << "  " << file.damage->message << '\n';
     }
@@ -126,7 +129,7 @@ void print_recovery_effects(const KeptData& kept) {
     std::cout << "Recovery starts a new group " << kept.group
               << " from this member's log, up to entry " << kept.last_index << ".\n"
               << "- Every entry up to there is kept and will now count as committed, including\n"
-                 "  entries at the end that may never have been decided.\n"
+                 "  uncommitted entries at the end of the log.\n"
               << "- Any later entry that only the other members have will be lost.\n"
               << "- Run `quorate repair` on every other member before it starts again. Otherwise "
                  "a majority\n  of the old members could keep running as a second group.\n";
@@ -152,36 +155,50 @@ std::string told_place(const std::string& aside) {
 
 constexpr auto data_statuses = {exit_ok, exit_usage, exit_data_dir, exit_output};
 
+constexpr const char* create_example_directory =
+    "  # Create a data directory by running a durable member for three seconds:\n"
+    "  sleep 3 | quorate member --group plant.C --size 1 --data-dir example-data\n";
+
 }  // namespace
 
 Manual inspect_manual() {
     return {.usage = {"inspect --data-dir DIR [--json]"},
             .about =
-                "Tells what a member has kept there: whose it is, its term and vote, its state "
-                "and its log.\nChanges nothing; works while the member runs, and on a damaged "
-                "directory (exit status 73).\n",
+                "Prints what a durable member's data directory contains: the member's identity,\n"
+                "term, vote, snapshot and log. It changes nothing, and also works while the\n"
+                "member is running. If the directory is damaged, it reports the damage and exits\n"
+                "with 73.\n",
             .options = data_options(true, false),
+            .chapters = {{"Examples", std::string(create_example_directory) +
+                                          "  # Inspect it:\n"
+                                          "  quorate inspect --data-dir example-data\n"}},
             .ends_with = data_statuses};
 }
 
 Manual repair_manual() {
     return {.usage = {"repair --data-dir DIR"},
             .about =
-                "For a member whose directory is damaged or an old copy: moves its files aside, "
-                "so that it\nstarts as a new member and copies the data from the others. It "
-                "restores no data itself:\nif no other member has the data, use `quorate "
-                "recover` instead.\n",
+                "Resets a stopped member whose data directory is damaged or is an old copy. It\n"
+                "moves the files aside, so that the member starts as a new member and copies the\n"
+                "data from the others. It restores no data itself: if no other member has the\n"
+                "data, use `quorate recover` instead.\n",
             .options = data_options(false, false),
+            .chapters = {{"Examples", std::string(create_example_directory) +
+                                          "  # Move its files aside:\n"
+                                          "  quorate repair --data-dir example-data\n"}},
             .ends_with = data_statuses};
 }
 
 Manual recover_manual() {
     return {.usage = {"recover --data-dir DIR [--yes]"},
             .about =
-                "For a group that has permanently lost more than half of its members: starts a "
-                "new group\nfrom this member's data. Prints what is kept and what may be lost, "
-                "and asks for\nconfirmation unless --yes is given.\n",
+                "Starts a new group from one stopped member's data, after the group has\n"
+                "permanently lost more than half of its members. It prints what is kept and what\n"
+                "may be lost, and asks for confirmation unless --yes is given.\n",
             .options = data_options(false, true),
+            .chapters = {{"Examples", std::string(create_example_directory) +
+                                          "  # Make its data the start of a new group:\n"
+                                          "  quorate recover --data-dir example-data\n"}},
             .ends_with = data_statuses};
 }
 

@@ -23,51 +23,52 @@ constexpr std::int64_t longest_timeout_ms = 600'000;
 
 OptionGroups inspect_options(const std::string& name) {
     OptionGroups all;
-    po::options_description& options = all.add("Whom to ask, and how");
+    po::options_description& options = all.add("Options");
     const auto text = [](const char* shown) {
         return po::value<std::string>()->default_value(shown);
     };
     const bool of_all = name == "groups";
     // clang-format off
     options.add_options()
-        ("help,h", "print this")
-        ("connect", po::value<std::string>(), of_all ? "the same as --seed" : "the member's endpoint, tcp://HOST:PORT")
-        ("group", po::value<std::string>(), of_all ? "that group alone, as TYPE.INSTANCE (default: all)" :
-         "the group, as TYPE.INSTANCE; without --connect, a member of it is looked for\n(default: the oldest at the endpoint)")
-        ("timeout-ms", text("2000"), "how long to wait for an answer, 1 to 600000");
+        ("help,h", "print this help and exit")
+        ("connect", po::value<std::string>(), of_all ? "same as --seed" : "address of the member to query, as tcp://HOST:PORT")
+        ("group", po::value<std::string>(), of_all ? "list only this group, given as TYPE.INSTANCE (default: all groups)" :
+            "group to query, as TYPE.INSTANCE; without --connect, one of its members is discovered\n(default: the oldest group at the --connect address)")
+        ("timeout-ms", text("2000"), "time to wait for a response, in ms, 1 to 600000");
     if (name == "page") {
-        all.add("The page").add_options()
-            ("listen", text(page::default_address), "where it is served, HOST:PORT; port 0 picks one");
+        all.add("Web server").add_options()
+            ("listen", text(page::default_address), "address to serve the page on, as HOST:PORT; port 0 picks a free port");
     } else {
         options.add_options()
-            ("listen", po::value<std::string>(), "where to hear the answer; the member must reach it\n(default: this machine's address towards the member)")
-            ("json", po::bool_switch(), "JSON objects, one a line");
+            ("listen", po::value<std::string>(), "address to receive responses on, as tcp://HOST:PORT; the member must be able to reach it\n(default: the local address that routes to the member)")
+            ("json", po::bool_switch(), "print one JSON object per line");
     }
     // clang-format on
     if (name == "watch" || name == "registry") {
-        options.add_options()("interval-ms", text("200"), "between two looks, 50 to 600000");
+        options.add_options()("interval-ms", text("200"),
+                              "watch: polling interval in ms, 50 to 600000");
     }
     if (name == "registry") {
         // clang-format off
         options.add_options()
-            ("output,o", text("table"), "table, or json")
-            ("version", po::value<std::string>(), "set, rm: only if the node has that one (default: any)")
-            ("sequential", po::bool_switch(), "create: a number behind the name")
-            ("parents", po::bool_switch(), "create: those that are missing, too")
-            ("recursive", po::bool_switch(), "rm: with everything below it")
-            ("trim", po::bool_switch(), "import: removes what the input doesn't have, below the nodes that it has\ncopy: removes what only TO has, and overwrites what is newer there")
-            ("dry-run", po::bool_switch(), "import, copy, rm --recursive: says what it would do, and changes nothing");
+            ("output,o", text("table"), "output format: table or json")
+            ("version", po::value<std::string>(), "set, rm: fail unless the node has this version, 0 to 4294967295 (default: any)")
+            ("sequential", po::bool_switch(), "create: append a sequence number to the node's name")
+            ("parents", po::bool_switch(), "create: also create missing parents")
+            ("recursive", po::bool_switch(), "rm: also remove all descendants")
+            ("trim", po::bool_switch(), "import: remove the descendants of imported nodes that are not in the input\ncopy: remove nodes that exist only in TO, and overwrite those that are newer in TO")
+            ("dry-run", po::bool_switch(), "import, copy, rm --recursive: print the changes without applying them");
         // clang-format on
     }
     // clang-format off
-    all.add(of_all ? "Where to look" : "Where to look, without --connect").add_options()
-        ("beacon", text("127.255.255.255:17670"), "the members' beacon: a UDP broadcast or multicast address, or off")
-        ("beacon-interface", po::value<std::string>(), "network interface of the beacon, by name (default: all)")
-        ("seed", po::value<std::vector<std::string>>(), "where a member may be, tcp://HOST:PORT; may be given many times")
-        ("search-ms", text("3500"), "how long to listen to the beacon at most, 1 to 600000");
+    all.add(of_all ? "Discovery" : "Discovery (without --connect)").add_options()
+        ("beacon", text("127.255.255.255:17670"), "UDP broadcast or multicast address of the members' beacon, as HOST:PORT, or off")
+        ("beacon-interface", po::value<std::string>(), "name of the network interface for the beacon (default: all)")
+        ("seed", po::value<std::vector<std::string>>(), "address of a possible member, as tcp://HOST:PORT; may be repeated")
+        ("search-ms", text("3500"), "maximum time to listen for the beacon, in ms, 1 to 600000");
     // clang-format on
-    add_security_options(all.add("Keys"));
-    if (name == "registry") add_copy_options(all.add("Of copy alone"));
+    add_security_options(all.add("Security"));
+    if (name == "registry") add_copy_options(all.add("Options for copy only"));
     return all;
 }
 
@@ -107,7 +108,7 @@ Duration milliseconds_in(const po::variables_map& map, const std::string& option
     const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (problem != std::errc() || end != text.data() + text.size() || number < least ||
         number > longest_timeout_ms) {
-        throw Unusable{"--" + option + " takes a whole number from " + std::to_string(least) +
+        throw Unusable{"--" + option + " must be an integer from " + std::to_string(least) +
                        " to " + std::to_string(longest_timeout_ms) + ", not " + quoted(text)};
     }
     return std::chrono::milliseconds(number);
@@ -139,7 +140,8 @@ void refuse_what_does_not_fit(const po::variables_map& map, const std::string& w
         if (std::find(words.begin(), words.end(), wanted) != words.end()) continue;
         std::string others = words.front();
         for (std::size_t i = 1; i < words.size(); ++i) others += " and " + words[i];
-        throw Unusable{"--" + std::string(option) + " is for " + others + ", not for " + wanted};
+        throw Unusable{"--" + std::string(option) + " applies only to " + others + ", not to " +
+                       wanted};
     }
 }
 
@@ -152,7 +154,8 @@ void refuse_what_is_of_the_other_kind(const po::variables_map& map, const std::s
             option == "json" || option == "output" || option == "trim" || option == "dry-run";
         const bool is_of_copy = of_copy.find_nothrow(option, false) != nullptr;
         if (value.defaulted() || is_shared || is_of_copy == (word == "copy")) continue;
-        throw Unusable{"--" + option + (is_of_copy ? " is for copy, not for " : " is not for ") +
+        throw Unusable{"--" + option +
+                       (is_of_copy ? " applies only to copy, not to " : " does not apply to ") +
                        word};
     }
 }
@@ -180,14 +183,15 @@ void check_registry(const po::variables_map& map, InspectCommandOptions& options
     std::uint32_t version = 0;
     const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), version);
     if (problem != std::errc() || end != text.data() + text.size()) {
-        throw Unusable{"--version takes a node's version, a number from 0, not " + quoted(text)};
+        throw Unusable{"--version must be an integer from 0 to 4294967295, not " + quoted(text)};
     }
     options.version = version;
 }
 
 void take_where_to_look(const po::variables_map& map, InspectorOptions& inspector) {
     inspector.beacon = map["beacon"].as<std::string>();
-    if (inspector.beacon.empty()) throw Unusable{"--beacon takes HOST:PORT or off"};
+    if (inspector.beacon.empty())
+        throw Unusable{"--beacon must not be empty: expected HOST:PORT or off"};
     if (inspector.beacon == "off") inspector.beacon.clear();
     if (map.count("beacon-interface") > 0) {
         inspector.beacon_interface = map["beacon-interface"].as<std::string>();
@@ -201,12 +205,13 @@ void check_whom_to_ask(const po::variables_map& map) {
     if (map.count("connect") == 0) {
         if (map.count("group") > 0) return;
         throw Unusable{
-            "--connect or --group is required: the endpoint of a running member, tcp://HOST:PORT, "
-            "or the group to look for, TYPE.INSTANCE (`quorate groups` lists them)"};
+            "--connect or --group is required: give a running member's address (tcp://HOST:PORT) "
+            "or a group's name (TYPE.INSTANCE); `quorate groups` lists both"};
     }
     for (const std::string option : {"beacon", "beacon-interface", "seed", "search-ms"}) {
         if (map[option].empty() || map[option].defaulted()) continue;
-        throw Unusable{"--" + option + " is for finding a member, and --connect names one"};
+        throw Unusable{"--" + option +
+                       " is a discovery option and cannot be combined with --connect"};
     }
 }
 
@@ -263,58 +268,98 @@ std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
 
 namespace {
 
-Manual manual_of_question(const std::string& name) {
+constexpr const char* start_example_member =
+    "  # Start a member in the background, and wait until it leads:\n"
+    "  quorate member --group plant.A --size 1 --hold >/dev/null & sleep 3\n";
+
+Manual query_manual(const std::string& name, const std::string& about,
+                    const std::string& examples) {
     return {.usage = {name + " --connect tcp://HOST:PORT [OPTION...]",
                       name + " --group TYPE.INSTANCE [OPTION...]"},
-            .about = "Asks a running member, through its ordinary port, what it knows.\n",
+            .about = about,
             .options = inspect_options(name),
+            .chapters = {{"Examples", start_example_member + examples}},
             .ends_with = {exit_ok, exit_usage, exit_no_answer, exit_output}};
 }
 
 }  // namespace
 
 Manual status_manual() {
-    return manual_of_question("status");
+    return query_manual(
+        "status",
+        "Prints a running member's view of its group: the member's Raft state, the\n"
+        "leader, the term, the commit index, and whether the group has a quorum.\n",
+        "  # Discover a member of the group, and print its status:\n"
+        "  quorate status --group plant.A\n");
 }
 Manual members_manual() {
-    return manual_of_question("members");
+    return query_manual(
+        "members",
+        "Lists the members of a group as one running member sees them. Each line has a\n"
+        "member's id, name, role and address, and marks voters, the leader, and members\n"
+        "that have gone silent.\n",
+        "  # List the members of its group:\n"
+        "  quorate members --group plant.A\n");
 }
 Manual watch_manual() {
-    return manual_of_question("watch");
+    return query_manual(
+        "watch",
+        "Polls a running member and prints a line whenever its status, its group's\n"
+        "membership or a registry node has changed. It runs until it is interrupted. A\n"
+        "change that is undone between two polls may be missed.\n",
+        "  # Print changes as JSON until Ctrl-C is pressed:\n"
+        "  quorate watch --group plant.A --json\n");
 }
 Manual elections_manual() {
-    return manual_of_question("elections");
+    return query_manual(
+        "elections",
+        "Lists the recent elections that a running member has seen, oldest first, with\n"
+        "the cause, the winner, the duration and the votes of each.\n",
+        "  # List the elections of its group:\n"
+        "  quorate elections --group plant.A\n");
 }
 
 Manual groups_manual() {
     return {.usage = {"groups [OPTION...]"},
             .about =
-                "Lists the groups that run here, with their members. It only listens to the\n"
-                "beacon, for which it needs no keys, and asks the seeds if there are any.\n",
+                "Lists the running groups and their members. It discovers them by listening to\n"
+                "the beacon, which requires no keys, and by querying any --seed addresses.\n",
             .options = inspect_options("groups"),
+            .chapters = {{"Examples",
+                          "  # List the groups that use the default beacon on this machine:\n"
+                          "  quorate groups\n"}},
             .ends_with = {exit_ok, exit_usage, exit_no_answer, exit_output}};
 }
 
 Manual page_manual() {
-    Manual manual = manual_of_question("page");
-    manual.about =
-        "Serves a live page of a group at /, and what it shows as JSON at /data, until\n"
-        "a signal ends it. It says its address on standard output. It only reads, and\n"
-        "goes on with the other members when one dies.\n";
-    return manual;
+    return query_manual(
+        "page",
+        "Serves a live, read-only web page for a group at /, and the same data as JSON at\n"
+        "/data. It prints the page's URL and runs until SIGINT, SIGTERM or SIGHUP. If a\n"
+        "member fails, it continues with the other members.\n",
+        "  # Serve the page at http://127.0.0.1:8800/:\n"
+        "  quorate page --group plant.A\n");
 }
 
 Manual registry_manual() {
-    return {.usage = {"registry WHAT [PATH [DATA]] --connect tcp://HOST:PORT [OPTION...]",
-                      "registry WHAT [PATH [DATA]] --group TYPE.INSTANCE [OPTION...]",
+    const std::string examples =
+        "  # Create a node, read it, and print the whole tree:\n"
+        "  quorate registry create --parents /config/limit 42 --group plant.A\n"
+        "  quorate registry get /config/limit --group plant.A\n"
+        "  quorate registry tree --group plant.A\n";
+    return {.usage = {"registry OPERATION [PATH [DATA]] --connect tcp://HOST:PORT [OPTION...]",
+                      "registry OPERATION [PATH [DATA]] --group TYPE.INSTANCE [OPTION...]",
                       "registry copy FROM TO [PATH] [OPTION...]"},
             .about =
-                "Does one thing and ends. Behind -- all words are taken as they are.\n"
-                "copy asks no member. FROM and TO are HOST:PORT,...[/CHROOT] of Apache's\n"
-                "ZooKeeper or of quorate serve. It names each node that it can't make equal,\n"
-                "and then ends with 1.\n",
+                "Reads or changes a group's registry, a replicated tree of named nodes, through\n"
+                "a running member. Arguments after -- are never treated as options.\n"
+                "\n"
+                "copy works between two ZooKeeper ensembles instead. FROM and TO are connect\n"
+                "strings (HOST:PORT,...[/CHROOT]) of Apache ZooKeeper or of quorate serve. If\n"
+                "some nodes cannot be copied exactly, it lists them and exits with 1.\n",
             .options = inspect_options("registry"),
-            .chapters = {{"WHAT is one of", registry_help()}},
+            .chapters = {{"Operations", registry_help()},
+                         {"Examples", start_example_member + examples}},
             .ends_with = {exit_ok, exit_not_seen, exit_usage, exit_no_answer, exit_output},
             .words = registry_words()};
 }

@@ -22,7 +22,7 @@ std::string name_in(const std::vector<MemberInfo>& members, MemberId id) {
 
 /// "m1 (1a2b3c4d)", or the digits alone where the name is not known.
 std::string who(const std::string& name, MemberId id) {
-    if (!id) return "nobody";
+    if (!id) return "none";
     return name.empty() ? short_id(id) : name + " (" + short_id(id) + ")";
 }
 
@@ -59,9 +59,9 @@ std::string title_of(const ElectionRecord& election) {
         case ElectionOutcome::elected:
             return who(election.leader_name, election.leader) + " was elected";
         case ElectionOutcome::kept:
-            return who(election.leader_name, election.leader) + " went on to lead";
+            return who(election.leader_name, election.leader) + " remained the leader";
         case ElectionOutcome::given_up:
-            return "the incarnation was given up";
+            return "the incarnation was abandoned without a leader";
     }
     return "";
 }
@@ -69,13 +69,13 @@ std::string title_of(const ElectionRecord& election) {
 std::string_view reason_of(ElectionTrigger trigger) {
     switch (trigger) {
         case ElectionTrigger::unknown:
-            return "not seen by this member";
+            return "not observed by this member";
         case ElectionTrigger::timeout:
-            return "the leader was not heard (timeout)";
+            return "no heartbeat from the leader within the election timeout (timeout)";
         case ElectionTrigger::leader_dead:
-            return "the leader was proven dead (leader_dead)";
+            return "the leader was known to have stopped or crashed (leader_dead)";
         case ElectionTrigger::transfer:
-            return "leadership was handed on (transfer)";
+            return "leadership was transferred (transfer)";
         case ElectionTrigger::founding:
             return "the group was founded (founding)";
     }
@@ -93,8 +93,8 @@ std::size_t characters_in(std::string_view utf8) {
 }
 
 std::string how_it_is(const FoundGroup& group) {
-    if (group.leaderless) return "of kind membership";
-    if (!group.incarnation) return "waiting for others";
+    if (group.leaderless) return "leaderless (kind membership)";
+    if (!group.incarnation) return "waiting for more members";
     if (!group.quorum) return "no quorum";
     if (!group.leader) return "no leader";
     const std::string name = name_in(group.members, group.leader);
@@ -126,8 +126,9 @@ std::vector<Json> describe_groups(const std::vector<FoundGroup>& groups) {
 
 std::string readable_groups(const std::vector<FoundGroup>& groups, const InspectorOptions& looked) {
     if (groups.empty()) {
-        return "none heard on the beacon " + looked.beacon +
-               ": name the members' own with --beacon, or a member with --seed\n";
+        return "no groups found on the beacon " + looked.beacon +
+               ": pass the members' beacon address with --beacon, or a member's address with "
+               "--seed\n";
     }
     std::ostringstream text;
     for (const FoundGroup& group : groups) {
@@ -170,7 +171,7 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
     std::ostringstream text;
     text << "group        " << screen.paint(Colour::bold, inspected.group) << '\n'
          << "member       " << who(inspected.name, status.id) << " at " << status.endpoint << '\n'
-         << "state        " << to_string(status.state) << (status.lease ? ", its lease holds" : "")
+         << "state        " << to_string(status.state) << (status.lease ? ", holds the lease" : "")
          << '\n'
          << "leader       "
          << judged(static_cast<bool>(status.leader),
@@ -178,12 +179,12 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
          << '\n'
          << "term         " << status.term << ", epoch " << status.epoch << '\n'
          << "incarnation  " << (status.incarnation ? status.incarnation.hex() : "none") << '\n'
-         << "committed    up to " << status.commit_index << '\n'
+         << "committed    up to index " << status.commit_index << '\n'
          << "quorum       " << judged(status.quorum, status.quorum ? "yes" : "no") << '\n'
          << "size         " << status.size << '\n'
          << "members      " << status.members.size() << '\n';
     if (!status.beacon_problem.empty()) text << "beacon       " << status.beacon_problem << '\n';
-    if (status.disk_full) text << "disk         full: it takes no part in decisions\n";
+    if (status.disk_full) text << "disk         full: this member takes no part in decisions\n";
     return text.str();
 }
 
@@ -203,7 +204,8 @@ std::vector<Json> describe_members(const InspectedStatus& inspected) {
 }
 
 std::string readable_members(const InspectedStatus& inspected, const Screen& screen) {
-    if (inspected.status.members.empty()) return "none: this member is in no incarnation\n";
+    if (inspected.status.members.empty())
+        return "no members: this member has not joined its group\n";
     std::ostringstream text;
     for (const MemberInfo& member : inspected.status.members) {
         text << member.id.hex() << "  " << member.name << "  " << to_string(member.role)
@@ -241,19 +243,20 @@ std::vector<Json> describe_elections(const InspectedElections& inspected) {
 }
 
 std::string readable_elections(const InspectedElections& inspected) {
-    if (inspected.elections.empty()) return "none seen by this member\n";
+    if (inspected.elections.empty()) return "this member has seen no elections\n";
     std::ostringstream text;
     for (const ElectionRecord& election : inspected.elections) {
         text << wall_time(election.began_ns) << "  term " << election.term << ": "
              << title_of(election) << ", after " << in_ms(election.took) << '\n'
-             << "    why: " << reason_of(election.trigger);
+             << "    cause: " << reason_of(election.trigger);
         if (election.previous_leader) {
-            text << "; before: " << who(election.previous_leader_name, election.previous_leader);
+            text << "; previous leader: "
+                 << who(election.previous_leader_name, election.previous_leader);
         }
         text << '\n';
         for (const ElectionVote& vote : election.votes) {
             text << "    " << in_ms(vote.after) << "  " << who(vote.voter_name, vote.voter)
-                 << (vote.answer == VoteAnswer::granted ? " for " : " not for ")
+                 << (vote.answer == VoteAnswer::granted ? " voted for " : " did not vote for ")
                  << short_id(vote.candidate) << " in term " << vote.term
                  << (vote.pre_vote ? " (pre-vote)" : "");
             if (vote.answer != VoteAnswer::granted) text << ": " << to_string(vote.answer);

@@ -45,14 +45,16 @@ void read_logins(std::istream& input, const std::string& source, std::vector<std
     const std::size_t before = logins.size();
     TextLines lines(input, most_bytes);
     for (std::string line; lines.next(line);) {
-        if (lines.bytes_read() >= most_bytes) throw Unusable{source + " is too long for logins"};
+        if (lines.bytes_read() >= most_bytes)
+            throw Unusable{source + " exceeds the limit of 64 KiB for credentials"};
         if (line.empty()) continue;
         if (line.find(':') == std::string::npos) {
-            throw Unusable{source + " has a line that isn't USER:PASSWORD"};
+            throw Unusable{source + " has an invalid line: expected USER:PASSWORD"};
         }
         logins.push_back(line);
     }
-    if (logins.size() == before) throw Unusable{source + " has no USER:PASSWORD, or can't be read"};
+    if (logins.size() == before)
+        throw Unusable{source + " cannot be read, or contains no USER:PASSWORD line"};
 }
 
 std::vector<std::string> logins_in(const po::variables_map& map, const std::string& option,
@@ -83,8 +85,9 @@ std::pair<std::string, std::string> identities_in(const std::string& text) {
         at = std::min(at, text.find(scheme));
     }
     if (at == std::string::npos || text.find(':') > at) {
-        throw Unusable{"--map takes SCHEME:ID=SCHEME:ID, such as sasl:ann=digest:ann:DIGEST, not " +
-                       quoted(text)};
+        throw Unusable{
+            "--map must be SCHEME:ID=SCHEME:ID, such as sasl:ann=digest:ann:DIGEST, not " +
+            quoted(text)};
     }
     return {text.substr(0, at), text.substr(at + 1)};
 }
@@ -118,9 +121,9 @@ void write_copy_report(const CopyReport& report, const CopyCommandOptions& optio
                                 {"whole", report.is_whole()}});
         return;
     }
-    std::cout << report.nodes << " nodes: " << (options.copy.dry_run ? "there would be " : "")
-              << report.made << " made, " << report.changed << " changed, " << report.removed
-              << " removed; " << report.ephemeral << " ephemeral left out\n";
+    std::cout << report.nodes << " nodes: " << (options.copy.dry_run ? "(dry run) " : "")
+              << report.made << " created, " << report.changed << " changed, " << report.removed
+              << " removed; " << report.ephemeral << " ephemeral skipped\n";
 }
 
 }  // namespace
@@ -130,14 +133,14 @@ void add_copy_options(po::options_description& described) {
     const CopyOptions usual;
     // clang-format off
     described.add_options()
-        ("follow", po::bool_switch(), "follows FROM until SIGINT or SIGTERM, and then makes a last pass")
-        ("from-auth-file", text(), "file of logins at FROM, a USER:PASSWORD a line\n(default: the variable QUORATE_FROM_AUTH)")
-        ("to-auth-file", text(), "the same at TO (default: QUORATE_TO_AUTH)")
-        ("from-auth", text(), "USER:PASSWORD at FROM; other users of this machine can read it")
-        ("to-auth", text(), "the same at TO")
-        ("map", po::value<std::vector<std::string>>(), "SCHEME:ID=SCHEME:ID: replaces an identity in access lists; may be repeated")
-        ("patience-ms", text()->default_value(std::to_string(usual.patience.count())), "how long a side may be out of reach; no bound while following")
-        ("most-steps", text()->default_value(std::to_string(usual.most_steps)), "how far a node's version or next number is raised at Apache's server");
+        ("follow", po::bool_switch(), "keep copying changes until SIGINT or SIGTERM, then make a final pass")
+        ("from-auth-file", text(), "file with credentials for FROM, one USER:PASSWORD per line\n(default: $QUORATE_FROM_AUTH)")
+        ("to-auth-file", text(), "file with credentials for TO, one USER:PASSWORD per line\n(default: $QUORATE_TO_AUTH)")
+        ("from-auth", text(), "USER:PASSWORD for FROM; visible to other users in the process list")
+        ("to-auth", text(), "USER:PASSWORD for TO; visible to other users in the process list")
+        ("map", po::value<std::vector<std::string>>(), "replace an identity in ACLs, as SCHEME:ID=SCHEME:ID; may be repeated")
+        ("patience-ms", text()->default_value(std::to_string(usual.patience.count())), "fail if FROM or TO is unreachable for this many ms, 0 to 4294967295; --follow has no limit once both have been reached")
+        ("most-steps", text()->default_value(std::to_string(usual.most_steps)), "maximum number of increments to reproduce a node's version or sequence counter on Apache ZooKeeper, 0 to 4294967295");
     // clang-format on
 }
 
@@ -160,7 +163,8 @@ CopyCommandOptions take_copy_options(const po::variables_map& map,
     copy.patience = std::chrono::milliseconds(number_in({map}, "patience-ms", 0, most));
     copy.most_steps = static_cast<std::uint32_t>(number_in({map}, "most-steps", 0, most));
     options.follow = map["follow"].as<bool>();
-    if (options.follow && copy.dry_run) throw Unusable{"--dry-run doesn't go with --follow"};
+    if (options.follow && copy.dry_run)
+        throw Unusable{"--dry-run cannot be combined with --follow"};
     return options;
 }
 
@@ -177,13 +181,13 @@ int run_copy(CopyCommandOptions options) {
     }
     write_copy_report(*report, options);
     if (report->differing > 0) {
-        complain("registry", "the copy is not whole: " + std::to_string(report->differing) +
+        complain("registry", "the copy is incomplete: " + std::to_string(report->differing) +
                                  (report->differing == 1 ? " node differs" : " nodes differ"));
     }
     if (!report->is_settled) {
         complain("registry",
-                 "the copy is not whole: nodes still changed during its last pass; stop the "
-                 "clients, and run it again with --trim");
+                 "the copy is incomplete: nodes were still changing during the final pass; stop "
+                 "the clients and run the copy again with --trim");
     }
     return report->is_whole() ? exit_ok : exit_not_seen;
 }

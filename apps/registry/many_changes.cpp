@@ -48,8 +48,8 @@ Result<> ManyChanges::send() {
         }
         Error why = done ? *done->error : done.error();
         if (batches_.size() > 1) {
-            why.message += "; before that, " + std::to_string(made) + " of " +
-                           std::to_string(count_) + " changes were made";
+            why.message += "; " + std::to_string(made) + " of " + std::to_string(count_) +
+                           " changes were applied before this error";
         }
         return why;
     }

@@ -92,7 +92,7 @@ public:
         // Changes are sent only after the entire input has been parsed.
         if (auto sent = changes_.send(); !sent) return sent;
         if (options_.json || options_.dry_run) return Done{};
-        std::cout << changed_ << " nodes made or changed";
+        std::cout << changed_ << " nodes created or changed";
         if (options_.trim) std::cout << ", " << removed_ << " removed";
         std::cout << '\n';
         return Done{};
@@ -116,7 +116,7 @@ private:
             nodes_.push_back(std::move(*node));
         }
         if (std::ferror(stdin) != 0) {
-            return Error{ErrorCode::bad_argument, "standard input can't be read to its end"};
+            return Error{ErrorCode::bad_argument, "cannot read standard input to its end"};
         }
         return Done{};
     }

@@ -26,11 +26,13 @@ struct Tool {
 };
 
 Error no_node(const std::string& path) {
-    return {ErrorCode::no_node, path + ": there is no such node"};
+    return {ErrorCode::no_node, path + ": no such node"};
 }
 
 Error no_access(const std::string& path) {
-    return {ErrorCode::no_access, path + ": not everybody may read its data"};
+    return {
+        ErrorCode::no_access,
+        path + ": cannot read the data, because the node's ACL does not let world:anyone read it"};
 }
 
 std::string name_in(const std::string& path) {
@@ -187,19 +189,17 @@ struct Deed {
     Result<> (*run)(const Tool&);  ///< null for `copy`, which contacts no member
 };
 constexpr Deed deeds[] = {
-    {"ls", "[PATH]", "the names of its children", 0, 1, list},
-    {"get", "PATH", "its data", 1, 1, get},
-    {"set", "PATH DATA", "changes its data", 2, 2, set},
-    {"create", "PATH [DATA]", "makes it", 1, 2, create},
-    {"rm", "PATH", "removes it, if it has no children; with --recursive, them too", 1, 1, remove},
-    {"stat", "PATH", "all but its data", 1, 1, stat},
-    {"tree", "[PATH]", "it and all below it", 0, 1, tree},
-    {"watch", "PATH", "how it is, and each change that lasts", 1, 1, watch},
-    {"export", "[PATH]", "all below it, a JSON object a line; what goes with a member is left out",
-     0, 1, write_out},
-    {"import", "", "makes and changes what standard input has, as export wrote it", 0, 0, read_in},
-    {"copy", "FROM TO [PATH]", "copies it and all below it between two ZooKeeper ensembles", 2, 3,
-     nullptr},
+    {"ls", "[PATH]", "list a node's children", 0, 1, list},
+    {"get", "PATH", "print a node's data", 1, 1, get},
+    {"set", "PATH DATA", "change a node's data", 2, 2, set},
+    {"create", "PATH [DATA]", "create a node", 1, 2, create},
+    {"rm", "PATH", "remove a childless node, or a subtree with --recursive", 1, 1, remove},
+    {"stat", "PATH", "print a node's metadata", 1, 1, stat},
+    {"tree", "[PATH]", "print a node and all its descendants", 0, 1, tree},
+    {"watch", "PATH", "poll a node and print each change", 1, 1, watch},
+    {"export", "[PATH]", "print a subtree as JSON lines, without ephemeral nodes", 0, 1, write_out},
+    {"import", "", "create or update nodes from export's format on stdin", 0, 0, read_in},
+    {"copy", "FROM TO [PATH]", "copy a subtree between two ZooKeeper ensembles", 2, 3, nullptr},
 };
 
 /// Returns the operation called `word`, or nullptr if there is none.
@@ -227,22 +227,23 @@ std::vector<std::string> registry_words() {
 }
 
 std::optional<std::string> find_problem_in(const std::vector<std::string>& words) {
-    if (words.empty()) return "what to do is missing: ls, get, set, ... (see --help)";
+    if (words.empty()) return "missing operation: expected ls, get, set, ... (see --help)";
     const std::string& wanted = words.front();
     const Deed* deed = find_deed(wanted);
     if (deed == nullptr) {
-        return "there is no " + quoted(wanted) + "; see --help" +
+        return "unknown operation " + quoted(wanted) + "; see --help" +
                did_you_mean(wanted, registry_words());
     }
     const std::size_t given = words.size() - 1;
     if (given < deed->least || given > deed->most) {
-        return wanted + " takes " + (*deed->words ? deed->words : "nothing more");
+        return wanted + " expects " + (*deed->words ? deed->words : "no arguments");
     }
     const std::size_t path = wanted == "copy" ? 3 : 1;
     if (given >= path && !words[path].starts_with('/')) {
-        return "a path begins with /, which " + quoted(words[path]) + " does not";
+        return "invalid path " + quoted(words[path]) + ": a path must begin with /";
     }
-    if (given > path && !bytes_meant(words[2])) return "the data are no base64";
+    if (given > path && !bytes_meant(words[2]))
+        return "DATA contains invalid base64: expected a string as in RFC 4648, with padding";
     return std::nullopt;
 }
 
