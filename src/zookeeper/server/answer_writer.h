@@ -1,8 +1,8 @@
-// An answer behind what a client is sent already: its header, and what the request asked for.
+// Appends one response to a client's output buffer: the reply header, followed by the body.
 //
 //   AnswerWriter answer(client.out, request.xid, zxid);
 //   answer.body().bytes(path);
-//   answer.end(Code::ok);          // else there is no body
+//   answer.end(Code::ok);          // any other code discards the body
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,5 @@
-// Of Server, how requests are answered: in their order, from a tree that shows what was done.
+// The part of Server that sends responses. Responses go out in request order, and only once the
+// local tree reflects the request's write.
 #include <utility>
 
 #include "registry/pages.h"
@@ -22,17 +23,17 @@ void Server::go_on(Client& client, base::Nanos now) {
         bytes_under_way_ -= request.bytes;
         client.under_way.pop_front();
         ++client.answered;
-        // Those behind it may be asked for by now.
+        // Writes that had to wait for this request may now be submitted.
         ask_store(client);
     }
     if (client.state == Client::State::is_served && !client.unread().empty()) take_in(client, now);
     touch(client);
 }
 
-/// False: not yet.
+/// Responds to `request`. Returns false if the response has to wait for a later turn.
 bool Server::answer(Client& client, Request& request, base::Nanos now) {
     if (request.changed.at > store_.changed_at()) {
-        // It is told once it can be read.
+        // Delay the response until the write is visible to reads.
         go_on_soon(client);
         return false;
     }
@@ -42,7 +43,8 @@ bool Server::answer(Client& client, Request& request, base::Nanos now) {
         return false;
     }
     if (is_read) {
-        // ask_store() has passed it, as what is known has been asked.
+        // ask_store() has already added this read to `waiting_reads`: every earlier request has
+        // completed, so none of them can have blocked it.
         client.waiting_reads.remove(request.operation, request.body);
         answer_read(client, request, request.body);
     } else {
@@ -74,7 +76,8 @@ void Server::answer_known(Client& client, const Request& request) {
                              answer.body()));
 }
 
-/// Looks at some nodes more. False: not at all of them yet.
+/// Scans the next batch of znodes for the session's ephemerals. Returns true once the scan is
+/// complete.
 bool Server::find_ephemerals(Client& client, Request& request) {
     constexpr std::size_t nodes_a_turn = 10'000;
     const registry::PageWanted some{.path = "/",
@@ -101,7 +104,7 @@ void Server::answer_read(Client& client, const Request& request, std::string_vie
     RecordReader reader(body);
     const Reads reads{store_.tree(), seen_, watches_, client.id, client.rights, tell_late_};
     Code code = Code::ok;
-    // What there is to tell comes before the answer.
+    // Events for missed changes must precede the response.
     const bool tells = Reads::tells(request.operation);
     if (tells) code = reads.set_watches(request.operation, reader);
     AnswerWriter answer(client.out, request.xid, store_.changed_at());

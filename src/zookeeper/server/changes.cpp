@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::int64_t longest_life_ms = 0xff'ffff'ffff;
 
-/// How a node is made, as ZooKeeper numbers it.
+/// ZooKeeper's create modes, with their wire values.
 enum CreateMode : std::int32_t {
     persistent,
     ephemeral,
@@ -48,21 +48,23 @@ registry::Lifetime lifetime_of(std::int32_t mode) {
     }
 }
 
-/// As a condition. Clients are told versions from 2^31 on as negative numbers.
+/// Reads the expected version of a conditional operation. Versions of 2^31 and above appear to
+/// clients as negative numbers, so every value except -1 (any version) is treated as unsigned.
 std::int64_t read_version(RecordReader& reader) {
     const std::int32_t version = reader.number();
     return version == -1 ? registry::any_version
                          : std::int64_t{static_cast<std::uint32_t>(version)};
 }
 
-/// Nothing: it is unusable, or more than a node can have.
+/// Reads an ACL. Returns nullopt if it is invalid or exceeds the registry's limits.
 std::optional<std::vector<registry::Access>> read_access(RecordReader& reader,
                                                          const ClientRights& rights) {
-    // Each entry is compared with those before it: a whole frame of them would stop the server.
+    // Removing duplicates takes quadratic time, so a request full of entries would stall the
+    // server. Skip over such an ACL and reject it.
     constexpr std::int32_t most_with_repeats = 1024;
     if (RecordReader(reader).number() > most_with_repeats) {
         for (std::int32_t left = reader.number(); left > 0 && !reader.broken(); --left) {
-            reader.number();  // rights
+            reader.number();  // permissions
             reader.buffer();  // scheme
             reader.buffer();  // id
         }
@@ -142,7 +144,8 @@ PartRead read_part(Operation operation, RecordReader& reader, const ClientRights
             std::string path(reader.string());
             std::int64_t version = read_version(reader);
             if (seen.is_fixed(path)) {
-                // Nobody ever changed it, and the registry needn't have it.
+                // A built-in znode is treated as unmodified, and the registry may not store it, so
+                // check the version here.
                 if (version > 0) read.refused = Code::bad_version;
                 path = "/";
                 version = registry::any_version;
@@ -162,7 +165,7 @@ PartRead read_part(Operation operation, RecordReader& reader, const ClientRights
             return {Code::unreadable, {}};
     }
     if (reader.broken()) return {Code::unreadable, {}};
-    // No node has such a path.
+    // No znode can exist at a path that exceeds the size limits.
     if (registry::find_excess_in_path(path_of(read.part))) return {Code::no_node, {}};
     if (is_setting(operation) && seen.is_fixed(path_of(read.part))) read.refused = Code::no_access;
     return read;
@@ -174,14 +177,14 @@ Changes read_several(RecordReader& reader, const ClientRights& rights, const See
     while (changes.refused == Code::ok) {
         const auto operation = static_cast<Operation>(reader.number());
         const bool is_last = reader.flag();
-        reader.number();  // no error, in a request
+        reader.number();  // the error field, which is unused in requests
         if (is_last && !reader.broken()) break;
-        // An access list can't be set among others.
+        // setACL is not allowed in a multi.
         const bool may_stand_here = operation != Operation::set_access && !reader.broken();
         PartRead read = may_stand_here ? read_part(operation, reader, rights, seen)
                                        : PartRead{Code::unreadable, {}};
         if (read.refused == Code::unreadable) {
-            // Then nobody knows what was meant.
+            // The request is malformed, so reject it as a whole.
             changes.parts.clear();
             changes.operations.clear();
             changes.refused = read.refused;
@@ -197,7 +200,7 @@ Changes read_several(RecordReader& reader, const ClientRights& rights, const See
         changes.parts.push_back(read.refused == Code::ok ? std::move(read.part)
                                                          : registry::impossible_part());
     }
-    // How many more there were is told, too.
+    // The response needs a result for every operation, so collect the remaining opcodes too.
     while (changes.refused != Code::ok && !changes.operations.empty()) {
         const auto operation = static_cast<Operation>(reader.number());
         const bool is_last = reader.flag();
@@ -214,7 +217,8 @@ bool has_stat(Operation operation) {
            operation == Operation::create_expiring;
 }
 
-/// `more_children`: those that only the server has.
+/// Writes the result of a successful operation. `more_children` is the number of built-in children
+/// to add to the Stat.
 void write_done(Operation operation, const registry::PartDone& done, std::size_t more_children,
                 RecordWriter& writer) {
     if (operation == Operation::create || has_stat(operation)) writer.bytes(done.path);
@@ -223,7 +227,8 @@ void write_done(Operation operation, const registry::PartDone& done, std::size_t
     }
 }
 
-/// As an answer to several names it: some clients know no more than these.
+/// Returns the opcode that represents `operation` in a multi response. Some clients do not
+/// recognize every create variant there.
 Operation among_others(Operation operation) {
     if (operation == Operation::create_and_stat) return Operation::create;
     return has_stat(operation) ? Operation::create_and_stat : operation;
@@ -278,7 +283,8 @@ Code write_outcome(const Changes& changes, const registry::Outcome& outcome,
     };
     const bool is_refused = changes.refused != Code::ok;
     if (is_refused && (!changes.is_several() || changes.operations.empty())) return changes.refused;
-    // Clients expect a code for each of several, also where they are too many to be tried.
+    // Clients expect an error code for each operation of a multi, even if the multi has too many
+    // operations to be attempted.
     const bool are_too_many = is_refused && changes.parts.empty();
     const std::size_t failed_at = are_too_many ? registry::max_parts : outcome.failed;
     Code failed = outcome.error ? code_of(outcome.error->code) : Code::ok;

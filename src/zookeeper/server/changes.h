@@ -1,5 +1,5 @@
-// What clients ask to be changed, as parts of the registry's transactions, and how they are
-// answered.
+// Translates ZooKeeper write requests into parts of a registry transaction, and encodes the
+// responses to them.
 #pragma once
 
 #include <string>
@@ -14,17 +14,18 @@
 
 namespace quorate::zookeeper {
 
-/// One request for a change, or for several that are done together.
+/// A parsed write request: either a single operation or a multi.
 struct Changes {
     Operation operation = Operation::create;
-    std::vector<Operation> operations;  ///< one a part
-    std::vector<registry::Part> parts;  ///< what the store is asked for
-    /// Why the last part, or the whole, can't be done whatever the tree holds; there is no later
-    /// one.
+    std::vector<Operation> operations;  ///< The opcode of each operation in the request.
+    std::vector<registry::Part> parts;  ///< The transaction to submit to the store.
+    /// The error, if the request is bound to fail regardless of the tree's contents. It applies to
+    /// the last entry of `parts`, because no parts are added after a rejected operation, or to the
+    /// whole request if `parts` is empty.
     Code refused = Code::ok;
 
     bool is_several() const { return operation == Operation::several; }
-    /// Nobody has to be asked.
+    /// Returns true if the response is already determined, so that the store is not involved.
     bool is_answered() const { return parts.empty(); }
 };
 
@@ -34,7 +35,7 @@ std::string_view path_of(const registry::Part& part);
 Changes read_changes(Operation operation, RecordReader& reader, const ClientRights& rights,
                      const SeenTree& seen);
 
-/// Writes what follows the header, which has the code that is returned.
+/// Writes the response body and returns the error code for the reply header.
 Code write_outcome(const Changes& changes, const registry::Outcome& outcome,
                    const registry::Tree& tree, const SeenTree& seen, RecordWriter& writer);
 

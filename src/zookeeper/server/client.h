@@ -1,4 +1,4 @@
-// A client's connection, as the server holds it.
+// The state that the server keeps for each client connection.
 #pragma once
 
 #include <cstddef>
@@ -17,32 +17,35 @@
 
 namespace quorate::zookeeper {
 
-/// A request whose answer has to wait for others, or for the store.
+/// A request whose response must wait for earlier requests or for the store.
 struct Request {
     std::int32_t xid = 0;
     Operation operation = Operation::ping;
-    std::string body;  ///< of one that reads
+    std::string body;  ///< The encoded arguments of a read or sync request.
     Changes changes;
-    bool is_asked = true;   ///< of the store, if it has to be
-    bool is_known = false;  ///< what became of it, or that there is nothing to wait for
+    bool is_asked = true;  ///< False while the request still has to be submitted to the store.
+    /// True once the store has returned the outcome, or if the request needs no outcome from the
+    /// store.
+    bool is_known = false;
     Changed changed;
     std::size_t bytes = 0;
     base::Nanos since{};
-    // Of one that looks for the session's nodes.
-    std::string looked_until;  ///< path
+    // The progress of a getEphemerals request, which may scan the tree over several turns.
+    std::string looked_until;  ///< The last path scanned so far.
     std::vector<std::string> found;
 };
 
-/// Of the bytes that have come or go. Clients stay for days.
+/// The capacity, in bytes, that an emptied input or output buffer may keep. Connections last for
+/// days, so larger buffers are freed.
 inline constexpr std::size_t most_kept = 64 << 10;
 
 struct Client {
     enum class State : std::uint8_t {
-        greets,  ///< a word, or a session is to come
-        opens,   ///< the store is asked for its session
+        greets,  ///< Waiting for a four-letter command or a connect request.
+        opens,   ///< Waiting for the store to open the session.
         is_served,
-        parts,    ///< nothing more is heard from it; what waits is sent
-        is_gone,  ///< nothing is sent any more
+        parts,    ///< Closing: input is ignored, and pending output is still sent.
+        is_gone,  ///< Closed: no more output is sent.
     };
 
     Client(ConnectionId number, std::string_view from, std::uint16_t from_port, base::Nanos now)
@@ -52,37 +55,45 @@ struct Client {
     std::string_view unread() const { return std::string_view(in).substr(taken); }
 
     ConnectionId id;
-    std::string address;  ///< in digits
+    std::string address;  ///< The client's numeric IP address.
     std::uint16_t port;
     base::Nanos since;
     State state = State::greets;
     ClientRights rights;
-    Session wanted;  ///< by its greeting
-    std::uint64_t seen =
-        0;  ///< the newest change that it knew of then: it isn't shown an older tree
+    Session wanted;  ///< The session that the connect request asked for.
+    /// The last zxid that the client had seen when it connected. The server must not show the
+    /// client an older tree.
+    std::uint64_t seen = 0;
     Session session;
-    bool knows_read_only = false;    ///< of servers that can only be read, and is told of it
-    bool accepts_read_only = false;  ///< while there is no other
-    bool only_reads = false;         ///< is served so: without a session in the group
+    /// True if the connect request had the read-only flag, so the response must have it too.
+    bool knows_read_only = false;
+    bool accepts_read_only = false;  ///< True if the client accepts a read-only server.
+    /// True if the client is served in read-only mode, without a session in the group.
+    bool only_reads = false;
 
-    bool closes = false;  ///< its session, and asks for nothing more
+    /// True once the client has sent closeSession. Later requests are not parsed.
+    bool closes = false;
 
-    std::string in;  ///< what came, from `taken` on not looked at yet
+    std::string in;  ///< Received bytes. Those from offset `taken` on are not yet parsed.
     std::size_t taken = 0;
-    std::string out;  ///< what goes, from `sent` on
+    std::string out;  ///< Output bytes. Those from offset `sent` on are not yet sent.
     std::size_t sent = 0;
     std::deque<Request> under_way;
-    std::uint64_t answered = 0;  ///< requests that have left `under_way`: the first one's number
+    /// The number of requests that have left `under_way`, which is also the sequence number of its
+    /// first request.
+    std::uint64_t answered = 0;
     std::size_t bytes_under_way = 0;
-    WaitingReads waiting_reads;  ///< those of `under_way`
-    /// Requests that the store is not asked for yet begin with that number; there may be none.
+    WaitingReads waiting_reads;  ///< The reads in `under_way` that later writes may conflict with.
+    /// The sequence number of the first request that Server::ask_store() has not yet handled. It
+    /// may be one past the last request.
     std::uint64_t unasked_from = 0;
 
-    bool is_touched = false;  ///< stands among those whose output is to be looked at
-    bool is_held = false;     ///< its output waits for a sign that its session goes on
+    bool is_touched = false;  ///< True while the client is listed in `Server::touched_`.
+    /// True while output is withheld until the group confirms that the session is alive.
+    bool is_held = false;
     base::Nanos held_since{};
-    bool is_heard = false;  ///< stands among those who gave a sign of life
-    bool has_news = false;  ///< stands among those whose requests can go on
+    bool is_heard = false;  ///< True while the session is listed in `Server::heard_`.
+    bool has_news = false;  ///< True while the client is listed in `Server::with_news_`.
 
     Figures figures;
     Operation last_operation = Operation::ping;

@@ -16,8 +16,8 @@ namespace {
 constexpr std::string_view by_address = "ip:";
 constexpr std::string_view by_digest = "digest:";
 constexpr std::string_view by_certificate = "x509:";
-constexpr std::size_t least_entry_bytes = 12;  ///< of an access list
-/// Of one client: each of its changes names them all.
+constexpr std::size_t least_entry_bytes = 12;  ///< The minimum encoded size of an ACL entry.
+/// The maximum number of identities per client. Each of the client's writes carries all of them.
 constexpr std::size_t most_identities = 10;
 
 struct Network {
@@ -26,7 +26,7 @@ struct Network {
     bool is_v6 = false;
 };
 
-/// ADDRESS or ADDRESS/BITS.
+/// Parses ADDRESS or ADDRESS/BITS. Returns nullopt if `text` is invalid.
 std::optional<Network> parse_network(std::string_view text) {
     const std::size_t slash = text.find('/');
     const std::string address(text.substr(0, slash));
@@ -52,7 +52,7 @@ bool contains(const Network& network, const Network& address) {
     return true;
 }
 
-/// USER:DIGEST.
+/// Returns true if `id` has the form USER:DIGEST.
 bool is_digest(std::string_view id) {
     return std::count(id.begin(), id.end(), ':') == 1 && !id.ends_with(':');
 }
@@ -61,7 +61,7 @@ bool is_digest(std::string_view id) {
 
 bool ClientRights::authenticate(std::string_view scheme, std::string_view credentials,
                                 std::string_view super_digest) {
-    if (scheme == "ip") return true;  // known from the start
+    if (scheme == "ip") return true;  // every client has an ip identity from the start
     if (scheme == "x509") return has(scheme);
     if (scheme != "digest") return false;
     const std::string digest = user_digest(credentials);
@@ -81,7 +81,7 @@ bool ClientRights::has(std::string_view scheme) const {
     });
 }
 
-/// False: it is too long, or one too many.
+/// Adds an identity. Returns false if it is too long or the client already has too many.
 bool ClientRights::add(std::string identity) {
     if (std::find(identities_.begin(), identities_.end(), identity) != identities_.end())
         return true;
@@ -136,7 +136,7 @@ std::optional<std::vector<registry::Access>> ClientRights::read_list(RecordReade
     };
     for (std::size_t i = 0; i < count && !reader.broken(); ++i) {
         const auto rights = static_cast<std::uint8_t>(reader.number() & registry::may_do_all);
-        // Of empty ones some clients say that there is none.
+        // Some clients encode an empty string as null, so read these fields as buffers.
         const std::string_view scheme = reader.buffer();
         const std::string_view id = reader.buffer();
         if (scheme == "auth") {

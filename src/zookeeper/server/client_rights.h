@@ -1,4 +1,4 @@
-// Who a client has shown to be, and what it may do with a node.
+// Holds the identities that a client has authenticated as, and checks them against ACLs.
 //
 //   ClientRights rights("10.0.0.7");
 //   rights.authenticate("digest", "ann:secret", {});
@@ -19,35 +19,40 @@ namespace quorate::zookeeper {
 
 class ClientRights {
 public:
-    /// By which a client can show who it is.
+    /// The supported authentication schemes.
     static constexpr std::array<std::string_view, 3> schemes = {"digest", "x509", "ip"};
 
-    /// Of the client, in digits.
+    /// `address` is the client's numeric IP address, which becomes its first identity.
     explicit ClientRights(std::string_view address) : identities_{"ip:" + std::string(address)} {}
 
-    /// `super_digest`: whose user may do all; empty: nobody. False: this doesn't show who it is.
+    /// Handles an auth request. Returns false if authentication fails. A client whose digest equals
+    /// `super_digest` becomes the super user; an empty `super_digest` matches no client.
     bool authenticate(std::string_view scheme, std::string_view credentials,
                       std::string_view super_digest);
 
-    /// The client has shown a certificate that is `subject`'s.
+    /// Adds the x509 identity of a client that presented a TLS certificate with this subject.
     void show_certificate(std::string_view subject);
 
-    /// No access list holds for it, whoever it is.
+    /// Exempts this client from all ACL checks.
     void allow_all() { may_do_all_ = true; }
 
-    /// Whether it has an identity of that scheme.
+    /// Returns true if the client has an identity of this scheme.
     bool has(std::string_view scheme) const;
+    /// Returns true if the ACL `list` grants the client at least one of the permissions in
+    /// `rights`. A null or empty ACL grants all permissions.
     bool may(std::uint8_t rights, const registry::Shared<registry::AccessList>& list) const;
     bool may(std::uint8_t rights, const std::vector<registry::Access>& list) const;
 
-    /// SCHEME:ID each.
+    /// Returns the client's identities, each in the form SCHEME:ID.
     const std::vector<std::string>& identities() const { return identities_; }
-    /// With them, and those of a list that mean this client's address among others.
+    /// Appends to `identities` each ip:ADDRESS/BITS entry of the ACL `list` whose network contains
+    /// the client's address.
     void add_networks(const registry::Shared<registry::AccessList>& list,
                       std::vector<std::string>& identities) const;
 
-    /// An access list as a client writes it; "auth" in it stands for who it has shown to be.
-    /// Nothing: it is unusable. Anyone may do anything: it is empty.
+    /// Parses an ACL from a request, expanding the scheme "auth" to the client's authenticated
+    /// identities. Returns nullopt if the ACL is invalid, and an empty list if it is the open ACL
+    /// (all permissions for world:anyone).
     std::optional<std::vector<registry::Access>> read_list(RecordReader& reader) const;
 
 private:
@@ -55,7 +60,7 @@ private:
     bool is_in(std::string_view who) const;
     bool matches(std::string_view who) const;
 
-    std::vector<std::string> identities_;  ///< the address first
+    std::vector<std::string> identities_;  ///< The first element is always the ip identity.
     bool may_do_all_ = false;
 };
 

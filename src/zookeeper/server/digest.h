@@ -1,5 +1,5 @@
-// The digests by which ZooKeeper knows users: pure, and not meant for anything new, as SHA-1 is
-// weak.
+// Computes the password hashes of ZooKeeper's digest authentication scheme. The functions are pure.
+// SHA-1 is weak, so do not use them for anything new.
 #pragma once
 
 #include <array>
@@ -12,7 +12,8 @@ namespace quorate::zookeeper {
 /// Implemented here because OpenSSL is an optional dependency and libsodium has no SHA-1.
 std::array<std::uint8_t, 20> sha1(std::string_view bytes);
 
-/// Of "ann:secret", what stands in access lists: "ann:", and base64 of the whole's SHA-1.
+/// Returns the id that represents a user in ACLs. For "ann:secret", the id is "ann:" followed by
+/// the base64 of the SHA-1 of "ann:secret".
 std::string user_digest(std::string_view user_and_password);
 
 }  // namespace quorate::zookeeper

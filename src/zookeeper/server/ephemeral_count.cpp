@@ -10,7 +10,7 @@ void EphemeralCount::follow(std::span<const registry::Recorded> changes,
     for (const registry::Recorded& change : changes) {
         if (change.what == registry::Recorded::What::removed) paths_->erase(change.path);
         if (change.what != registry::Recorded::What::created) continue;
-        // It may be a later node of that path: then the changes that follow say so.
+        // The tree may hold a newer znode at this path. If so, later changes correct the entry.
         const registry::Node* node = tree.find(change.path);
         if (node != nullptr && node->session != 0) paths_->insert(change.path);
     }

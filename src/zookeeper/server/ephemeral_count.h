@@ -1,7 +1,7 @@
-// How many nodes go with a session. The tree is walked through for the first question only: from
-// then on its changes are followed. So it costs nothing where nobody asks.
+// Counts ephemeral znodes. The first query scans the whole tree, and later changes update the count
+// incrementally. The count therefore costs nothing until it is first queried.
 //
-//   count.follow(changes, tree);        // all that have led to this tree
+//   count.follow(changes, tree);        // every change since the previous call
 //   const std::size_t now = count.of(tree);
 #pragma once
 
@@ -19,12 +19,14 @@ namespace quorate::zookeeper {
 class EphemeralCount {
 public:
     void follow(std::span<const registry::Recorded> changes, const registry::Tree& tree);
-    /// Nobody can list what has changed.
+    /// Discards the count, so that the next query scans the tree again. Call this when the list of
+    /// changes is incomplete.
     void forget() { paths_.reset(); }
     std::size_t of(const registry::Tree& tree);
 
 private:
-    /// A change doesn't say what kind of node it has removed. Nothing: not known.
+    /// The paths of all ephemeral znodes, or nullopt before the scan. A counter would not do,
+    /// because a removal record does not indicate whether the znode was ephemeral.
     std::optional<std::unordered_set<std::string>> paths_;
 };
 

@@ -1,4 +1,4 @@
-// How much comes and goes, for people who ask (words.h).
+// Traffic and latency statistics, as reported by the four-letter commands (words.h) and metrics.
 #pragma once
 
 #include <algorithm>
@@ -8,11 +8,11 @@
 
 namespace quorate::zookeeper {
 
-/// Of one connection, or of all.
+/// Packet counts and request latencies of one connection, or of the whole server.
 struct Figures {
-    std::uint64_t received = 0;  ///< requests, pings among them
-    std::uint64_t sent = 0;      ///< answers and events
-    std::uint64_t answered = 0;  ///< requests whose time was taken
+    std::uint64_t received = 0;  ///< Requests received, including pings.
+    std::uint64_t sent = 0;      ///< Responses and watch events sent.
+    std::uint64_t answered = 0;  ///< Requests whose latency was recorded.
     base::Nanos total{};
     base::Nanos least{};
     base::Nanos most{};
@@ -26,15 +26,16 @@ struct Figures {
     }
 };
 
-/// Since the server began: no word sets them back.
+/// Totals since the server started. The `srst` and `crst` commands do not reset them.
 struct Counts {
     std::uint64_t greetings = 0;
-    std::uint64_t turned_away = 0;    ///< connections of hosts that had too many
-    std::uint64_t never_greeted = 0;  ///< connections that got no session in time
+    std::uint64_t turned_away = 0;  ///< Connections rejected because of maxClientCnxns.
+    /// Connections closed because they did not establish a session in time.
+    std::uint64_t never_greeted = 0;
     std::uint64_t failed_logins = 0;
     std::uint64_t bytes_received = 0;
     std::uint64_t bytes_sent = 0;
-    Figures changes;  ///< until their outcome was known
+    Figures changes;  ///< The latency of writes, from receipt until the store returns the outcome.
 };
 
 }  // namespace quorate::zookeeper

@@ -1,4 +1,4 @@
-// Lists in ZooKeeper's texts, such as "1, 2" or the lines of an ensemble.
+// Helpers for parsing ZooKeeper's textual lists, such as "1, 2" or the server lines of an ensemble.
 #pragma once
 
 #include <algorithm>
@@ -8,7 +8,8 @@
 
 namespace quorate::zookeeper {
 
-/// Takes what stands before the first of `separators`, and that one. Blanks around it are left out.
+/// Removes the first item and its separator from `text`, and returns the item without surrounding
+/// whitespace. Any character in `separators` ends an item.
 inline std::string_view take_item(std::string_view& text, std::string_view separators) {
     constexpr std::string_view blanks = " \t\r";
     std::string_view item = text.substr(0, text.find_first_of(separators));
@@ -17,7 +18,7 @@ inline std::string_view take_item(std::string_view& text, std::string_view separ
     return item.substr(0, item.find_last_not_of(blanks) + 1);
 }
 
-/// Nothing: the text is more, or less, than such a number.
+/// Parses all of `text` as an integer. Returns nullopt if it is malformed or out of range.
 template <class Number>
 std::optional<Number> number_in(std::string_view text, int base = 10) {
     Number number{};

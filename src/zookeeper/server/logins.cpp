@@ -1,4 +1,4 @@
-// Of Server, how clients show who they are, and what becomes of those who don't.
+// The part of Server that authenticates clients and rejects unauthenticated requests.
 #include <algorithm>
 
 #include "zookeeper/server/answer_writer.h"
@@ -6,7 +6,8 @@
 
 namespace quorate::zookeeper {
 
-/// True: the request has its answer.
+/// Handles auth and SASL requests, and rejects other requests if the client lacks a required
+/// authentication. Returns true if it has responded to the request.
 bool Server::see_to_login(Client& client, const Request& request, RecordReader& reader,
                           base::Nanos now) {
     if (request.operation == Operation::authenticate) {
@@ -14,9 +15,9 @@ bool Server::see_to_login(Client& client, const Request& request, RecordReader& 
         return true;
     }
     if (request.operation == Operation::sasl_step) {
-        // Java's and the C client don't look at the code. They read a token in any case, and give
-        // up if there is none; without the field they take the connection for broken, and come
-        // again.
+        // The Java and C clients ignore the error code here. They always read a token, and abort
+        // authentication if it is null. If the field were missing, they would treat the connection
+        // as broken and reconnect.
         AnswerWriter answer(client.out, request.xid, store_.changed_at());
         answer.body().no_bytes();
         answer.end_with_body(Code::not_authenticated);
@@ -31,9 +32,10 @@ bool Server::see_to_login(Client& client, const Request& request, RecordReader& 
     return true;
 }
 
-/// Most clients number this request -4. Those in Go count it like any other.
+/// Handles an auth request. The response echoes `xid`, because most clients use -4 but Go clients
+/// use an ordinary sequence number.
 void Server::authenticate(Client& client, std::int32_t xid, RecordReader& reader, base::Nanos now) {
-    reader.number();  // the kind: there is one
+    reader.number();  // the auth type field, which has only one value
     const std::string_view scheme = reader.string();
     const std::string_view credentials = reader.buffer();
     const bool shown =
@@ -43,7 +45,8 @@ void Server::authenticate(Client& client, std::int32_t xid, RecordReader& reader
     shown ? touch(client) : refuse_login(client, "its login has failed", now);
 }
 
-/// Its session goes on until its timeout, as at ZooKeeper.
+/// Logs the failure and closes the connection. As in ZooKeeper, the session lives until it times
+/// out.
 void Server::refuse_login(Client& client, std::string_view why, base::Nanos now) {
     ++counts_.failed_logins;
     refusals_.tell(client.address, why, now);

@@ -1,5 +1,5 @@
-// Rows of the one table from which `mntr` and the metrics port are fed. The names and units are
-// those of Apache's server: times are milliseconds.
+// Builds the list of metrics that both the `mntr` command and the metrics endpoint report. Names
+// and units match Apache ZooKeeper's, so times are in milliseconds.
 //
 //   MetricTable(rows).gauge("watch_count", watches.size(), "Watches of this server's clients.");
 #pragma once

@@ -1,4 +1,4 @@
-// The numbers of ZooKeeper's client protocol.
+// Opcodes, error codes and other constants of the ZooKeeper client protocol.
 #pragma once
 
 #include <cstddef>
@@ -8,12 +8,12 @@
 
 namespace quorate::zookeeper {
 
-/// A connection of a client, numbered by the server that holds it.
+/// Identifies a client connection within one server.
 using ConnectionId = std::uint64_t;
 
 enum class Operation : std::int32_t {
     close_session = -11,
-    failed = -1,  ///< stands for one that failed, in the answer to several
+    failed = -1,  ///< Marks an error result in the response to a multi.
     create = 1,
     remove = 2,
     exists = 3,
@@ -26,7 +26,7 @@ enum class Operation : std::int32_t {
     ping = 11,
     get_children_and_stat = 12,
     check = 13,
-    several = 14,  ///< changes, all or none
+    several = 14,  ///< A multi: several writes that are applied atomically.
     create_and_stat = 15,
     reconfigure = 16,
     check_watches = 17,
@@ -42,13 +42,14 @@ enum class Operation : std::int32_t {
     set_watches_of_all_kinds = 105,
     add_watch = 106,
     who_am_i = 107,
-    set_stat = 1001,  ///< not ZooKeeper's, but our own: registry::SetStat
+    set_stat = 1001,  ///< A Quorate extension; see registry::SetStat.
 };
 
-/// What stands in the header of an answer.
+/// The error code in a reply header.
 enum class Code : std::int32_t {
     ok = 0,
-    inconsistent = -2,  ///< in an answer to several: not tried, as one before failed
+    /// The operation of a multi was not attempted because an earlier operation failed.
+    inconsistent = -2,
     unreadable = -5,
     unknown_operation = -6,
     bad_arguments = -8,
@@ -64,13 +65,13 @@ enum class Code : std::int32_t {
     unusable_access_list = -114,
     not_authenticated = -115,
     session_moved = -118,
-    only_read = -119,  ///< what was asked for is more than that
+    only_read = -119,  ///< A read-only server received a request other than a read.
     no_watch = -121,
     login_needed = -124,
     throttled = -127,
 };
 
-/// In place of a request's own number.
+/// Reserved xids, which take the place of a request's sequence number.
 inline constexpr std::int32_t event_xid = -1;
 inline constexpr std::int32_t ping_xid = -2;
 inline constexpr std::int32_t authentication_xid = -4;
@@ -86,7 +87,7 @@ inline constexpr std::int32_t connected_state = 3;
 inline constexpr std::size_t longest_frame = 0xfffff;
 inline constexpr std::int32_t password_bytes = 16;
 
-/// Of what the registry refused.
+/// Returns the ZooKeeper error code that corresponds to a registry error.
 inline Code code_of(ErrorCode code) {
     switch (code) {
         case ErrorCode::no_node:
@@ -103,7 +104,7 @@ inline Code code_of(ErrorCode code) {
             return Code::ephemeral_parent;
         case ErrorCode::session_lost:
             return Code::session_over;
-        case ErrorCode::refused:  // by a group that has older members
+        case ErrorCode::refused:  // the group has older members that lack the operation
             return Code::unknown_operation;
         default:
             return Code::bad_arguments;

@@ -49,7 +49,7 @@ void Reads::write_stat_of(const Found& found, RecordWriter& writer) const {
     write_stat(registry::stat_of(*found.node), seen.own_children(*found.node, found.path), writer);
 }
 
-/// Whoever finds nothing may want to know when there is something.
+/// Sets the watch even if the znode is missing, so that the client is notified of its creation.
 Code Reads::exists(RecordReader& reader, RecordWriter& writer) const {
     const Found found = find(reader, registry::may_read);
     const bool watch = reader.flag();
@@ -72,7 +72,7 @@ Code Reads::get_data(RecordReader& reader, RecordWriter& writer) const {
     return Code::ok;
 }
 
-/// Digests are shown to those alone who may change the list.
+/// Handles getACL. Password digests are masked unless the client has the ADMIN permission.
 Code Reads::get_access(RecordReader& reader, RecordWriter& writer) const {
     const Found found = find(reader, registry::may_read | registry::may_administer);
     if (found.code != Code::ok) return found.code;

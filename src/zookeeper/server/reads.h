@@ -1,4 +1,4 @@
-// What clients read, and what they watch.
+// Handles read requests and the requests that set, check or remove watches.
 #pragma once
 
 #include <functional>
@@ -19,14 +19,15 @@ struct Reads {
     Watches& watches;
     ConnectionId connection;
     const ClientRights& rights;
-    /// Of what is different already when the client asks to be told.
+    /// Sends a watch event for a change that happened before the client re-registered the watch.
     const Watches::Tell& tell;
 
-    /// Writes what follows the header, which has the code that is returned: unknown_operation where
-    /// it isn't one of these.
+    /// Executes a read, writes the response body, and returns the error code for the reply header.
+    /// Returns unknown_operation if this class does not handle `operation`.
     Code answer(Operation operation, RecordReader& reader, RecordWriter& writer) const;
 
-    /// Whether set_watches() does it, which may tell the client something.
+    /// Returns true if `operation` must go to set_watches(), which may send watch events, instead
+    /// of answer().
     static bool tells(Operation operation) {
         return operation == Operation::set_watches ||
                operation == Operation::set_watches_of_all_kinds;

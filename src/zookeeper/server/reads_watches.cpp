@@ -1,11 +1,11 @@
-// Of Reads, what clients watch.
+// The part of Reads that adds, checks, removes and restores watches.
 #include "zookeeper/server/reads.h"
 
 namespace quorate::zookeeper {
 
 namespace {
 
-/// As clients number them.
+/// Converts the protocol's WatcherType to a mask of Watches::Kind. Returns 0 for an unknown type.
 std::uint8_t kinds_of_watch(std::int32_t type) {
     constexpr std::int32_t of_children = 1;
     constexpr std::int32_t of_data = 2;
@@ -35,7 +35,8 @@ Code Reads::look_for_watch(bool remove, RecordReader& reader) const {
     return was_there ? Code::ok : Code::no_watch;
 }
 
-/// What is different since the client's last answer is told at once, where a watch tells once.
+/// Restores a client's watches after it reconnects. A one-shot watch fires immediately if its znode
+/// has changed since the last zxid that the client saw.
 Code Reads::set_watches(Operation operation, RecordReader& reader) const {
     const auto since = static_cast<std::uint64_t>(reader.long_number());
     const auto each = [&](auto&& set) {

@@ -13,17 +13,20 @@ namespace {
 struct Reconfig {
     std::string_view joining;
     std::string_view leaving;
-    std::string_view all;  ///< in place of both
+    /// The complete new server list, as an alternative to `joining` and `leaving`.
+    std::string_view all;
     std::int64_t from_version = -1;
 };
 
-/// A server listens where its own file says: a request can't move it.
+/// Returns true if the server's ports are unchanged. A server listens on the ports in its own
+/// configuration file, so `reconfig` cannot change them.
 bool listens_alike(const EnsembleServer& before, const EnsembleServer& after) {
     const bool names_both = before.client_port != 0 && after.client_port != 0;
     return before.port == after.port && (!names_both || before.client_port == after.client_port);
 }
 
-/// Nothing: the request makes no sense, or asks for what can't be done.
+/// Returns the configuration that results from the request, or nullopt if the request is invalid or
+/// unsupported.
 std::optional<EnsembleConfig> ensemble_after(const EnsembleConfig& before, Reconfig asked) {
     const bool is_whole = !asked.all.empty();
     if (is_whole != (asked.joining.empty() && asked.leaving.empty())) return std::nullopt;
@@ -43,7 +46,8 @@ std::optional<EnsembleConfig> ensemble_after(const EnsembleConfig& before, Recon
         }
         after.servers.insert_or_assign(id, server);
     }
-    // Of two, neither can go: the other would have no quorum to give its place up.
+    // An ensemble cannot shrink below two participants: the last one alone would lack the quorum to
+    // remove the other's seat.
     if (after.participants() < std::min(before.participants(), 2U)) return std::nullopt;
     return after;
 }
@@ -54,7 +58,8 @@ bool is_majority_of(const EnsembleConfig& ensemble, const std::set<std::uint64_t
     return static_cast<std::uint32_t>(participants) > ensemble.participants() / 2;
 }
 
-/// Until the first change, each server shows the servers of its own file, and the tree has no node.
+/// Returns the transaction that stores `text` in /zookeeper/config. The first write must create the
+/// znode, because until then each server reports the server list from its own configuration file.
 std::vector<registry::Part> parts_that_write(std::string text, const registry::Node& shown,
                                              const registry::Tree& tree) {
     const std::string path(SeenTree::config_path);
@@ -81,14 +86,14 @@ Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const Se
     const EnsembleConfig before = parsed ? *parsed : EnsembleConfig{};
     const auto after = ensemble_after(before, asked);
     if (!after) return refused(Code::bad_arguments);
-    // At Apache's server the version in the text is the node's zxid, and clients give either.
+    // In Apache ZooKeeper the config version equals the znode's zxid, so clients may pass either.
     const auto from = static_cast<std::uint64_t>(asked.from_version);
     if (asked.from_version != -1 && from != before.version && from != node.changed_at) {
         return refused(Code::bad_version);
     }
     if (!rights.may(registry::may_write, node.access)) return refused(Code::no_access);
-    // Some clients know no code that says "switched off". A server that is alone has no port at
-    // which others could reach it.
+    // Return Unimplemented because some clients do not know the ReconfigDisabled code. A standalone
+    // server cannot be reconfigured, since it has no port for other servers to connect to.
     if (!settings.reconfigurable || before.servers.empty()) return refused(Code::unknown_operation);
     if (settings.connected_servers && !is_majority_of(*after, settings.connected_servers())) {
         return refused(Code::new_config_no_quorum);

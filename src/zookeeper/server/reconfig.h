@@ -1,5 +1,5 @@
-// A client's `reconfig`, as a change of the node /zookeeper/config. Whoever runs the server makes
-// the group what that node says.
+// Implements the `reconfig` request as a write to the znode /zookeeper/config. The program that
+// hosts the server then adjusts the group's membership to match that znode.
 #pragma once
 
 #include "zookeeper/server/changes.h"
@@ -7,11 +7,12 @@
 
 namespace quorate::zookeeper {
 
-/// The change rests on the node as `tree` has it, and fails if another change comes first.
+/// Parses and validates a `reconfig` request. The returned write is conditional on the state of
+/// /zookeeper/config in `tree`, so it fails if another write to that znode commits first.
 Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const SeenTree& seen,
                       const registry::Tree& tree, const Settings& settings);
 
-/// Writes what follows the header, which has the code that is returned.
+/// Writes the response body and returns the error code for the reply header.
 Code write_reconfigured(const Changes& changes, const registry::Outcome& outcome,
                         RecordWriter& writer);
 

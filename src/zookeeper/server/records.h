@@ -1,5 +1,5 @@
-// Records as ZooKeeper writes them: numbers with the highest byte first, and before strings,
-// buffers and lists their length, which is -1 where there is none.
+// Reads and writes ZooKeeper's wire format (Jute). Integers are big-endian. Strings, buffers and
+// lists are prefixed with their length, which is -1 for null.
 //
 //   RecordReader reader(bytes);                  RecordWriter writer(frames);
 //   const auto path = reader.string();           const std::size_t frame = writer.begin_frame();
@@ -15,7 +15,8 @@
 
 namespace quorate::zookeeper {
 
-/// Trusts nothing: behind the first thing that isn't there, all is empty or 0.
+/// Parses untrusted input. After the first truncated or invalid field, broken() returns true and
+/// every read returns 0 or an empty value.
 class RecordReader {
 public:
     explicit RecordReader(std::string_view bytes) : rest_(bytes) {}
@@ -23,17 +24,18 @@ public:
     std::int32_t number() { return static_cast<std::int32_t>(take<std::uint32_t>()); }
     std::int64_t long_number() { return static_cast<std::int64_t>(take<std::uint64_t>()); }
     bool flag() { return take<std::uint8_t>() != 0; }
-    /// None: it is broken.
+    /// Reads a string. A null string marks the reader as broken.
     std::string_view string() { return bytes(false); }
-    /// None: empty.
+    /// Reads a buffer. Returns an empty view for a null buffer.
     std::string_view buffer() { return bytes(true); }
-    /// Nothing: there is none, which isn't the same as an empty one.
+    /// Reads a buffer. Returns nullopt for a null buffer, to distinguish it from an empty buffer.
     std::optional<std::string_view> buffer_if_any() {
         const bool none = rest_.starts_with("\xff\xff\xff\xff");
         const std::string_view bytes = buffer();
         return none ? std::nullopt : std::optional(bytes);
     }
-    /// How many things follow, each of which takes `least` bytes or more.
+    /// Reads the length of a list whose elements take at least `least` bytes each. Returns 0 for a
+    /// null list. If the remaining input is too short, marks the reader as broken and returns 0.
     std::size_t count(std::size_t least) {
         const std::int32_t many = number();
         if (many < 0) return 0;
@@ -71,7 +73,7 @@ private:
     bool broken_ = false;
 };
 
-/// Writes behind what is there.
+/// Appends encoded fields to a string.
 class RecordWriter {
 public:
     explicit RecordWriter(std::string& to) : to_(to) {}
@@ -79,16 +81,16 @@ public:
     void number(std::int32_t value) { put(static_cast<std::uint32_t>(value)); }
     void long_number(std::int64_t value) { put(static_cast<std::uint64_t>(value)); }
     void flag(bool value) { to_ += static_cast<char>(value); }
-    /// A string, or a buffer.
+    /// Writes a string or a buffer, prefixed with its length.
     void bytes(std::string_view value) {
         number(static_cast<std::int32_t>(value.size()));
         to_ += value;
     }
-    /// In place of a buffer.
+    /// Writes a null buffer.
     void no_bytes() { number(-1); }
-    /// What is written already.
+    /// Appends bytes that are already encoded.
     void append(std::string_view records) { to_ += records; }
-    /// Where the length of what follows will stand.
+    /// Reserves space for a frame's length prefix, and returns its offset for end_frame().
     std::size_t begin_frame() {
         const std::size_t at = to_.size();
         number(0);

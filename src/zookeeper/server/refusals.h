@@ -1,7 +1,8 @@
-// Tells the log why clients were refused, without letting them fill it: the same sentence once a
-// minute, and ten sentences a minute in all. How many refusals were left out follows at its end.
+// Logs why clients were rejected, with a rate limit so that clients cannot flood the log. Each
+// minute it logs at most ten messages and no duplicates. At the end of the minute it logs the
+// number of suppressed messages.
 //
-//   refusals.tell("10.0.0.7", "its login has failed", now);
+//   refusals.tell("10.0.0.7", "authentication failed", now);
 //   refusals.turn(now);                     // at refusals.due()
 #pragma once
 
@@ -19,17 +20,19 @@ namespace quorate::zookeeper {
 class Refusals {
 public:
     using Write = std::function<void(const std::string& sentence)>;
-    /// Empty: nobody is told.
+    /// An empty `write` disables logging.
     explicit Refusals(Write write) : write_(std::move(write)) {}
 
-    /// `why` holds nothing that a client has said: the log is no place for strangers' words.
+    /// Logs a rejection unless the rate limit suppresses it. `why` must not contain text from the
+    /// client, because untrusted input must stay out of the log.
     void tell(std::string_view address, std::string_view why, base::Nanos now);
     void turn(base::Nanos now);
     base::Nanos due() const { return left_out_ > 0 ? minute_ends_ : base::never; }
 
 private:
     Write write_;
-    base::Nanos minute_ends_ = base::never;  ///< it began with the first of `told_`
+    /// One minute after the first message in `told_` was logged.
+    base::Nanos minute_ends_ = base::never;
     std::vector<std::string> told_;
     std::uint64_t left_out_ = 0;
 };

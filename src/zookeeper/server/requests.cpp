@@ -1,4 +1,4 @@
-// Of Server, how requests come in, and what the store is asked.
+// The part of Server that parses incoming requests and submits them to the store.
 #include <algorithm>
 #include <utility>
 
@@ -93,7 +93,7 @@ void Server::take_request(Client& client, std::string_view frame, base::Nanos no
     if (client.only_reads && refuse_to_change(client, request)) return took(client, request, now);
     switch (request.operation) {
         case Operation::ping:
-            // Whatever it waits for, it is heard.
+            // Respond to a ping immediately, even if earlier requests are still pending.
             AnswerWriter(client.out, ping_xid, store_.changed_at()).end(Code::ok);
             return took(client, request, now);
         case Operation::close_session:
@@ -124,7 +124,8 @@ void Server::take_request(Client& client, std::string_view frame, base::Nanos no
     ask_store(client);
 }
 
-/// Of one that can only read; false: it is no change.
+/// Handles a write, sync or closeSession from a read-only client: rejects the first two and
+/// acknowledges the last. Returns false, without responding, for any other request.
 bool Server::refuse_to_change(Client& client, const Request& request) {
     const bool closes = request.operation == Operation::close_session;
     if (!is_change(request.operation) && request.operation != Operation::sync && !closes) {
@@ -143,7 +144,7 @@ void Server::put_under_way(Client& client, Request request) {
     client.under_way.push_back(std::move(request));
 }
 
-/// Changes are asked for in their order, each once no read before it could notice.
+/// Writes are submitted in order. Each write waits until no earlier pending read could observe it.
 void Server::ask_store(Client& client) {
     std::uint64_t& number = client.unasked_from;
     for (; number < client.answered + client.under_way.size(); ++number) {
@@ -190,7 +191,7 @@ void Server::ask_for_changes(Client& client, const Request& request, std::uint64
         const registry::Node* parent = store_.tree().find(registry::parent_of(path));
         if (parent != nullptr) client.rights.add_networks(parent->access, asker.identities);
     }
-    // The other servers may well keep to the lists: the change itself says that it needn't.
+    // Other servers may enforce ACLs, so the write itself must carry the super user's identity.
     if (settings_.skips_access_lists) asker.identities = {std::string(registry::super_user)};
     store_.change(
         std::move(asker), request.changes.parts,

@@ -18,7 +18,7 @@ SeenTree::SeenTree(std::string_view config) {
     shown.data = registry::make_text(config);
     shown.access = Shared<registry::AccessList>::make(
         std::vector<registry::Access>{{"world:anyone", registry::may_read}});
-    // So it is where nobody ever changed it.
+    // ZooKeeper reports an ACL version of -1 for the unmodified config znode.
     shown.access_version = static_cast<std::uint32_t>(-1);
     add("/zookeeper", "config", shown);
 }

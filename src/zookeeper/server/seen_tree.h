@@ -1,5 +1,5 @@
-// The tree as ZooKeeper's clients see it: with the nodes that each of its servers has, whether or
-// not anybody made them.
+// The tree as ZooKeeper clients see it: the registry, plus the built-in znodes that every ZooKeeper
+// server has (/zookeeper, /zookeeper/config and /zookeeper/quota).
 #pragma once
 
 #include <functional>
@@ -14,33 +14,36 @@ namespace quorate::zookeeper {
 
 class SeenTree {
 public:
-    /// Everybody may read it. Only `reconfig` changes it, and nothing can be made below.
+    /// The znode that lists the ensemble's servers. Every client may read it, only `reconfig`
+    /// changes it, and it cannot have children.
     static constexpr std::string_view config_path = "/zookeeper/config";
-    /// `config`: what clients read there, until the tree has such a node.
+    /// `config` is the data of /zookeeper/config for as long as the registry lacks that znode.
     explicit SeenTree(std::string_view config = {});
 
-    /// Null: there is none.
+    /// Returns the stored or built-in znode at `path`, or null if there is none.
     const registry::Node* find(const registry::Tree& tree, std::string_view path) const;
-    /// In their order, those that the server has at the end.
+    /// Calls `of` with the name of each child: first the stored children in order, then the
+    /// built-in children that the registry lacks.
     void each_child(const registry::Node& node, std::string_view path,
                     const std::function<void(std::string_view name)>& of) const;
-    /// How many only the server has.
+    /// Returns the number of built-in children that must be added to those in `node.children`.
     std::size_t own_children(const registry::Node& node, std::string_view path) const;
-    /// All that are below it, at any depth.
+    /// Returns the number of descendants at any depth, including built-in znodes.
     std::size_t count_below(const registry::Node& node, std::string_view path) const;
 
-    /// Whether the server has it in any case: it can't be made, nor removed.
+    /// Returns true for the root and the built-in znodes, which clients cannot create or delete.
     bool is_own(std::string_view path) const;
-    /// Whether only the server may change it.
+    /// Returns true for built-in znodes other than the root. Clients cannot modify these directly.
     bool is_fixed(std::string_view path) const { return path != "/" && is_own(path); }
-    /// What is made there may lack parents that clients see.
+    /// Returns true for paths under /zookeeper, whose parent may be visible to clients but missing
+    /// from the registry.
     static bool is_below_own(std::string_view path) { return path.starts_with("/zookeeper/"); }
 
 private:
     registry::Tree own_;
 };
 
-/// As a record; `more_children`: those that aren't in it.
+/// Writes a Stat record. `more_children` is the number of built-in children that `stat` omits.
 void write_stat(const registry::Stat& stat, std::size_t more_children, RecordWriter& writer);
 
 }  // namespace quorate::zookeeper

@@ -64,7 +64,7 @@ void Server::touch(Client& client) {
     if (!std::exchange(client.is_touched, true)) touched_.push_back(client.id);
 }
 
-// ---- what follows from it ----
+// ---- processing and output ----
 
 void Server::turn(base::Nanos now) {
     turn_at_ = now;
@@ -110,7 +110,8 @@ base::Nanos Server::due() const {
 void Server::tell_of_changes() {
     changes_.clear();
     if (!store_.follow(changes_)) {
-        // They ask for all that they watch when they come again.
+        // Some changes are unknown, so disconnect every client that has watches. The clients
+        // restore their watches when they reconnect.
         for (const ConnectionId id : watches_.watching()) end(*find(id));
         ephemerals_.forget();
         return;
@@ -122,7 +123,8 @@ void Server::tell_of_changes() {
             const Client* client = find(who);
             const registry::Node* node =
                 event == Event::children_changed ? seen_.find(store_.tree(), path) : nullptr;
-            // Where a node has gone by now, that is told next.
+            // A watch event requires the READ permission. If the parent znode no longer exists,
+            // send the child event anyway; the parent's deletion event follows.
             const bool may_know =
                 event != Event::children_changed
                     ? client->rights.may(registry::may_read, change.access)
@@ -135,7 +137,7 @@ void Server::tell_of_changes() {
 void Server::tell(ConnectionId who, Event event, std::string_view path, std::uint64_t at) {
     Client& client = *find(who);
     if (client.state != Client::State::is_served) return;
-    // Clients have seen that node all along.
+    // To clients the config znode has always existed, so report its creation as a data change.
     if (event == Event::created && path == SeenTree::config_path) event = Event::data_changed;
     RecordWriter writer(client.out);
     const std::size_t frame = writer.begin_frame();

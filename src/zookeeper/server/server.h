@@ -1,15 +1,16 @@
-// Serves ZooKeeper's clients from a Store: connections as numbers, bytes in, bytes out.
+// Implements the server side of the ZooKeeper client protocol on top of a Store. It does no I/O:
+// the caller passes in the bytes received on each connection and sends the bytes returned.
 //
 //   Server server(store, settings);
 //   const ConnectionId client = server.connected("10.0.0.7", 40112, now);
 //   server.receive(client, bytes, now);
-//   server.turn(now);                       // when the store has news, and at server.due()
+//   server.turn(now);                       // when the store has updates, and at server.due()
 //   for (const ConnectionId id : server.take_touched()) {
 //       const Server::Output output = server.output(id, now);
 //       server.sent(id, write(output.bytes), now);
 //   }
 //
-// One thread, the store's. No call blocks.
+// All calls must come from the thread that uses the Store. No call blocks.
 #pragma once
 
 #include <cstddef>
@@ -35,34 +36,38 @@ public:
     Server& operator=(const Server&) = delete;
 
     // ---- connections ----
-    /// From `address`, in digits.
+    /// Registers a new connection from the numeric IP address `address`, and returns its id.
     ConnectionId connected(std::string_view address, std::uint16_t port, base::Nanos now);
-    /// A connection from `address` was closed at once, as that host has `most` already.
+    /// Counts and logs a connection that was rejected because the host at `address` already has the
+    /// maximum of `most` connections.
     void turned_away(std::string_view address, std::size_t most, base::Nanos now);
-    /// It has shown a certificate that is `subject`'s.
+    /// Records that the client presented a TLS certificate with this subject.
     void show_certificate(ConnectionId id, std::string_view subject);
     void receive(ConnectionId id, std::string_view bytes, base::Nanos now);
-    /// False: what has come waits for answers to be read, and no more is to be read meanwhile.
+    /// Returns false if the caller should stop reading from the connection, for example because too
+    /// many requests or unsent responses are pending.
     bool wants_more(ConnectionId id) const;
     void disconnected(ConnectionId id);
 
-    // ---- what follows from it ----
-    /// Follows the store: tells of changes, and answers what waited for them.
+    // ---- processing and output ----
+    /// Processes the store's updates: fires watches, responds to completed requests, and handles
+    /// timeouts.
     void turn(base::Nanos now);
-    /// When turn() is to be called at the latest.
+    /// Returns the time by which turn() must be called again.
     base::Nanos due() const;
-    /// Those for whom output() may say something else than before, or wants_more().
+    /// Returns the connections whose output() or wants_more() may have changed since the last call.
     std::vector<ConnectionId> take_touched();
     struct Output {
         std::string_view bytes;
-        bool ends = false;  ///< behind them: the connection is to be closed
+        bool ends = false;  ///< True if the connection must be closed after `bytes` are sent.
     };
-    /// What can be written now. Nothing while nobody has confirmed that the client's session goes
-    /// on: it could feel safe while it ends.
+    /// Returns the bytes that can be sent now. Returns no bytes while the group has not recently
+    /// confirmed the client's session, because a response would make the client believe that a
+    /// possibly expiring session is alive.
     Output output(ConnectionId id, base::Nanos now);
     void sent(ConnectionId id, std::size_t bytes, base::Nanos now);
 
-    /// Its own, and those of Settings::add_metrics.
+    /// Returns the server's own metrics and those added by Settings::add_metrics.
     std::vector<ServerMetric> metrics();
 
 private:
@@ -71,7 +76,8 @@ private:
 
     Client* find(ConnectionId id);
     void touch(Client& client);
-    /// Its connection is to be closed: at once, or when all was sent.
+    /// Marks the connection for closing: immediately by default, or after its pending output is
+    /// sent if `how` is `Client::State::parts`.
     void end(Client& client, Client::State how = Client::State::is_gone);
 
     // sessions.cpp
@@ -101,16 +107,16 @@ private:
     void take_request(Client& client, std::string_view frame, base::Nanos now);
     bool refuse_to_change(Client& client, const Request& request);
     void put_under_way(Client& client, Request request);
-    /// Asks the store for what may be done by now.
+    /// Submits to the store those of the client's queued requests that no longer have to wait.
     void ask_store(Client& client);
     void ask_for_changes(Client& client, const Request& request, std::uint64_t number);
-    /// What the store answers comes here.
+    /// Records the store's outcome for the client's request with sequence number `number`.
     void know(ConnectionId id, std::uint64_t number, Changed changed);
 
     // answers.cpp
-    /// In the next turn.
+    /// Schedules a call of go_on() for the client in the next turn().
     void go_on_soon(Client& client);
-    /// Answers what can be answered, in its order.
+    /// Responds to the client's completed requests in order, then parses any buffered input.
     void go_on(Client& client, base::Nanos now);
     bool answer(Client& client, Request& request, base::Nanos now);
     void answer_known(Client& client, const Request& request);
@@ -125,26 +131,31 @@ private:
     Settings settings_;
     SeenTree seen_;
     Watches watches_;
-    Watches::Tell tell_late_;  ///< of what changed before the client asked
+    /// Sends events for changes that a client missed before it re-registered its watches.
+    Watches::Tell tell_late_;
     Clients clients_;
     std::unordered_map<SessionId, ConnectionId> by_session_;
     ConnectionId last_id_ = 0;
-    std::vector<ConnectionId> touched_;
-    std::vector<ConnectionId> with_news_;
-    bool serves_ = false;      ///< as the store's mode was seen last
-    bool is_looking_ = false;  ///< through the tree, for somebody, and goes on in the next turn
-    std::vector<ConnectionId> held_;
-    base::Nanos held_until_ = base::never;  ///< then the first of them is given up
+    std::vector<ConnectionId> touched_;    ///< Connections that take_touched() will return.
+    std::vector<ConnectionId> with_news_;  ///< Connections whose requests may be able to proceed.
+    bool serves_ = false;      ///< True if the store could serve clients when it was last checked.
+    bool is_looking_ = false;  ///< True if a getEphemerals scan must continue in the next turn().
+    std::vector<ConnectionId> held_;  ///< Connections whose output awaits a session confirmation.
+    /// The earliest deadline of the connections in `held_`.
+    base::Nanos held_until_ = base::never;
+    /// New connections, each with its deadline for establishing a session, in deadline order.
     std::deque<std::pair<base::Nanos, ConnectionId>> greeting_;
-    std::vector<SessionId> heard_;
-    std::size_t bytes_under_way_ = 0;  ///< of all clients
+    std::vector<SessionId> heard_;     ///< Sessions with client activity since the last turn().
+    std::size_t bytes_under_way_ = 0;  ///< The total size of all clients' pending requests.
     std::vector<registry::Recorded> changes_;
-    base::Nanos turn_at_{};  ///< of the last turn, in which the store answers
+    /// The time of the latest turn(), during which the store's callbacks run.
+    base::Nanos turn_at_{};
     Refusals refusals_;
     Figures figures_;
     Counts counts_;
     EphemeralCount ephemerals_;
-    base::Nanos metrics_at_;  ///< they are shown next; never: nobody wants them
+    /// The time of the next Settings::on_metrics call, or `base::never` if that callback is empty.
+    base::Nanos metrics_at_;
 };
 
 }  // namespace quorate::zookeeper

@@ -1,4 +1,4 @@
-// Of Server, what it counts and measures. docs/how-to/observability.md lists it.
+// The part of Server that reports metrics. docs/how-to/observability.md lists them.
 #include <algorithm>
 
 #include "zookeeper/server/metric_table.h"

@@ -1,4 +1,4 @@
-// Of Server, how sessions begin, go on and end.
+// The part of Server that opens, resumes and ends sessions.
 #include <algorithm>
 #include <utility>
 
@@ -14,10 +14,10 @@ std::int32_t in_ms(base::Nanos time) {
     return static_cast<std::int32_t>(std::chrono::duration_cast<milliseconds>(time).count());
 }
 
-/// Zeros where there is no session.
+/// Writes the connect response. If there is no session, its id, timeout and password are zero.
 void write_session(const Session& session, const Client& client, RecordWriter& writer) {
     const std::size_t frame = writer.begin_frame();
-    writer.number(0);  // the protocol's version
+    writer.number(0);  // protocol version
     writer.number(session.id == 0 ? 0 : in_ms(session.timeout));
     writer.long_number(static_cast<std::int64_t>(session.id));
     const Password none{};
@@ -31,7 +31,7 @@ void write_session(const Session& session, const Client& client, RecordWriter& w
 
 void Server::greet(Client& client, std::string_view frame) {
     RecordReader reader(frame);
-    reader.number();  // the protocol's version
+    reader.number();  // protocol version
     client.seen = static_cast<std::uint64_t>(reader.long_number());
     const base::Nanos timeout = milliseconds(reader.number());
     const auto id = static_cast<SessionId>(reader.long_number());
@@ -44,19 +44,21 @@ void Server::greet(Client& client, std::string_view frame) {
         std::copy(password.begin(), password.end(), client.wanted.password.begin());
     }
     ++counts_.greetings;
-    // Nobody waits for a session unless `serves_`: so no loss of the quorum passes unnoticed.
+    // Refresh `serves_` first. Clients wait for a session only while it is true, so notice_mode()
+    // is certain to release them if the quorum is lost.
     notice_mode();
     if (!serves_) return let_it_read(client);
     client.state = Client::State::opens;
     open(client, false);
 }
 
-/// What this server has, though it may be old, if the client says that it can live with that. The
-/// group hears nothing of it. Any other client is to try another server.
+/// Serves the client in read-only mode from possibly stale local data, without involving the group.
+/// Disconnects the client, so that it tries another server, if it does not accept read-only mode or
+/// if the local tree is empty or older than the client's last zxid.
 void Server::let_it_read(Client& client) {
     const bool has_read_all = client.seen <= store_.changed_at() && store_.changed_at() > 0;
     if (!client.accepts_read_only || !has_read_all) return end(client);
-    // No group gives such numbers away: other servers will know that it is none of theirs.
+    // The group never assigns session ids this large, so other servers will reject this id.
     constexpr SessionId made_up = SessionId{1} << 55;
     client.only_reads = true;
     client.session = client.wanted;
@@ -67,8 +69,10 @@ void Server::let_it_read(Client& client) {
     touch(client);
 }
 
-/// Who can only be served better elsewhere, or by now, is to come again. Who waits for a session
-/// that nobody can give now is treated as one who comes now.
+/// Handles a transition between serving and not serving. When service resumes, read-only clients
+/// are disconnected so that they reconnect with a real session. When it stops, clients that accept
+/// read-only mode are disconnected so that they can reconnect here or elsewhere, and clients still
+/// waiting for a session are treated like new arrivals.
 void Server::notice_mode() {
     const bool serves = store_.mode().has_value();
     if (std::exchange(serves_, serves) == serves) return;
@@ -77,7 +81,7 @@ void Server::notice_mode() {
         if (is_better_off && client->state == Client::State::is_served) end(*client);
         if (client->state == Client::State::opens) {
             let_it_read(*client);
-            go_on_soon(*client);  // what came behind the greeting
+            go_on_soon(*client);  // to parse requests that followed the connect request
         }
     }
 }
@@ -100,7 +104,8 @@ void Server::open(Client& client, bool synced) {
 void Server::opened(ConnectionId id, bool is_new, const std::optional<Session>& session) {
     Client* client = find(id);
     if (client == nullptr || client->state != Client::State::opens) {
-        // Nobody knows of it but this server.
+        // The client is no longer waiting and never learned the new session's id, so close the
+        // session.
         if (is_new && session && session->id != 0) store_.close(session->id, [](Changed) {});
         return;
     }
@@ -114,11 +119,11 @@ void Server::opened(ConnectionId id, bool is_new, const std::optional<Session>& 
     if (Client* former = find(connection)) end(*former);
     connection = id;
     touch(*client);
-    // What came behind the greeting.
+    // Parse any requests that followed the connect request.
     go_on_soon(*client);
 }
 
-/// Nobody confirms it any more.
+/// Detaches the client from its session, so that its output no longer waits for confirmations.
 void Server::forget_session(Client& client) {
     const auto of = by_session_.find(client.session.id);
     if (of != by_session_.end() && of->second == client.id) by_session_.erase(of);
@@ -130,8 +135,10 @@ bool Server::is_confirmed(const Client& client, base::Nanos now) const {
     return now - store_.confirmed_at(client.session.id) <= client.session.timeout / 3;
 }
 
-/// A client gives up a server that it hasn't heard for two thirds of its timeout. It may as well
-/// look for another one at once. One that was silent itself until now waits a third for its answer.
+/// Releases withheld output once its session is confirmed, and closes connections that have waited
+/// too long. A client abandons a server after two thirds of its session timeout without a response,
+/// so the connection is closed that long after the last confirmation. A client that was itself idle
+/// until now still gets a third of the timeout for its response.
 void Server::look_at_held(base::Nanos now) {
     held_until_ = base::never;
     std::erase_if(held_, [&](ConnectionId id) {
@@ -155,7 +162,7 @@ void Server::end_those_gone() {
     for (const SessionId session : store_.gone()) {
         const auto of = by_session_.find(session);
         Client* client = of == by_session_.end() ? nullptr : find(of->second);
-        // One that closes its session waits for the answer.
+        // Keep the connection of a client that is waiting for its closeSession response.
         if (client != nullptr && !client->closes) end(*client);
     }
 }

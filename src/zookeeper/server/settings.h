@@ -1,4 +1,4 @@
-// What can be set of a server for ZooKeeper's clients. config.h reads it from a zoo.cfg.
+// The settings of the ZooKeeper-compatible server. They are filled in from ServeOptions.
 #pragma once
 
 #include <cstddef>
@@ -17,44 +17,51 @@ namespace quorate::zookeeper {
 
 struct Settings {
     base::Nanos tick = std::chrono::seconds(3);
-    base::Nanos least_timeout{};  ///< 0: 2 ticks
-    base::Nanos most_timeout{};   ///< 0: 20 ticks
-    /// Four-letter words that are answered, with "ruok"; "*": all.
+    base::Nanos least_timeout{};  ///< The minimum session timeout; 0 means 2 ticks.
+    base::Nanos most_timeout{};   ///< The maximum session timeout; 0 means 20 ticks.
+    /// The enabled four-letter commands; "*" enables all of them. "ruok" is always enabled.
     std::vector<std::string> words = {"srvr"};
-    /// USER:DIGEST of who may do all; empty: nobody.
+    /// The super user's USER:DIGEST, or empty if there is no super user.
     std::string super_digest;
-    /// What clients read at /zookeeper/config. Curator connects to the addresses in it.
+    /// The initial data of /zookeeper/config. Curator connects to the addresses that it lists.
     std::string ensemble;
-    /// For whoever asks for `conf`, and what only some machine knows for `envi`.
+    /// Extra name-value pairs for the `conf` command (`shown`) and host-specific pairs for the
+    /// `envi` command (`environment`).
     std::vector<std::pair<std::string, std::string>> shown;
     std::vector<std::pair<std::string, std::string>> environment;
-    /// A client is served once it has an identity of one of them; empty: everybody is.
+    /// The required authentication schemes: a client is served only once it has an identity of at
+    /// least one of them. If empty, no authentication is required.
     std::vector<std::string> needed_schemes;
     bool skips_access_lists = false;
-    bool reconfigurable = false;  ///< clients may change the ensemble
+    bool reconfigurable = false;  ///< True if clients may change the ensemble with `reconfig`.
 
-    // Each of them may be empty. They are called in the server's own calls.
-    /// Told why a client was refused, as often as refusals.h says.
+    // The callbacks below are optional. They run synchronously inside calls to the Server.
+    /// Receives a log message when a client is rejected, subject to the rate limit in refusals.h.
     std::function<void(const std::string& sentence)> on_refusal;
-    /// Adds the metrics of what the server stands on: its group, and its process.
+    /// Appends the metrics of the underlying group and of the process.
     std::function<void(std::vector<ServerMetric>& to)> add_metrics;
-    /// Told all metrics once a second.
+    /// Receives all metrics once per second.
     std::function<void(std::vector<ServerMetric>)> on_metrics;
     /// Returns the ids of the servers that are running and connected to this one, including its
     /// own. If it is empty, `reconfig` does not check for a quorum.
     std::function<std::set<std::uint64_t>()> connected_servers;
 
-    // Of each connection. A request is taken and answered whole, so one may go beyond the bounds
-    // that follow the first.
-    std::size_t most_request_bytes = longest_frame;  ///< more: the connection is closed
-    std::size_t most_under_way = 1000;               ///< requests
-    std::size_t most_bytes_under_way = 4 << 20;      ///< of these
-    /// Of all connections together: then each has one request under way, and no more.
+    // Limits per connection, unless noted otherwise. Requests and responses are never split, so a
+    // single request or response may exceed any limit except `most_request_bytes`.
+    /// The maximum size of a request. A larger request closes the connection.
+    std::size_t most_request_bytes = longest_frame;
+    std::size_t most_under_way = 1000;           ///< The maximum number of pending requests.
+    std::size_t most_bytes_under_way = 4 << 20;  ///< The maximum total size of pending requests.
+    /// The maximum size of the pending requests of all connections together. Once it is reached,
+    /// each connection may have only one pending request.
     std::size_t most_bytes_of_all = 256 << 20;
-    std::size_t most_bytes_before_answers = 1 << 20;  ///< as many wait: no request is answered
-    /// More events wait, beside the answer with a node's longest data: the connection is closed.
+    /// The amount of unsent output above which the server stops responding to requests.
+    std::size_t most_bytes_before_answers = 1 << 20;
+    /// The maximum backlog of unsent watch events. The connection is closed if unsent output
+    /// exceeds this plus `most_request_bytes`, which leaves room for one response with maximal
+    /// znode data.
     std::size_t most_bytes_waiting = 8 << 20;
-    /// So long a connection may be without a session.
+    /// The time within which a new connection must establish a session.
     base::Nanos greet_within = std::chrono::seconds(10);
 
     base::Nanos shortest() const {

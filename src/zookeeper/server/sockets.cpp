@@ -23,7 +23,8 @@ namespace {
 
 using io::Descriptor;
 
-// In place of a connection's number; listeners count down from theirs.
+// Epoll ids that cannot collide with connection ids. Listener ids count down from
+// `first_listener_id`.
 constexpr std::uint64_t timer_id = ~std::uint64_t{0};
 constexpr std::uint64_t first_listener_id = timer_id - 1;
 
@@ -37,7 +38,7 @@ struct Peer {
     std::uint16_t port = 0;
 };
 
-/// IPv4 as it is, also where it came over IPv6.
+/// Returns the numeric address and port in `from`. An IPv4-mapped address is returned as IPv4.
 Peer peer_of(const sockaddr_storage& from) {
     std::array<char, INET6_ADDRSTRLEN> text{};
     if (from.ss_family == AF_INET) {
@@ -124,7 +125,7 @@ Result<std::uint16_t> Sockets::listen(const std::string& host, std::uint16_t por
 
 void Sockets::turn(base::Nanos now) {
     std::array<epoll_event, events_at_once> events;
-    // Those who have more to say are heard in the next turn.
+    // Ready sockets and input that do not fit into this batch are handled in the next turn.
     const int count = epoll_wait(epoll_.get(), events.data(), events_at_once, 0);
     for (int i = 0; i < count; ++i) {
         const std::uint64_t id = events[static_cast<std::size_t>(i)].data.u64;
@@ -145,7 +146,7 @@ void Sockets::turn(base::Nanos now) {
     }
     if (!accepts_ && now >= accepts_at_) pause_accepting(false);
     server_.turn(now);
-    // What was written makes room for answers.
+    // Writing frees buffer space, which may let the server produce more responses.
     for (auto touched = server_.take_touched(); !touched.empty();
          touched = server_.take_touched()) {
         for (const ConnectionId id : touched) write(id, now);
@@ -185,7 +186,7 @@ void Sockets::accept(const Listener& listener, base::Nanos now) {
         if (socket.get() < 0) {
             if (errno == EINTR || errno == ECONNABORTED) continue;
             if (errno == EAGAIN || errno == EWOULDBLOCK) return;
-            // Descriptors or memory are used up: the client waits until some are free.
+            // Descriptors or memory are exhausted. Leave the client in the backlog and retry later.
             accepts_at_ = now + rest_without_descriptors;
             return pause_accepting(true);
         }
@@ -217,7 +218,7 @@ void Sockets::receive_sealed(ConnectionId id, Connection& connection, std::strin
         }
     }
     if (!plain_.empty()) server_.receive(id, plain_, now);
-    write(id, now);  // also what both come to terms by
+    write(id, now);  // also sends handshake messages
     if (!goes_on && connections_.contains(id)) close(id);
 }
 
@@ -230,7 +231,8 @@ void Sockets::read(ConnectionId id, Connection& connection, base::Nanos now) {
                               : server_.receive(id, bytes, now);
     }
     if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
-    // Who asked with a word may have closed its side, and waits for the answer.
+    // A client that sent a four-letter command may half-close the connection and await the
+    // response.
     connection.says_no_more = true;
     if (got < 0 || !server_.output(id, now).ends) return close(id);
     write(id, now);
@@ -280,7 +282,7 @@ void Sockets::close(ConnectionId id) {
     const auto connection = connections_.find(id);
     if (TlsStream* tls = connection->second.tls.get()) {
         tls->say_farewell();
-        // As far as it can be written now.
+        // Send the close_notify alert on a best-effort basis, without blocking.
         const std::string_view last = tls->waiting();
         (void)!send(connection->second.socket.get(), last.data(), last.size(),
                     MSG_NOSIGNAL | MSG_DONTWAIT);

@@ -1,13 +1,13 @@
-// Clients of a Server over TCP: in the caller's thread, which calls turn() when descriptor() can be
-// read.
+// Connects a Server to its clients over TCP. All work runs on the caller's thread, which must call
+// turn() whenever descriptor() is readable.
 //
 //   Sockets sockets(server, 60);
 //   if (const auto port = sockets.listen("", 2181); !port) return report(port.error());
 //   pollfd ready{sockets.descriptor(), POLLIN, 0};
 //   while (poll(&ready, 1, -1) >= 0) sockets.turn(now());
 //
-// Whoever has other news for the server, from its store, calls turn() too. Only listen() blocks,
-// and only to look a name up.
+// The caller must also call turn() when the server's store has updates. Only listen() can block,
+// and only to resolve a host name.
 #pragma once
 
 #include <cstddef>
@@ -27,19 +27,20 @@ namespace quorate::zookeeper {
 
 class Sockets {
 public:
-    /// `most_per_address`: connections of one host; 0: any number.
+    /// `most_per_address` limits the connections from one IP address; 0 means unlimited.
     Sockets(Server& server, std::size_t most_per_address);
     ~Sockets();
     Sockets(const Sockets&) = delete;
     Sockets& operator=(const Sockets&) = delete;
 
-    /// `host` "": all addresses; port 0: one that the system chooses. `tls`: for who comes there;
-    /// null: they speak in clear. Its port. Errors: cannot_bind.
+    /// Opens a listening socket and returns its port. An empty `host` means all addresses, and port
+    /// 0 lets the system choose. Clients of this socket use TLS, or plaintext if `tls` is null.
+    /// Errors: cannot_bind.
     Result<std::uint16_t> listen(const std::string& host, std::uint16_t port,
                                  std::shared_ptr<const TlsContext> tls = nullptr);
-    /// Can be read when turn() has something to do.
+    /// Returns a descriptor that is readable when turn() has work to do.
     int descriptor() const { return epoll_.get(); }
-    /// Reads, lets the server have its turn, and writes.
+    /// Reads from the sockets, calls Server::turn(), and writes the resulting output.
     void turn(base::Nanos now);
     std::size_t connections() const { return connections_.size(); }
 
@@ -50,10 +51,10 @@ private:
     };
     struct Connection {
         io::Descriptor socket;
-        std::unique_ptr<TlsStream> tls;  ///< null: it speaks in clear
+        std::unique_ptr<TlsStream> tls;  ///< Null for a plaintext connection.
         std::string address;
-        std::uint32_t wanted = 0;   ///< of epoll
-        bool says_no_more = false;  ///< the client has closed its side
+        std::uint32_t wanted = 0;   ///< The events currently registered with epoll.
+        bool says_no_more = false;  ///< True once the client has shut down its sending side.
     };
 
     void accept(const Listener& listener, base::Nanos now);
@@ -71,13 +72,14 @@ private:
     io::Descriptor epoll_;
     io::Descriptor timer_;
     std::vector<Listener> listeners_;
-    base::Nanos wakes_at_ = base::never;  ///< as the timer is set
-    base::Nanos accepts_at_{};            ///< again, when the system had no more descriptors
+    base::Nanos wakes_at_ = base::never;  ///< The time at which `timer_` expires.
+    /// The time at which to resume accepting after descriptors or memory ran out.
+    base::Nanos accepts_at_{};
     bool accepts_ = true;
     std::unordered_map<ConnectionId, Connection> connections_;
     std::unordered_map<std::string, std::size_t> by_address_;
     std::vector<char> scratch_;
-    std::string plain_;  ///< what somebody has said by TLS
+    std::string plain_;  ///< A reusable buffer for decrypted TLS input.
 };
 
 }  // namespace quorate::zookeeper

@@ -1,11 +1,13 @@
-// What a server for ZooKeeper's clients stands on: the tree that a group agrees on, and sessions
-// that all of its members know. A group is one (src/group), a registry in memory another (tests).
+// The interface between the ZooKeeper-compatible server and its storage: a replicated tree, and
+// sessions that are known to all servers. serving::ClientStore implements it on a group, and the
+// tests implement it on an in-memory registry.
 //
-//   store.follow(changes);                             // what has come since; then the tree is
-//   read store.tree().find("/config"); store.change({session, identities}, parts, done);  //
-//   answered in the order of asking
+//   store.follow(changes);                             // advance to the newest tree
+//   store.tree().find("/config");                      // read it
+//   store.change({session, identities}, parts, done);  // completes in submission order
 //
-// One thread, the server's. Nothing blocks, and no answer comes before the call returns.
+// All calls must come from the server's thread. No call blocks, and no callback runs before the
+// call that registered it returns.
 #pragma once
 
 #include <array>
@@ -23,26 +25,27 @@
 
 namespace quorate::zookeeper {
 
-/// Greater than 0, and below 2^53: what ZooKeeper's own kinds of owners look like is never one.
+/// A session id is between 1 and 2^53 - 1, so it never collides with the special ephemeralOwner
+/// values that ZooKeeper uses for container and TTL znodes.
 using SessionId = std::uint64_t;
 using Password = std::array<char, 16>;
 
 struct Session {
-    SessionId id = 0;  ///< 0: there is none, or none any more, or the password was another
+    SessionId id = 0;  ///< 0 if the session does not exist, has ended, or the password was wrong.
     Password password = {};
     base::Nanos timeout{};
 };
 
-/// What became of a change.
+/// The result of a write.
 struct Changed {
     enum class Fate : std::uint8_t {
-        known,         ///< as `outcome` says
-        session_over,  ///< nothing was done
-        unknown,       ///< nobody can tell: the client's connection is to be closed
+        known,         ///< `outcome` holds the result.
+        session_over,  ///< The session has ended, and the write was not applied.
+        unknown,       ///< The result is unknown, so the client's connection must be closed.
     } fate = Fate::known;
     registry::Outcome outcome = {};
-    /// Its number: reads show it from then on. Where nothing was done, that of the last change
-    /// before.
+    /// The zxid of the write: reads reflect the write once Store::changed_at() reaches this value.
+    /// If the write changed nothing, this is the zxid of the preceding change.
     std::uint64_t at = 0;
 };
 
@@ -51,45 +54,50 @@ public:
     virtual ~Store() = default;
 
     // ---- reading ----
-    /// Moves on to the newest tree of which all changes are known, and appends them in their order.
-    /// False: so much has changed that nobody can list it, and whoever watches has to look anew.
+    /// Advances tree() to the newest state whose changes have all arrived, and appends those
+    /// changes in order. Returns false if there were too many changes to list, in which case
+    /// watchers must read the tree again.
     virtual bool follow(std::vector<registry::Recorded>& changes) = 0;
-    /// As of the last follow().
+    /// Returns the tree as of the last call of follow().
     virtual const registry::Tree& tree() const = 0;
-    /// The number of the last change in it.
+    /// Returns the zxid of the last change in tree().
     virtual std::uint64_t changed_at() const = 0;
 
-    // ---- changing ----
+    // ---- writing ----
     struct Asker {
         SessionId session = 0;
-        std::vector<std::string> identities;  ///< SCHEME:ID (registry/access.h)
+        std::vector<std::string> identities;  ///< Each is SCHEME:ID (see registry/access.h).
     };
-    /// Changes of one session are done in the order of asking, or, after one that was not, none.
+    /// Submits a transaction. A session's transactions are processed in submission order; if one of
+    /// them is lost, no later one is applied.
     virtual void change(Asker asker, std::vector<registry::Part> parts,
                         std::function<void(Changed)> done) = 0;
-    /// Answered when all that was decided anywhere before the call is in the tree; false: nobody
-    /// can tell.
+    /// Calls `done(true)` once tree() contains every change committed before this call, or
+    /// `done(false)` if that cannot be confirmed.
     virtual void sync(std::function<void(bool)> done) = 0;
 
     // ---- sessions ----
-    /// A new one for `wanted.id` 0; else that one goes on here, if its password is right. Nothing:
-    /// nobody can tell now.
+    /// Creates a session if `wanted.id` is 0. Otherwise resumes that session on this server,
+    /// provided that the password matches. `done` receives nullopt if the outcome cannot be
+    /// determined now.
     virtual void open(const Session& wanted, std::function<void(std::optional<Session>)> done) = 0;
-    /// By its owner's wish; what goes with it goes first.
+    /// Closes a session at its client's request. Its ephemeral znodes are deleted before `done`
+    /// runs.
     virtual void close(SessionId session, std::function<void(Changed)> done) = 0;
-    /// Their clients were heard since the last call. It is what keeps a session.
+    /// Reports the sessions whose clients were active since the last call, which keeps them alive.
     virtual void heard(std::span<const SessionId> sessions) = 0;
-    /// When the group last confirmed that the session goes on: a client that is told something
-    /// later than a third of its timeout after that could feel safe while its session ends.
+    /// Returns when the group last confirmed that the session is alive. The server must not respond
+    /// to the client more than a third of the session timeout after that time, or the client could
+    /// rely on a session that is expiring.
     virtual base::Nanos confirmed_at(SessionId session) const = 0;
-    /// Which sessions are over, or have gone on at another server, since the last call: their
-    /// connections here are to be closed.
+    /// Returns the sessions that have ended or moved to another server since the last call. The
+    /// server must close their connections.
     virtual std::vector<SessionId> gone() = 0;
 
     // ---- the ensemble ----
     enum class Mode : std::uint8_t { standalone, leader, follower, observer };
-    /// Nothing: no client can be served, as no quorum is heard, or this server isn't up to date
-    /// yet.
+    /// Returns this server's role, or nullopt if it cannot serve clients because it has no quorum
+    /// or has not caught up yet.
     virtual std::optional<Mode> mode() const = 0;
 };
 

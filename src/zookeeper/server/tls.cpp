@@ -33,7 +33,7 @@ using Key = std::unique_ptr<EVP_PKEY, With<EVP_PKEY_free>>;
 struct FreeAll {
     void operator()(STACK_OF(X509) * all) const { sk_X509_pop_free(all, X509_free); }
 };
-/// What a file of PKCS #12 holds.
+/// The contents of a PKCS #12 file.
 struct Bag {
     Certificate own;
     Key key;
@@ -120,7 +120,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls& setti
     SSL_CTX* const context = loaded->context_.get();
     if (context == nullptr) return unusable("OpenSSL", "TLS");
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-    // A client can't have a server work for nothing by it.
+    // Disable renegotiation, which a client could use to waste the server's CPU time.
     SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
     if (!take_key(context, settings)) {
         return unusable(settings.key_file, "the server's certificate and key");
@@ -134,14 +134,15 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls& setti
     const bool needed = settings.certificates == Certificates::needed;
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (needed ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
                        nullptr);
-    constexpr std::string_view sessions = "quorate";  // needed to go on with one
+    // OpenSSL needs this id to resume TLS sessions
+    constexpr std::string_view sessions = "quorate";
     SSL_CTX_set_session_id_context(context, reinterpret_cast<const unsigned char*>(sessions.data()),
                                    static_cast<unsigned>(sessions.size()));
     return std::shared_ptr<const TlsContext>(loaded);
 }
 
 TlsStream::TlsStream(const TlsContext& context) : stream_(SSL_new(context.context_.get())) {
-    if (!stream_) return;  // no memory: take() refuses
+    if (!stream_) return;  // out of memory; take() will return false
     SSL_set_bio(stream_.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
     SSL_set_accept_state(stream_.get());
 }
@@ -149,7 +150,7 @@ TlsStream::TlsStream(const TlsContext& context) : stream_(SSL_new(context.contex
 bool TlsStream::take(std::string_view received, std::string& plain) {
     if (!stream_) return false;
     BIO_write(SSL_get_rbio(stream_.get()), received.data(), static_cast<int>(received.size()));
-    std::array<char, 16 << 10> piece;  // as long as one can be
+    std::array<char, 16 << 10> piece;  // the maximum size of a TLS record
     while (true) {
         ERR_clear_error();
         const int got = SSL_read(stream_.get(), piece.data(), static_cast<int>(piece.size()));

@@ -1,14 +1,14 @@
-// TLS for clients' connections, over bytes that somebody else reads and writes.
+// TLS for client connections. These classes work on memory buffers; the caller does the socket I/O.
 //
 //   const auto context = TlsContext::load({.key_file = "server.pem", .trust_file = "clients.pem"});
 //   TlsStream stream(**context);
 //   std::string plain;
-//   if (!stream.take(received, plain)) return hang_up();    // no TLS, or a client not let in
+//   if (!stream.take(received, plain)) return hang_up();    // not TLS, or client rejected
 //   stream.seal(answer);
 //   stream.written(write(stream.waiting()));
 //
-// A context is read by any thread; a stream belongs to one. Needs OpenSSL where it is built: else
-// load() says so.
+// A TlsContext may be shared between threads, but a TlsStream must stay on one thread. In a build
+// without OpenSSL, TlsContext::load() returns an error.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +27,8 @@ namespace quorate::zookeeper {
 
 class TlsContext {
 public:
-    /// Errors: bad_argument; the sentence names the file.
+    /// Loads the key and certificate files. Returns bad_argument, with the file name in the
+    /// message, if a file is unusable.
     static Result<std::shared_ptr<const TlsContext>> load(const ServeTls& settings);
 
 private:
@@ -42,19 +43,20 @@ class TlsStream {
 public:
     explicit TlsStream(const TlsContext& context);
 
-    /// Adds what the client has said to `plain`. False: it is to be disconnected, once what waits
-    /// is sent.
+    /// Decrypts `received` and appends the result to `plain`. Returns false if the connection must
+    /// be closed after the bytes in waiting() are sent.
     bool take(std::string_view received, std::string& plain);
-    /// Both have come to terms: from then on something can be sealed.
+    /// Returns true once the handshake is complete, after which seal() may be called.
     bool is_open() const;
     void seal(std::string_view bytes);
-    /// The last thing that is said.
+    /// Queues the TLS close_notify alert, which must be the last output.
     void say_farewell();
 
     std::string_view waiting() const { return std::string_view(out_).substr(written_); }
     void written(std::size_t bytes);
 
-    /// Whom the client's certificate names, as RFC 2253 writes it; nothing: it has shown none.
+    /// Returns the subject of the client's certificate in RFC 2253 format, or nullopt if the client
+    /// presented no certificate.
     std::optional<std::string> find_client() const;
 
 private:
@@ -64,7 +66,7 @@ private:
     void collect();
 
     std::unique_ptr<ssl_st, Free> stream_;
-    std::string out_;  ///< from `written_` on still to be sent
+    std::string out_;  ///< Encrypted output. Bytes from offset `written_` on are not yet sent.
     std::size_t written_ = 0;
 };
 

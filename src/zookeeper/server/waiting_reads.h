@@ -1,7 +1,8 @@
-// What a client has asked to read behind changes that are not known yet: changes that it asked for
-// later must not be seen by these reads, nor missed by the watches that they set.
+// Tracks a client's reads that are queued behind its unfinished writes. A write that the client
+// sent after such a read must wait: otherwise the read could observe the write, or the watch that
+// the read sets could miss it.
 //
-// Where a later change has nothing to do with any of them, it need not wait.
+// A later write that affects none of the queued reads does not have to wait.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +18,7 @@ namespace quorate::zookeeper {
 
 class WaitingReads {
 public:
-    /// `body`: of the request.
+    /// Registers a queued read. `body` holds the request's encoded arguments.
     void add(Operation operation, std::string_view body) { count(operation, body, 1); }
     void remove(Operation operation, std::string_view body) { count(operation, body, -1); }
 
@@ -26,7 +27,7 @@ public:
 
 private:
     void count(Operation operation, std::string_view body, int by);
-    /// Nothing: of several nodes, or of more than one and its children.
+    /// Returns true if `operation` reads only a single znode or the list of its children.
     static bool is_of_one(Operation operation);
 
     std::map<std::string, int, std::less<>> by_path_;

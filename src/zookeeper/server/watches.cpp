@@ -19,7 +19,7 @@ void Watches::add(std::string_view path, ConnectionId who, Kind kind) {
         entry->second.push_back({who, 0});
         ++size_;
     }
-    // Most often it was the last one that came.
+    // The connection's entry is usually the one that was appended last.
     Watcher* watcher = &entry->second.back();
     if (watcher->who != who) watcher = find(path, who);
     if ((kind & recursive) && !(watcher->kinds & recursive)) ++recursive_;
@@ -59,7 +59,7 @@ void Watches::let_go(const Entry* entry, ConnectionId who) {
     if (of->second.empty()) of_.erase(of);
 }
 
-/// Its place in `of_` is free already.
+/// Removes the watcher at `index` from `entry`. The caller must already have updated `of_`.
 void Watches::drop(ByPath::iterator entry, std::size_t index) {
     std::vector<Watcher>& watchers = entry->second;
     watchers[index] = watchers.back();
@@ -112,14 +112,14 @@ void Watches::tell_of(std::string_view path, std::uint8_t kinds, Event event,
     const auto entry = at_.find(path);
     if (entry == at_.end()) return;
     std::vector<Watcher>& watchers = entry->second;
-    // Backwards, as the last one takes the place of one that goes.
+    // Iterate backwards, because a removed watcher is replaced by the last element.
     for (std::size_t i = watchers.size(); i > 0; --i) {
         Watcher& watcher = watchers[i - 1];
         if (!(watcher.kinds & kinds)) continue;
         const ConnectionId who = watcher.who;
         watcher.kinds &= static_cast<std::uint8_t>(~(kinds & told_once));
         const bool over = watcher.kinds == 0;
-        // Who watches recursively may be told of a path by several.
+        // With recursive watches, several watches of a connection can match. Notify it only once.
         if (recursive_ == 0 || told_.insert(who).second) tell(who, event, about);
         if (!over) continue;
         let_go(&*entry, who);

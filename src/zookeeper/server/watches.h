@@ -1,4 +1,4 @@
-// Who wants to be told of what: bound to connections, and found by paths.
+// The table of watches. Each watch belongs to a connection and is indexed by its path.
 //
 //   watches.add("/config", connection, Watches::data);
 //   watches.trigger(change, tell);      // tell(connection, Event::data_changed, "/config")
@@ -20,15 +20,16 @@ namespace quorate::zookeeper {
 
 class Watches {
 public:
-    /// Bits. The first two are over once they have told something; of the others clients ask for
-    /// both halves together, and may give up one.
+    /// Watch types, as bit flags. `data` and `children` are one-shot watches. A persistent or
+    /// recursive watch has a data bit and a children bit: clients set both together but may remove
+    /// them separately.
     enum Kind : std::uint8_t {
-        data = 1,      ///< the node comes, goes, or has other data
-        children = 2,  ///< it goes, or its children do or come
+        data = 1,      ///< Fires when the znode is created or deleted, or its data is set.
+        children = 2,  ///< Fires when the znode is deleted, or a child is created or deleted.
         persistent_data = 4,
         persistent_children = 8,
-        recursive_data = 16,      ///< as `data`, also of all nodes below it
-        recursive_children = 32,  ///< the node or one below it goes
+        recursive_data = 16,      ///< Like `data`, but also covers all descendants.
+        recursive_children = 32,  ///< Fires when the znode or a descendant is deleted.
         persistent = persistent_data | persistent_children,
         recursive = recursive_data | recursive_children,
         all_of_data = data | persistent_data | recursive_data,
@@ -37,13 +38,13 @@ public:
     using Tell = std::function<void(ConnectionId who, Event event, std::string_view path)>;
 
     void add(std::string_view path, ConnectionId who, Kind kind);
-    /// Whether there was one of those kinds.
+    /// has() and remove() return true if the connection had a watch of one of `kinds` on `path`.
     bool has(std::string_view path, ConnectionId who, std::uint8_t kinds) const;
     bool remove(std::string_view path, ConnectionId who, std::uint8_t kinds);
-    /// The connection is gone.
+    /// Removes all watches of a closed connection.
     void forget(ConnectionId who);
 
-    /// Calls `tell` for each who wants to know of that, once a path.
+    /// Fires the watches that match `change`. Calls `tell` at most once per connection and path.
     void trigger(const registry::Recorded& change, const Tell& tell);
 
     std::size_t paths() const { return at_.size(); }
@@ -51,7 +52,7 @@ public:
     std::size_t size() const { return size_; }
     std::vector<ConnectionId> watching() const;
     std::vector<std::string_view> paths_of(ConnectionId who) const;
-    /// By path, who watches it.
+    /// Calls `of` with each watched path and the connections that watch it.
     void each(
         const std::function<void(std::string_view, const std::vector<ConnectionId>&)>& of) const;
 
@@ -69,7 +70,8 @@ private:
     using ByPath = std::unordered_map<std::string, std::vector<Watcher>, Hash, std::equal_to<>>;
     using Entry = ByPath::value_type;
 
-    /// Tells those who watch `path` with one of `kinds`. What tells once is taken away.
+    /// Fires the watches of `kinds` on `path` with an event for the path `about`, and removes the
+    /// one-shot watches among them.
     void tell_of(std::string_view path, std::uint8_t kinds, Event event, std::string_view about,
                  const Tell& tell);
     void tell_those_above(std::string_view path, std::uint8_t kinds, Event event, const Tell& tell);
@@ -79,9 +81,11 @@ private:
 
     ByPath at_;
     std::unordered_map<ConnectionId, std::unordered_set<const Entry*>> of_;
-    std::size_t size_ = 0;                   ///< pairs of a path and a connection
-    std::size_t recursive_ = 0;              ///< of these, the recursive ones
-    std::unordered_set<ConnectionId> told_;  ///< of the change at hand, where some are recursive
+    std::size_t size_ = 0;       ///< The number of (path, connection) pairs.
+    std::size_t recursive_ = 0;  ///< The number of pairs with a recursive watch.
+    /// The connections already notified of the current event. Used only while recursive watches
+    /// exist.
+    std::unordered_set<ConnectionId> told_;
 };
 
 }  // namespace quorate::zookeeper

@@ -14,7 +14,7 @@ namespace {
 constexpr std::array<std::string_view, 14> known_words = {"ruok", "srvr", "stat", "mntr", "isro",
                                                           "envi", "conf", "cons", "wchs", "wchc",
                                                           "wchp", "dump", "srst", "crst"};
-/// Clients choose by it what they ask for.
+/// The ZooKeeper version that the server reports. Clients use it to decide which features to use.
 constexpr std::string_view like_version = "3.8.4-quorate, built on 2026-12-20 00:00 UTC";
 
 std::string hexadecimal(std::uint64_t number) {
@@ -28,7 +28,7 @@ std::string ms_text(base::Nanos time) {
     return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
-/// With one digit behind the point.
+/// Formats the average latency in milliseconds, with one decimal place.
 std::string average_ms(const Figures& figures) {
     const auto ns = figures.answered == 0
                         ? 0
@@ -37,7 +37,7 @@ std::string average_ms(const Figures& figures) {
     return (tenths.size() > 1 ? tenths.substr(0, tenths.size() - 1) : "0") + '.' + tenths.back();
 }
 
-/// With three digits behind the point, whatever the locale.
+/// Formats `value` with three decimal places, independently of the locale.
 std::string with_fraction(double value) {
     const auto thousandths = static_cast<std::uint64_t>(value * 1000);
     return std::to_string(thousandths / 1000) + '.' +
@@ -51,8 +51,8 @@ bool Words::is_word(std::string_view text) {
 }
 
 std::string Words::answer(std::string_view word) const {
-    // It says that the process lives. Probes restart a server that says otherwise, and start no
-    // second one before the first has said so.
+    // "ruok" only reports that the process is alive, even without a quorum. Health checks restart a
+    // server that fails it, and may not start a second server until the first has passed.
     if (word == "ruok") return "imok";
     const auto& allowed = server_.settings_.words;
     const bool may_be_asked =
@@ -121,7 +121,7 @@ std::string Words::state() const {
 
 std::string Words::metrics() const {
     std::string text = "zk_version\t" + version() + "\nzk_server_state\t" + mode() + '\n';
-    // Collectors expect a fraction of averages alone, and there always.
+    // Metric collectors expect a decimal fraction in every average, and integers everywhere else.
     const auto add = [&](const std::string& name, double value) {
         text += "zk_" + name + '\t' +
                 (name.starts_with("avg_") ? with_fraction(value)

@@ -1,4 +1,5 @@
-// Four-letter words: what people and probes ask a server without a session, and read as text.
+// Implements ZooKeeper's four-letter commands, which operators and health checks send without a
+// session and which return plain text.
 #pragma once
 
 #include <string>
@@ -14,14 +15,14 @@ public:
     explicit Words(Server& server) : server_(server) {}
 
     static bool is_word(std::string_view text);
-    /// Of a word that may not be asked, that it isn't.
+    /// Executes a command and returns its response, or a rejection if it is not in the whitelist.
     std::string answer(std::string_view word) const;
 
 private:
     std::string version() const;
     std::string mode() const;
     std::string latencies() const;
-    std::string state() const;                      ///< as srvr and stat end
+    std::string state() const;                      ///< The final lines of srvr and stat.
     std::string metrics() const;                    ///< mntr
     std::string environment() const;                ///< envi
     std::string settings() const;                   ///< conf
@@ -29,7 +30,7 @@ private:
     std::string watches() const;                    ///< wchs
     std::string watches_by_session() const;         ///< wchc
     std::string watches_by_path() const;            ///< wchp
-    std::string sessions() const;                   ///< dump: walks through the whole tree
+    std::string sessions() const;                   ///< dump, which scans the whole tree
     void forget_figures(bool of_connections) const;
 
     Server& server_;

@@ -14,7 +14,8 @@ namespace {
 using zookeeper::number_in;
 using zookeeper::take_item;
 
-/// Takes HOST: from the front. Empty: there is none.
+/// Removes a leading "HOST:" from `text` and returns HOST. Returns an empty string if the host is
+/// missing or invalid.
 std::string take_host(std::string_view& text) {
     const std::size_t colon = text.find(':', text.starts_with('[') ? text.find(']') : 0);
     if (colon == text.npos) return {};
@@ -93,7 +94,7 @@ std::string to_string(const EnsembleConfig& ensemble) {
                 std::to_string(server.port) + ':' + std::to_string(server.election_port) +
                 (server.observes ? ":observer" : ":participant");
         if (server.client_port != 0) {
-            // Curator connects there.
+            // Curator connects to this address, so always include a host.
             text += ';' + (server.client_host.empty() ? server.host : server.client_host) + ':' +
                     std::to_string(server.client_port);
         }
