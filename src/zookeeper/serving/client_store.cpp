@@ -5,7 +5,7 @@
 
 namespace quorate::serving {
 
-// ---- what is asked for ----
+// ---- requests ----
 
 void ClientStore::begin() {
     backend_.ask({});
@@ -34,7 +34,8 @@ std::optional<consensus::Turn> ClientStore::take_turn(zookeeper::SessionId sessi
 void ClientStore::change(Asker asker, std::vector<registry::Part> parts, Done done) {
     const auto turn = take_turn(asker.session, done);
     if (!turn) return;
-    // A network is named once for each part whose list has it: repeats must not crowd others out.
+    // A network identity appears once per operation whose ACL lists it. Remove duplicates so that
+    // they do not push other identities over the limit.
     std::vector<std::string> identities;
     for (std::string& each : asker.identities) {
         if (identities.size() == consensus::max_identities) break;
@@ -89,10 +90,11 @@ base::Nanos ClientStore::confirmed_at(zookeeper::SessionId session) const {
     return link == links_.end() ? base::long_ago : link->second.confirmed_at;
 }
 
-// ---- what becomes of it ----
+// ---- results ----
 
 bool ClientStore::follow(std::vector<registry::Recorded>& changes) {
-    // Its outcome came behind the tree that has it all.
+    // Read the sync result before advancing the tree. The result arrives after the tree that it
+    // covers, so the feed below is certain to include that tree.
     const std::optional<bool> synced = std::exchange(synced_, std::nullopt);
     bool lists_all = true;
     backend_.feed.follow(backend_.collect, [&](const io::ClientNews& news) {
@@ -134,7 +136,8 @@ void ClientStore::take(const consensus::ClientOpened& opened) {
     link.index = opened.link;
     link.timeout = timeout;
     link.confirmed_at = link.told_at = asked_at;
-    // What was asked for by a former link is not done any more, and its connection is closed.
+    // Replace any earlier link of this session. Its pending requests will not be applied, and the
+    // server closes its connection.
     links_.insert_or_assign(opened.session, std::move(link));
     done(zookeeper::Session{opened.session, opened.client.password, timeout});
 }
@@ -143,7 +146,7 @@ void ClientStore::take(const consensus::ClientChanged& changed) {
     const auto found = links_.find(changed.turn.session);
     if (found == links_.end() || found->second.index != changed.turn.link) return;
     Link& link = found->second;
-    // They are answered in their order.
+    // Results arrive in request order. Ignore a result that is not for the oldest pending request.
     if (link.waiting.empty() || changed.turn.number + link.waiting.size() != link.asked + 1) return;
     const Done done = std::move(link.waiting.front());
     link.waiting.pop_front();

@@ -1,5 +1,5 @@
-// A group's registry, as a server for ZooKeeper's clients stands on it: its Store, on the
-// component's thread. What is asked for goes to the group's worker together, with send().
+// Implements zookeeper::Store on a group's registry. It runs on the component's thread, and batches
+// requests until send() passes them to the group's worker thread.
 //
 //   ClientStore store({.feed = published.clients(), …});
 //   zookeeper::Server server(store, settings);
@@ -23,21 +23,23 @@ class ClientStore final : public zookeeper::Store {
 public:
     struct Backend {
         group::ClientsFeed& feed;
-        std::function<void(io::ClientRequests)> ask;  ///< the worker
-        std::function<void()> collect;                ///< adds to the feed what has arrived
-        /// Group::sync(): told when all is here that was decided before, or that nobody can tell.
+        std::function<void(io::ClientRequests)> ask;  ///< Sends requests to the worker thread.
+        std::function<void()> collect;                ///< Adds newly arrived updates to `feed`.
+        /// Calls Group::sync(). The callback receives true once all earlier commits are visible
+        /// locally, or false if that cannot be confirmed.
         std::function<void(std::function<void(bool)>)> sync;
         std::function<std::optional<Mode>()> mode;
-        std::function<base::Nanos()> now;  ///< Moment::elapsed, by which the server goes, too
+        /// Returns Moment::elapsed, the clock that the server also uses.
+        std::function<base::Nanos()> now;
         std::function<zookeeper::Password()> draw_password;
     };
     explicit ClientStore(Backend backend) : backend_(std::move(backend)) {}
 
-    /// From now on the group tells what happens.
+    /// Subscribes to the group's updates about the registry and client sessions.
     void begin();
-    /// Hands on what was asked for since the last time.
+    /// Passes the requests queued since the last call to the worker thread.
     void send();
-    /// follow() has some that need nobody else.
+    /// Returns true if follow() can complete some requests without waiting for the group.
     bool has_answers() const { return !too_late_.empty() || synced_.has_value(); }
 
     bool follow(std::vector<registry::Recorded>& changes) override;
@@ -56,21 +58,22 @@ public:
 
 private:
     using Done = std::function<void(zookeeper::Changed)>;
-    /// A session that is served here.
+    /// The state of a session that is attached to this server.
     struct Link {
-        std::uint64_t index = 0;   ///< consensus::Client::link
-        std::uint64_t asked = 0;   ///< changes
-        std::deque<Done> waiting;  ///< for the last so many of them
+        std::uint64_t index = 0;   ///< The value of consensus::Client::link for this attachment.
+        std::uint64_t asked = 0;   ///< The number of writes and close requests submitted.
+        std::deque<Done> waiting;  ///< The callbacks of the unfinished requests, oldest first.
         base::Nanos timeout{};
         base::Nanos confirmed_at{};
-        base::Nanos told_at{};  ///< the group, that its client was heard
+        base::Nanos told_at{};  ///< When the client's activity was last reported to the group.
     };
     struct Opening {
         std::function<void(std::optional<zookeeper::Session>)> done;
         base::Nanos asked_at{};
     };
 
-    /// In its turn among those of that session; nothing: it is over.
+    /// Queues `done` and returns the session's next request sequence number. Returns nullopt if the
+    /// session is not attached here, in which case follow() completes `done` with session_over.
     std::optional<consensus::Turn> take_turn(zookeeper::SessionId session, Done& done);
     void take(const io::ClientNews& news);
     void take(const consensus::ClientOpened& opened);
@@ -80,15 +83,16 @@ private:
     void part_with(zookeeper::SessionId session, zookeeper::Changed::Fate fate);
 
     const Backend backend_;
-    io::ClientRequests requests_;  ///< not handed on yet
+    io::ClientRequests requests_;  ///< Requests that send() has not yet passed on.
     std::uint64_t last_opening_ = 0;
     std::unordered_map<std::uint64_t, Opening> openings_;
     std::unordered_map<zookeeper::SessionId, Link> links_;
     std::vector<zookeeper::SessionId> gone_;
-    std::vector<Done> too_late_;                        ///< asked for by sessions that are over
-    std::vector<std::function<void(bool)>> syncs_;      ///< wait for the next round
-    std::vector<std::function<void(bool)>> under_way_;  ///< wait for this one
-    std::optional<bool> synced_;                        ///< this round's outcome
+    std::vector<Done> too_late_;  ///< Callbacks of requests whose session had already ended.
+    /// Callbacks that wait for the next sync to start.
+    std::vector<std::function<void(bool)>> syncs_;
+    std::vector<std::function<void(bool)>> under_way_;  ///< Callbacks of the sync in progress.
+    std::optional<bool> synced_;  ///< The result of that sync, once it has arrived.
 };
 
 }  // namespace quorate::serving

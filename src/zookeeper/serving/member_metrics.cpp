@@ -11,7 +11,7 @@ namespace quorate::serving {
 
 namespace {
 
-/// `bound` is one of the histogram's own.
+/// Returns the number of samples above `bound`, which must be one of the bucket boundaries.
 std::uint64_t count_above(const DurationHistogram& histogram, Duration bound) {
     std::uint64_t count = 0;
     for (std::size_t i = 1; i < DurationHistogram::ranges; ++i) {
@@ -22,7 +22,8 @@ std::uint64_t count_above(const DurationHistogram& histogram, Duration bound) {
 
 std::optional<std::size_t> count_open_descriptors() {
     constexpr const char* folder = "/proc/self/fd";
-    // From Linux 6.2 on its size is their number. To list ten thousand takes milliseconds.
+    // Since Linux 6.2, the directory's size is the number of open descriptors. Prefer that, because
+    // listing 10,000 entries takes milliseconds.
     struct stat about {};
     if (stat(folder, &about) == 0 && about.st_size > 0) {
         return static_cast<std::size_t>(about.st_size);
@@ -34,7 +35,7 @@ std::optional<std::size_t> count_open_descriptors() {
         ++count;
     }
     if (error || count == 0) return std::nullopt;
-    return count - 1;  // the one by which they are listed
+    return count - 1;  // exclude the descriptor used for the listing
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Of a server's metrics, those that its group and its process know. docs/how-to/observability.md
-// lists them.
+// The ZooKeeper server metrics that come from the group and from the process.
+// docs/how-to/observability.md lists them.
 #pragma once
 
 #include "quorate/events.h"
@@ -10,10 +10,10 @@ namespace quorate::serving {
 
 void add_group_metrics(const GroupStatus& status, const GroupMetrics& group,
                        zookeeper::MetricTable& to);
-/// Those that only the leader of an ensemble has: collectors tell by them who leads.
+/// Adds the metrics that only the leader reports. Collectors identify the leader by their presence.
 void add_leader_metrics(const GroupStatus& status, const GroupMetrics& group,
                         zookeeper::MetricTable& to);
-/// What the machine doesn't tell is left out.
+/// Adds the file descriptor metrics, omitting any that the operating system does not provide.
 void add_process_metrics(zookeeper::MetricTable& to);
 
 }  // namespace quorate::serving

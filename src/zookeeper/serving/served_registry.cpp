@@ -17,7 +17,8 @@ namespace quorate::serving {
 
 namespace {
 
-/// Whoever has one can go on as that client: nobody may guess it from others.
+/// Generates a session password. It must be unpredictable, because it suffices to resume the
+/// session.
 zookeeper::Password draw_password() {
     zookeeper::Password password{};
     const ssize_t drawn = getrandom(password.data(), password.size(), 0);
@@ -27,8 +28,8 @@ zookeeper::Password draw_password() {
 }
 
 std::optional<Error> find_problem_in_serving(const ServeOptions& options) {
-    constexpr std::size_t least_bytes = 64;  // a greeting fits
-    // A client is promised that a node takes whatever fits into a request.
+    constexpr std::size_t least_bytes = 64;  // enough for a connect request
+    // Clients expect a znode to hold any data that fits into a request.
     constexpr std::size_t most_bytes = registry::max_data_bytes;
     if (options.most_request_bytes < least_bytes || options.most_request_bytes > most_bytes) {
         return Error{ErrorCode::bad_argument, "ServeOptions::most_request_bytes must be from " +
@@ -82,7 +83,8 @@ zookeeper::Settings ServedRegistry::settings_of(const ServeOptions& options) {
     settings.needed_schemes = options.needed_schemes;
     settings.skips_access_lists = options.skips_access_lists;
     settings.reconfigurable = options.reconfigurable;
-    // Under other names, the members cannot be matched to the lines of the ensemble.
+    // The quorum check for `reconfig` needs member names of the form "server-N". Other names cannot
+    // be matched to the ensemble's server.N lines.
     if (const auto own_id = server_id_of({.id = {}, .name = component_})) {
         settings.connected_servers = [this, id = *own_id] { return connected_servers(id); };
     }
@@ -111,12 +113,13 @@ void ServedRegistry::sync(const std::function<void(bool)>& done) {
 
 std::optional<ServingMode::Mode> ServedRegistry::mode() {
     const auto mode = mode_.of(*group_.published.status());
-    // No event tells when a leader that was only late is heard again.
+    // No event signals that a delayed leader is reachable again, so schedule another check.
     if (!mode) group_.published.look_later();
     return mode;
 }
 
-/// A new server counts while it waits for a place: the reconfiguration is what makes one for it.
+/// Returns the ids of the live servers. A new server that is still waiting to join is included,
+/// because only the reconfiguration creates a seat for it.
 std::set<std::uint64_t> ServedRegistry::connected_servers(std::uint64_t own_id) const {
     std::vector<MemberInfo> members = group_.published.status()->members;
     GroupMetrics metrics = group_.published.metrics();

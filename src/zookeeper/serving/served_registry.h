@@ -1,7 +1,7 @@
-// A group's registry as ZooKeeper's clients see it: their connections, a server for them, and the
-// group that it stands on.
+// Serves a group's registry to ZooKeeper clients, by connecting the sockets, the protocol server
+// and the store that is backed by the group.
 //
-// The component's thread.
+// All calls must come from the component's thread.
 #pragma once
 
 #include <cstdint>
@@ -23,11 +23,12 @@ namespace quorate::serving {
 
 class ServedRegistry final : public group::Served {
 public:
-    /// `name`: the group's; `component`: this member's. Both are for the log.
+    /// `name` is the group's name and `component` is this member's name, as shown in log records.
     ServedRegistry(group::ServingBackend group, std::string name, std::string component,
                    const ServeOptions& options);
 
-    /// The port in clear; or that of TLS, where there is no other.
+    /// Opens the listening sockets. Returns the plaintext port, or the TLS port if only TLS is
+    /// served.
     Result<std::uint16_t> listen(const ServeOptions& options);
     int descriptor() const override { return sockets_.descriptor(); }
     void turn() override;
@@ -47,11 +48,12 @@ private:
     const LogOptions log_;
     const std::function<void(const ServeStatus&)> on_status_;
     const base::Nanos began_;
-    /// As of the last turn. The sentence is put together only when one of the first two changes.
+    /// The group status and serving mode as of the last turn. The status message in `told_` is
+    /// rebuilt only when one of these two changes.
     std::shared_ptr<const GroupStatus> seen_status_;
     std::optional<ServingMode::Mode> seen_mode_;
     ServeStatus told_;
-    std::uint64_t led_term_ = 0;  ///< the last in which this member was seen leading
+    std::uint64_t led_term_ = 0;  ///< The last term in which this member was seen as leader.
     base::Nanos leads_since_{};
     ServingMode mode_;
     ClientStore store_;

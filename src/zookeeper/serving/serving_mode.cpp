@@ -7,7 +7,7 @@ namespace quorate::serving {
 
 namespace {
 
-/// Null: the roster has none.
+/// Returns the member with this id, or null if it is not in the roster.
 const MemberInfo* find_member(const GroupStatus& status, MemberId id) {
     const auto found = std::find_if(status.members.begin(), status.members.end(),
                                     [&](const MemberInfo& member) { return member.id == id; });

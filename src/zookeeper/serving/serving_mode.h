@@ -1,11 +1,12 @@
-// Whether a member may serve ZooKeeper's clients now, and as what.
+// Decides whether a member may currently serve ZooKeeper clients, and in which role.
 //
 //   ServingMode mode(sync);
 //   if (const auto now = mode.of(*status)) …
 //
-// One that comes back reads at first what it knew before, and then what the others decided
-// meanwhile, perhaps that it was evicted. So it serves nobody until it has all that had been
-// decided when it heard of a leader. Between two leaders it goes on: that is short.
+// A member that rejoins starts with stale state, and learns only later what the others committed in
+// its absence, which may include its own eviction. It therefore serves no clients until it has
+// found a leader and completed a sync. It keeps serving during a leader change, because that is
+// brief.
 #pragma once
 
 #include <cstdint>
@@ -22,24 +23,26 @@ namespace quorate::serving {
 class ServingMode {
 public:
     using Mode = zookeeper::Store::Mode;
-    /// As ClientStore::Backend has it.
+    /// The same kind of function as `ClientStore::Backend::sync`.
     using Sync = std::function<void(const std::function<void(bool)>& done)>;
 
     explicit ServingMode(Sync sync) : sync_(std::move(sync)) {}
 
-    /// Nothing: it may not.
+    /// Returns the role in which to serve, or nullopt if the member must not serve. Starts a sync
+    /// if one is needed.
     std::optional<Mode> of(const GroupStatus& status);
 
 private:
     const Sync sync_;
     bool asks_ = false;
     bool is_current_ = false;
-    /// Counts how often this member was seen outside, or without a quorum. What was asked before
-    /// says nothing about what the others have decided meanwhile.
+    /// The number of times that this member was seen outside the roster or without a quorum. A sync
+    /// that started before such an absence does not prove that the member is up to date.
     std::uint64_t absences_ = 0;
 };
 
-/// For people: as what it serves and who leads, or why it doesn't.
+/// Returns a status message that names the server's role and the leader, or the reason why the
+/// server is not serving.
 std::string describe_serving(std::optional<ServingMode::Mode> mode, const GroupStatus& status);
 
 }  // namespace quorate::serving
