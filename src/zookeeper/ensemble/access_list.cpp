@@ -27,7 +27,7 @@ AccessVector::AccessVector(const std::vector<registry::Access>& list, const OwnU
     if (list_.empty()) list_.push_back({std::string(registry::anyone), registry::may_do_all});
     for (registry::Access& each : list_) {
         if (each.who == registry::own_session) each.who = own.listed();
-        // The scheme ends where the colon was.
+        // Split SCHEME:ID in place into two C strings.
         const std::size_t colon = each.who.find(':');
         each.who[colon] = '\0';
         entries_.push_back({each.rights, {each.who.data(), each.who.data() + colon + 1}});

@@ -1,7 +1,8 @@
-// Access lists and identities as ZooKeeper has them.
+// Converts ACLs and identities between the registry's form and ZooKeeper's.
 //
-// It knows users by their passwords, and has nothing like session:own, the component whose node it
-// is. So each component is a user of its own beside all others, whose password nobody else has.
+// ZooKeeper identifies users by password and has no equivalent of session:own, the identity of the
+// component that owns a znode. To emulate it, each component also authenticates as a digest user of
+// its own, with a random name and password.
 #pragma once
 
 #include <zookeeper/zookeeper.h>
@@ -14,16 +15,17 @@
 
 namespace quorate::ensemble {
 
-/// Whether an ensemble lets somebody be that: "digest:USER:PASSWORD".
+/// Returns true if `identity` has the form "digest:USER:PASSWORD", the only form that can be used
+/// to authenticate to an ensemble.
 bool is_identity(std::string_view identity);
 
-/// The component as a user that nobody else is.
+/// The randomly generated digest user that represents this component.
 class OwnUser {
 public:
     OwnUser();
-    /// "USER:PASSWORD"
+    /// Returns the credentials in the form "USER:PASSWORD".
     const std::string& credentials() const { return credentials_; }
-    /// As it stands in access lists.
+    /// Returns the identity as it appears in ACLs: "digest:USER:DIGEST".
     const std::string& listed() const { return listed_; }
 
 private:
@@ -31,10 +33,11 @@ private:
     std::string listed_;
 };
 
-/// Valid as long as it lives.
+/// An ACL in the format of the ZooKeeper C library. The pointer from get() is valid for the
+/// lifetime of this object.
 class AccessVector {
 public:
-    /// An empty list lets anyone do anything.
+    /// An empty `list` becomes the open ACL, which grants all permissions to everyone.
     AccessVector(const std::vector<registry::Access>& list, const OwnUser& own);
     AccessVector(const AccessVector&) = delete;
     AccessVector& operator=(const AccessVector&) = delete;

@@ -22,7 +22,8 @@ bool is_port(std::string_view text) {
     return problem == std::errc() && end == text.data() + text.size() && port >= 1 && port <= 65535;
 }
 
-/// "zk1", "zk1:2181", "[::1]", "[::1]:2181". Empty: it is none of them.
+/// Returns `server` with the default port appended if it has none, or an empty string if it is
+/// invalid. Valid forms are "zk1", "zk1:2181", "[::1]" and "[::1]:2181".
 std::string with_port(std::string_view server) {
     const std::size_t host_end = server.starts_with('[') ? server.find(']') : server.find(':');
     const std::size_t colon = server.find(':', host_end);

@@ -1,4 +1,5 @@
-// Which ensemble, and what of it: "zookeeper:zk1:2181,zk2/plant".
+// Parses an ensemble's address, which lists its servers and an optional chroot path, for example
+// "zookeeper:zk1:2181,zk2/plant".
 #pragma once
 
 #include <string>
@@ -9,8 +10,9 @@
 namespace quorate::ensemble {
 
 struct Address {
-    std::string servers;  ///< as Apache's library takes them, each with its port
-    std::string below;    ///< the path that is the registry's root; empty: the ensemble's own
+    std::string servers;  ///< A comma-separated HOST:PORT list, as the ZooKeeper C library expects.
+    /// The chroot path, which becomes the registry's root. Empty if there is no chroot.
+    std::string below;
 };
 
 Result<Address> read_address(std::string_view where);

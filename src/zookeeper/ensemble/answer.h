@@ -1,4 +1,4 @@
-// What an ensemble answers, in the registry's own terms.
+// An ensemble's responses, converted to the registry's types.
 #pragma once
 
 #include <optional>
@@ -11,24 +11,26 @@
 
 namespace quorate::ensemble {
 
-/// To one operation of a change.
+/// The result of one operation of a write request.
 struct DoneOperation {
-    /// rolled_back: another one failed.
+    /// The operation's error, if any. It is rolled_back if another operation in the multi failed.
     std::optional<ErrorCode> error = {};
-    std::string path = {};     ///< of what was made
-    registry::Stat stat = {};  ///< where it is told; else nothing was ever created there
+    std::string path = {};     ///< The path of the created znode.
+    registry::Stat stat = {};  ///< The znode's Stat, or all zeros if the response has none.
 };
 
-/// unknown_outcome: the connection or the session ended before there was one.
+/// The response to a request. `error` is unknown_outcome if the connection or the session ended
+/// before the response arrived.
 struct Answer {
     std::optional<ErrorCode> error = {};
     std::string data = {};
-    bool lacks_data = false;  ///< it has none, which is not the same as empty
-    /// Its `session` as ZooKeeper has it, which tells there what else becomes of a node, too.
+    bool lacks_data = false;  ///< True if the data is null, which is distinct from empty.
+    /// The znode's Stat. `stat.session` is ZooKeeper's raw ephemeralOwner, whose special values
+    /// mark container and TTL znodes.
     registry::Stat stat = {};
-    std::vector<std::string> names = {};         ///< of children
-    std::vector<registry::Access> access = {};   ///< none: anyone may do anything
-    std::vector<DoneOperation> operations = {};  ///< of a change
+    std::vector<std::string> names = {};         ///< The names of the children.
+    std::vector<registry::Access> access = {};   ///< The ACL; empty for the open ACL.
+    std::vector<DoneOperation> operations = {};  ///< The per-operation results of a write.
 };
 
 }  // namespace quorate::ensemble

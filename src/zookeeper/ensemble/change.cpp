@@ -12,7 +12,7 @@ namespace quorate::ensemble {
 
 namespace {
 
-/// Before whoever asks is told that parents come and go.
+/// The maximum number of retries when other clients concurrently create or delete parent znodes.
 constexpr std::size_t most_tries = 20;
 
 const std::string& path_of_part(const registry::Part& part) {
@@ -28,7 +28,7 @@ std::int64_t version_in(const registry::Part& part) {
         part);
 }
 
-/// ZooKeeper makes them one by one.
+/// Returns true if `part` creates a container or TTL znode, which cannot be sent in a multi.
 bool stands_alone(const registry::Part& part) {
     const auto* create = std::get_if<registry::Create>(&part);
     return create != nullptr && (create->lifetime == registry::Lifetime::container ||
@@ -61,7 +61,7 @@ std::string sentence_for(ErrorCode code) {
 std::optional<Error> find_problem_in_part(const registry::Part& part) {
     const auto* create = std::get_if<registry::Create>(&part);
     const std::string& path = path_of_part(part);
-    // Of "/queue/" the name is the number alone.
+    // Validate a sequential path with its suffix: in "/queue/", the suffix is the entire name.
     const bool numbered = create != nullptr && create->numbered;
     if (auto wrong = registry::find_problem_in_path(numbered ? path + "0000000000" : path)) {
         return wrong;
@@ -78,7 +78,8 @@ std::optional<Error> find_problem_in_part(const registry::Part& part) {
     }
     const auto* set = std::get_if<registry::Set>(&part);
     const std::size_t bytes = create ? create->data.size() : set ? set->data.size() : 0;
-    // What each ensemble takes: ZooKeeper's as it comes, and one of ours at any level.
+    // Use a limit that every ensemble accepts: Apache ZooKeeper with default settings, and Quorate
+    // at any protocol level.
     if (bytes > registry::max_data_bytes_of_level_1) {
         return Error{ErrorCode::too_large, path + ": a node has at most 1,000,000 bytes"};
     }

@@ -1,13 +1,13 @@
-// A request for a change, as an ensemble can do it: with the parents that are missing, which
-// ZooKeeper doesn't make by itself.
+// Translates a registry write into ZooKeeper operations. It adds an operation for each missing
+// parent, because ZooKeeper does not create parents automatically.
 //
 //   Change change(request, parts);
 //   if (auto refused = change.find_refusal()) return tell(*refused);
-//   const auto operations = change.operations(tree);     // all are done together
+//   const auto operations = change.operations(tree);     // sent as one atomic request
 //   if (change.is_decided(operations, answer)) tell(change.outcome(operations, answer));
-//   else …                                               // others were faster: once more
+//   else …                                               // the parents changed: try again
 //
-// Pure.
+// This class does no I/O.
 #pragma once
 
 #include <cstddef>
@@ -26,8 +26,8 @@ namespace quorate::ensemble {
 
 struct Operation {
     registry::Part part;
-    std::size_t of = 0;      ///< the part of the request for which it is done
-    bool is_parent = false;  ///< that part needs it
+    std::size_t of = 0;      ///< The index of the request part that this operation belongs to.
+    bool is_parent = false;  ///< True if the operation creates a missing parent for that part.
 };
 
 class Change {
@@ -35,18 +35,24 @@ public:
     Change(RequestId request, std::vector<registry::Part> parts)
         : request_(request), parts_(std::move(parts)) {}
 
-    /// What its outcome is told by.
+    /// Sets the request id under which the outcome is reported.
     void number(RequestId request) { request_ = request; }
-    /// Why it can't be done whatever the ensemble holds.
+    /// Returns a failed outcome if the request is invalid regardless of the ensemble's contents,
+    /// and nullopt otherwise.
     std::optional<RequestDone> find_refusal() const;
-    /// What is to be done next, by what is known to be there. Parents alone: the rest comes behind.
+    /// Returns the operations to send next, given the znodes known to exist. A container or TTL
+    /// znode cannot be created in a multi, so its missing parents are returned first, on their own.
     std::vector<Operation> operations(const registry::Tree& tree) const;
-    /// False: parents came or went, or were all that was asked for so far.
+    /// Returns true if `answer` is final. Returns false if the caller must send operations() again,
+    /// because parents were created or deleted concurrently or because only parents were sent so
+    /// far.
     bool is_decided(std::span<const Operation> operations, const Answer& answer);
-    /// `tree`: with what was done, where the ensemble says too little of it.
+    /// Builds the request's outcome. `tree` should already reflect the write, because it supplies
+    /// the versions and zxids that the response omits.
     RequestDone outcome(std::span<const Operation> operations, const Answer& answer,
                         const registry::Tree& tree) const;
-    /// None of it was done.
+    /// Returns an outcome in which the part at index `part` fails with `why` and all other parts
+    /// are rolled back.
     RequestDone refused(std::size_t part, Error why) const;
 
 private:
@@ -54,8 +60,9 @@ private:
 
     RequestId request_;
     std::vector<registry::Part> parts_;
-    std::set<std::string> there_;    ///< whatever the tree says
-    std::set<std::string> missing_;  ///< likewise
+    std::set<std::string> there_;  ///< Parents that responses showed to exist, overriding the tree.
+    /// Parents that responses showed to be missing, overriding the tree.
+    std::set<std::string> missing_;
     std::size_t tries_ = 0;
 };
 

@@ -12,7 +12,7 @@ namespace quorate::ensemble {
 
 namespace {
 
-/// Between two tries at what failed at once.
+/// The delay before another attempt to initialize the connection or to create the chroot znode.
 constexpr base::Nanos pause_between_tries = std::chrono::seconds(1);
 
 Error has_left_ensemble() {
@@ -25,7 +25,7 @@ Client::Client(Address address, base::Nanos timeout, Front front)
     : address_(std::move(address)),
       timeout_(timeout),
       front_(std::move(front)),
-      // The servers' own, which is no part of what their clients agree on.
+      // Without a chroot, hide /zookeeper, which holds server metadata and no application data.
       rounds_(address_.below.empty() ? "zookeeper" : "",
               [this](const registry::Tree& tree) {
                   if (front_.published.show_registry(tree)) front_.wake();
@@ -98,7 +98,7 @@ void Client::on_time() {
     if (is_due(connect_at_)) connect();
     if (connected_ && rounds_.lacks_root() && root_at_ <= now) make_root();
     if (is_due(confirm_at_)) confirm();
-    // Whoever holds a lock is to notice that it is lost.
+    // The session's confirmation has lapsed. Wake the component so that lock holders notice.
     if (is_due(unconfirmed_at_)) tell_of_news();
     if (is_due(wake_at_)) front_.wake();
 }
@@ -118,7 +118,7 @@ void Client::connect() {
 void Client::end_session() {
     over_ = begun_ = open_ = connected_ = false;
     confirm_at_ = unconfirmed_at_ = connect_at_ = base::never;
-    // First of all: nothing is held from now on.
+    // Invalidate the session first, so that no lock is reported as held from here on.
     front_.published.session().show(0, base::long_ago);
     show_quorum(false);
     tell_of_news();
@@ -144,14 +144,14 @@ void Client::hear(Connection::State state) {
     requests_.pause();
     show_quorum(false);
     tell_of_news();
-    // Not now: it is the connection that tells this.
+    // Defer end_session(): it destroys the Connection, whose callback is running now.
     over_ |= state == Connection::State::over;
 }
 
 void Client::make_root() {
     root_at_ = io::read_monotonic() + pause_between_tries;
     connection_->make_root([this](const Answer& answer) {
-        // The connection broke, and comes again.
+        // The connection broke. Clear `begun_` so that the next connection repeats this step.
         if (answer.error == ErrorCode::unknown_outcome) begun_ = false;
         if (begun_) rounds_.begin(*connection_);
     });
@@ -175,7 +175,8 @@ void Client::confirmed(base::Nanos asked_at) {
     group::PublishedSession& shown = front_.published.session();
     const bool ran_on = group::read_elapsed() < shown.until(session);
     const bool opens = !std::exchange(open_, true);
-    // Before the session: who sees that one sees the quorum that it has.
+    // Publish the quorum before the session, so that a reader that sees the session also sees the
+    // quorum.
     if (opens) show_quorum(true);
     shown.show(session, until);
     if (opens || !ran_on) tell_of_news();

@@ -1,13 +1,14 @@
-// A component's client of an ensemble: one thread that keeps a session, the copy of the tree, and
-// what is asked for.
+// A component's client for a ZooKeeper ensemble. Its thread maintains the session and the local
+// copy of the tree, and executes the component's requests.
 //
 //   Client client(address, 10s, {.published = published_, .wake = …, .tell = …});
 //   if (auto started = client.start(); !started) return started.error();
 //   client.ask({.request = 1, .change = Change(1, parts)});      // any thread
 //
-// A session is confirmed by a sync, which the leader answers: so the servers have heard the
-// component since it asked. It is shown as confirmed for half of its timeout from then on. The
-// other half is for how long a server takes to tell the leader whom it hears, which is half a tick.
+// The client confirms its session with a sync request. The leader answers a sync, so a response
+// proves that the ensemble heard from the client after the request was sent. The session then
+// counts as confirmed for half the session timeout from that send time. The other half is a margin
+// for the delay, half a tick, with which a server reports client activity to the leader.
 #pragma once
 
 #include <functional>
@@ -28,22 +29,22 @@ namespace quorate::ensemble {
 
 class Client {
 public:
-    /// What the component has of it. The functions are called on the client's thread.
+    /// The client's interface to the component. The callbacks run on the client's thread.
     struct Front {
         group::Published& published;
-        std::function<void()> wake;  ///< has the component dispatch
+        std::function<void()> wake;  ///< Wakes the component so that it dispatches events.
         std::function<void(const RequestDone&)> tell;
     };
 
     Client(Address address, base::Nanos timeout, Front front);
-    /// Ends the session, and waits for that.
+    /// Closes the session and waits for the client's thread to exit.
     ~Client();
     Result<> start();
 
     // ---- any thread ----
     void ask(Asked asked);
     void leave();
-    /// Wakes the component then, whatever happens.
+    /// Wakes the component after `pause`, even if there are no new events.
     void wake_in(base::Nanos pause);
 
 private:
@@ -66,19 +67,21 @@ private:
     Inbox inbox_;
     std::thread thread_;
 
-    // the thread's own:
+    // Accessed only by the client's thread:
     Rounds rounds_;
     Requests requests_;
     std::unique_ptr<Connection> connection_;
     bool connected_ = false;
-    bool begun_ = false;  ///< the session
-    bool open_ = false;   ///< requests are sent
-    bool over_ = false;   ///< the session, which is still to be ended here
+    /// True once the session's first connection has started the initial read.
+    bool begun_ = false;
+    bool open_ = false;  ///< True while the session is confirmed and requests can be sent.
+    bool over_ = false;  ///< True if the session is lost and end_session() has yet to run.
     bool left_ = false;
     bool ends_ = false;
-    // CLOCK_MONOTONIC:
+    // Deadlines on CLOCK_MONOTONIC:
     base::Nanos connect_at_ = base::never;
-    base::Nanos root_at_ = base::long_ago;  ///< it is not made again before
+    /// The earliest time at which to try creating the chroot znode again.
+    base::Nanos root_at_ = base::long_ago;
     base::Nanos confirm_at_ = base::never;
     base::Nanos unconfirmed_at_ = base::never;
     base::Nanos wake_at_ = base::never;

@@ -13,10 +13,11 @@ namespace quorate::ensemble {
 
 namespace {
 
-/// The C library's two, and one for a trial thread that the kernel has not released yet.
+/// The number of threads to test for: the C library's two, plus one in case the kernel has not yet
+/// released a thread from the test itself.
 constexpr std::size_t library_threads = 3;
 
-/// Nothing: it was done.
+/// Converts a return code of the C library to an ErrorCode. Returns nullopt for success.
 std::optional<ErrorCode> error_of(int code) {
     switch (code) {
         case ZOK:
@@ -76,18 +77,18 @@ int mode_of(const registry::Create& how) {
     return how.numbered ? ZOO_PERSISTENT_SEQUENTIAL : ZOO_PERSISTENT;
 }
 
-/// What the library would write to the host's standard error.
+/// Discards the C library's log output, which would otherwise go to the process's standard error.
 void say_nothing(const char*) {}
 
 }  // namespace
 
-/// What was asked for, until it is answered.
+/// The state of a request in flight.
 struct Connection::Call {
     Connection* connection = nullptr;
     std::uint64_t number = 0;
     Then then;
     Answer answer;
-    // Of several operations, what the library writes to:
+    // Buffers in which the C library stores the results of a multi:
     std::vector<zoo_op_result_t> results;
     std::vector<std::string> paths;
     std::vector<::Stat> stats;
@@ -129,7 +130,7 @@ std::string Connection::inside(const std::string& path) const {
     return path == address_.below ? "/" : path.substr(address_.below.size());
 }
 
-/// On a thread of the library's.
+/// Queues a session or watch event in the inbox. Runs on a thread of the C library.
 void Connection::watch(_zhandle*, int type, int state, const char* path, void* self) {
     Connection& connection = *static_cast<Connection*>(self);
     const std::weak_ptr<const bool> lives = connection.lives_;
@@ -250,7 +251,7 @@ void Connection::make_root(Then then) {
     const std::string& path = address_.below;
     if (path.empty()) return then({});
     const AccessVector anyone({}, own_);
-    // What is there already is no trouble, nor is what may only be read.
+    // Errors for ancestors are ignored, because an ancestor may already exist or be read-only.
     const auto make = [&](const std::string& node, Then told) {
         Call& call = begin(std::move(told));
         begun(call, zoo_acreate(
@@ -277,7 +278,7 @@ void Connection::change(std::span<const Operation> operations, Then then) {
                                         : change_several(operations, call);
 }
 
-/// Of a change that is one operation.
+/// Completes a write that consists of a single operation.
 void Connection::end_one(int code, const ::Stat* stat, const void* call) {
     DoneOperation& done = Call::of(call).answer.operations.front();
     done.error = error_of(code);
@@ -330,13 +331,13 @@ void Connection::change_several(std::span<const Operation> operations, Call& cal
     call.paths.resize(count);
     std::vector<zoo_op_t> all(count);
     std::vector<std::string> paths(count);
-    std::deque<AccessVector> access;  // each stays where it is
+    std::deque<AccessVector> access;  // a deque, so that elements keep their addresses
     for (std::size_t i = 0; i < count; ++i) {
         const registry::Part& part = operations[i].part;
         paths[i] = outside(std::visit([](const auto& one) { return one.path; }, part));
         const char* path = paths[i].c_str();
         if (const auto* create = std::get_if<registry::Create>(&part)) {
-            // With its number, and the byte that ends it.
+            // Leave room for a sequence suffix and the terminating null byte.
             call.paths[i].resize(paths[i].size() + 24);
             const int size = create->lacks_data ? -1 : static_cast<int>(create->data.size());
             access.emplace_back(create->access, own_);

@@ -1,11 +1,11 @@
-// One session with an ensemble, by Apache's C library: what it answers and tells arrives in an
-// inbox, in its order, on the thread that works there.
+// Wraps one session of the Apache ZooKeeper C library. Responses and watch events are queued in
+// order in an Inbox, so their callbacks run on the thread that drains the inbox.
 //
 //   Connection connection(address, timeout, inbox, own, heard);
 //   connection.read({Read::What::data, "/a"}, [](const Answer& answer) { … });
 //
-// The thread that works in the inbox makes it, asks, and ends it. That ends the session, and may
-// take some seconds; what was not answered by then never is.
+// Only that thread may create, use and destroy the Connection. The destructor closes the session
+// and may take several seconds. Callbacks that are still pending at that point never run.
 #pragma once
 
 #include <cstdint>
@@ -31,8 +31,8 @@ class Connection {
 public:
     enum class State : std::uint8_t {
         connected,
-        broken,  ///< the library looks for another server; the session may live
-        over,    ///< the session: nothing comes any more
+        broken,  ///< The library is reconnecting. The session may still be alive.
+        over,    ///< The session has expired or authentication failed. No more events follow.
     };
     struct Heard {
         std::function<void(State)> state;
@@ -44,20 +44,22 @@ public:
     ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
-    /// False: no server's name stands for an address now, or the machine has no thread to give.
+    /// Returns false if initialization failed, because no server name could be resolved or no
+    /// thread could be started.
     bool ready() const { return handle_ != nullptr; }
 
-    /// With watches.
+    /// Sends a read request. Every kind of read except an ACL read also sets a watch.
     void read(const Read& read, Then then);
-    /// Answered when the server has all that was decided before.
+    /// Sends a sync request. `then` runs once the server has all previously committed changes.
     void sync(Then then);
-    /// Makes the registry's root, and what is above it, where it is missing.
+    /// Creates the chroot znode and its ancestors if they are missing.
     void make_root(Then then);
     void change(std::span<const Operation> operations, Then then);
-    /// "USER:PASSWORD", as whom this session may do things from now on.
+    /// Adds the digest credentials "USER:PASSWORD" to the session's identities.
     void be(const std::string& credentials);
 
-    /// What the servers have granted. 0: there is none yet.
+    /// These return the session id and timeout granted by the ensemble. The id is 0 until a session
+    /// is established.
     std::uint64_t session() const;
     base::Nanos timeout() const;
 
@@ -65,7 +67,7 @@ private:
     struct Call;
     static void watch(_zhandle* handle, int type, int state, const char* path, void* self);
     Call& begin(Then then);
-    /// `code`: whether the library took it.
+    /// Completes `call` with an error if `code` shows that the library rejected the request.
     void begun(Call& call, int code);
     static void end(const void* call, int code);
     void end(Call& call, int code);
@@ -79,7 +81,8 @@ private:
     Inbox& inbox_;
     const OwnUser& own_;
     const Heard heard_;
-    /// While it lives, what is in the inbox is of use.
+    /// A liveness token. Tasks in the inbox hold a weak pointer to it, and do nothing once the
+    /// Connection is destroyed.
     const std::shared_ptr<const bool> lives_ = std::make_shared<const bool>(true);
     io::Mutex mutex_;
     std::map<std::uint64_t, std::shared_ptr<Call>> calls_;  ///< guarded by mutex_

@@ -1,4 +1,4 @@
-// What others leave for a thread to do, in its order. Any thread leaves something; one does it.
+// A FIFO task queue. Any thread may add tasks, and a single thread runs them.
 #pragma once
 
 #include <algorithm>
@@ -23,12 +23,13 @@ public:
         }
         more_.notify();
     }
-    /// Does what waits, or waits for something until `deadline` (CLOCK_MONOTONIC).
+    /// Runs all queued tasks. If there are none, first waits for a task until `deadline`
+    /// (CLOCK_MONOTONIC).
     void work(base::Nanos deadline) {
         std::deque<std::function<void()>> tasks;
         {
             std::unique_lock lock(mutex_);
-            // Not for ever at once: the system's own clock would overflow.
+            // Cap the wait, because an infinite deadline would overflow the system's time type.
             constexpr base::Nanos longest = std::chrono::hours(1);
             const base::Nanos now = io::read_monotonic();
             const timespec end = io::to_timespec(std::clamp(deadline, now, now + longest));

@@ -1,5 +1,5 @@
-// OpenedRegistry: the component's side, as a Group has it (group_events.cpp), with a client of an
-// ensemble for a worker.
+// Implements OpenedRegistry. It dispatches outcomes on the component's thread as Group does
+// (group_events.cpp), but with an ensemble::Client in place of the group's worker thread.
 #include <chrono>
 #include <deque>
 #include <map>
@@ -23,11 +23,13 @@ namespace quorate {
 
 namespace {
 
-/// Each request is told something by then.
+/// The time after which an unfinished request is completed, with an error if its outcome is
+/// unknown.
 constexpr base::Nanos longest_request = std::chrono::seconds(5);
-/// After which whoever wanted to look again later does.
+/// The delay before the component is woken for a recheck that it has requested.
 constexpr base::Nanos soon = std::chrono::milliseconds(50);
-/// What a server takes by default; a transaction has a few bytes more for each of its parts.
+/// ZooKeeper's default request limit (jute.maxbuffer). Each operation of a transaction counts
+/// toward it with an overhead of `bytes_beside_a_part`.
 constexpr std::size_t most_bytes = 0xfffff;
 constexpr std::size_t bytes_beside_a_part = 128;
 
@@ -59,7 +61,8 @@ public:
 
     Request ask(std::vector<registry::Part> parts, std::vector<std::string> identities,
                 Completion done);
-    /// Tells `then` once all that was decided before can be read.
+    /// Issues a sync. Once all earlier commits are readable, the request completes with the error
+    /// `then`, or successfully if `then` is empty.
     Request look(std::optional<Error> then, Completion done);
     Request retry(RequestId request, Completion done);
     void leave();
@@ -70,7 +73,7 @@ public:
 private:
     Request issue(ensemble::Asked asked, Completion done);
     void wake() {
-        if (in_child()) return;  // it shares the descriptor with its parent
+        if (in_child()) return;  // a forked child shares the descriptor with its parent
         published_.set_news();
         events_wait_.raise();
     }
@@ -79,7 +82,7 @@ private:
     std::size_t tell_all();
     std::optional<Completion> end_request(RequestId request);
     void show_pending();
-    struct ShowAtEnd {  ///< also when a handler throws
+    struct ShowAtEnd {  ///< Calls show_pending() on scope exit, even if a handler throws.
         Impl& impl;
         ~ShowAtEnd() { impl.show_pending(); }
     };
@@ -95,7 +98,7 @@ private:
     std::deque<RequestDone> arrived_;
     bool left_ = false;
 
-    // the component's thread's own:
+    // Accessed only by the component's thread:
     std::deque<RequestDone> pending_;
     bool dispatching_ = false;
     RegistryAlone::Impl registry_{
@@ -108,7 +111,7 @@ private:
          .wake = [this] { wake(); },
          .never = [] { return std::optional<Error>(); },
          .in_child = [this] { return in_child(); }}};
-    /// It ends before all that it tells.
+    /// Declared last so that it is destroyed before the members that its callbacks use.
     std::unique_ptr<ensemble::Client> client_;
 };
 
@@ -141,7 +144,8 @@ Request OpenedRegistry::Impl::look(std::optional<Error> then, Completion done) {
     return issue(std::move(asked), std::move(done));
 }
 
-/// An ensemble doesn't know a request again. What can be had is certainty about what is there.
+/// ZooKeeper does not deduplicate requests, so a retry would be unsafe. Instead, this syncs and
+/// then fails with too_late, after which the registry shows whether the request was applied.
 Request OpenedRegistry::Impl::retry(RequestId request, Completion done) {
     if (!in_child()) {
         const std::scoped_lock lock(mutex_);
@@ -187,7 +191,7 @@ void OpenedRegistry::Impl::leave() {
     client_->leave();
 }
 
-/// On the client's thread.
+/// Queues an outcome for dispatch. Runs on the client's thread.
 void OpenedRegistry::Impl::arrive(const RequestDone& done) {
     {
         const std::scoped_lock lock(mutex_);
@@ -204,7 +208,8 @@ void OpenedRegistry::Impl::collect() {
     arrived_.clear();
 }
 
-/// So that the descriptor tells of what was left.
+/// Makes the descriptor readable if events remain undispatched, and schedules any requested
+/// recheck.
 void OpenedRegistry::Impl::show_pending() {
     if (published_.take_look_later()) client_->wake_in(soon);
     if (!pending_.empty() || published_.has_news()) events_wait_.raise();
@@ -221,7 +226,7 @@ std::size_t OpenedRegistry::Impl::tell_all() {
     const ShowAtEnd show_at_end{*this};
     collect();
     std::size_t handled = registry_.tell();
-    // What waits now, not what comes of it.
+    // Handle only the outcomes that are pending now, and not those that the handlers add.
     for (std::size_t left = pending_.size(); left > 0 && !pending_.empty(); --left) {
         const RequestDone done = std::move(pending_.front());
         pending_.pop_front();

@@ -1,4 +1,4 @@
-// An id that nobody else draws: 128 random bits, and never the id that stands for nobody.
+// Generates a random 128-bit id. The lowest bit is always set, so the result is never the null id.
 #pragma once
 
 #include <cstdint>

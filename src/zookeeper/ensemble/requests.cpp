@@ -29,7 +29,8 @@ void Requests::send_all() {
     }
 }
 
-/// A session keeps whom it has been.
+/// Adds the identities that the session does not have yet. A session keeps its identities until it
+/// ends.
 void Requests::identify(const std::vector<std::string>& identities) {
     bool is_more = false;
     for (const std::string& each : identities) {
@@ -43,7 +44,7 @@ void Requests::identify(const std::vector<std::string>& identities) {
 void Requests::send(const std::shared_ptr<Asked>& asked) {
     if (!asked->change) {
         return connection_->sync([this, asked](const Answer& answer) {
-            if (answer.error) return wait_again(asked);  // it changes nothing
+            if (answer.error) return wait_again(asked);  // a sync is safe to repeat
             rounds_.when_shown([this, asked] { tell({asked->request, asked->then, 0, {}}); });
         });
     }
@@ -57,7 +58,8 @@ void Requests::send(const std::shared_ptr<Asked>& asked) {
     });
 }
 
-/// It was not done, and nobody was told anything of it; else it is over.
+/// Puts a request that was not applied back at the front of the queue, unless its outcome has
+/// already been reported.
 void Requests::wait_again(const std::shared_ptr<Asked>& asked) {
     const auto open = open_.find(asked->request);
     if (open == open_.end()) return;

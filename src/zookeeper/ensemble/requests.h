@@ -1,12 +1,12 @@
-// What the component asks for: sent in its order while the session is connected, and told once the
-// component can read what became of it.
+// Queues the component's requests and sends them in order while the session is connected. It
+// reports each outcome once the local copy of the tree reflects it.
 //
 //   requests.ask({.request = 7, .change = Change(7, parts)});
-//   requests.begin(connection);          // the session is connected: what waits is sent
-//   requests.pause();                    // it is not: what comes now waits
-//   requests.expire(now);                // each is told something within 5 s
+//   requests.begin(connection);          // connected: send the queued requests
+//   requests.pause();                    // disconnected: queue new requests
+//   requests.expire(now);                // complete requests that are past their 5 s deadline
 //
-// One thread.
+// This class is not thread-safe.
 #pragma once
 
 #include <deque>
@@ -27,7 +27,8 @@ namespace quorate::ensemble {
 
 struct Asked {
     RequestId request = 0;
-    /// None: it only waits until all that was decided before can be read, and is told `then`.
+    /// The write to perform. If empty, the request is a sync: it waits until all earlier commits
+    /// are readable, and then completes with the error `then`, or successfully if `then` is empty.
     std::optional<Change> change = {};
     std::optional<Error> then = {};
     std::vector<std::string> identities = {};
@@ -43,12 +44,13 @@ public:
     void ask(Asked asked);
     void begin(Connection& connection);
     void pause() { connection_ = nullptr; }
-    /// The session is over: nobody knows what became of those that were sent.
+    /// Completes the requests that were sent in a session that has ended. Those without a response
+    /// fail with unknown_outcome.
     void forget_session();
-    /// All that wait or are under way are told that, and nothing else ever is.
+    /// Completes all queued and in-flight requests. Those without a known outcome fail with `why`.
     void end(const Error& why);
     void expire(base::Nanos now);
-    /// When the next one has to be told something.
+    /// Returns the earliest deadline of any unfinished request, or `base::never` if there is none.
     base::Nanos deadline() const {
         return open_.empty() ? base::never : open_.begin()->second.deadline;
     }
@@ -57,7 +59,8 @@ private:
     struct Open {
         base::Nanos deadline{};
         bool sent = false;
-        std::optional<RequestDone> outcome = {};  ///< that can't be read yet
+        /// The outcome, while it waits for the local tree to reflect it.
+        std::optional<RequestDone> outcome = {};
     };
     void send_all();
     void send(const std::shared_ptr<Asked>& asked);
@@ -71,11 +74,12 @@ private:
     Rounds& rounds_;
     const Tell tell_;
     Connection* connection_ = nullptr;
-    std::map<RequestId, Open> open_;  ///< not told yet
+    std::map<RequestId, Open> open_;  ///< Requests whose outcome is not yet reported.
     std::deque<Asked> waiting_;
-    /// Others wait behind it, as it may have to be sent again. 0: they don't.
+    /// The request that blocks the queue because it may have to be sent again, or 0 if there is
+    /// none.
     RequestId first_ = 0;
-    std::set<std::string> known_;  ///< identities, to this session
+    std::set<std::string> known_;  ///< The identities already added to this session.
 };
 
 }  // namespace quorate::ensemble

@@ -6,7 +6,8 @@ namespace quorate::ensemble {
 
 namespace {
 
-/// So many rounds may find that something changed meanwhile, before what there is is shown.
+/// The number of consecutive rounds with concurrent changes after which the copy is published even
+/// though it may be inconsistent.
 constexpr std::size_t patience = 8;
 
 }  // namespace
@@ -38,7 +39,7 @@ void Rounds::read() {
         connection_->read(next, [this, next](const Answer& answer) {
             --under_way_;
             copy_.take(next, answer);
-            read();  // what this has shown to be there
+            read();  // the response may have revealed more znodes to read
         });
     }
 }

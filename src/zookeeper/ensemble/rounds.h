@@ -1,12 +1,13 @@
-// Reads the copy of the tree in rounds, and shows it after each in which nothing changed meanwhile.
+// Refreshes the local copy of the tree in rounds of reads. It publishes the copy after each round
+// during which no watch fired, because the copy is then a consistent snapshot.
 //
-//   rounds.begin(connection);                     // in a new session: all anew
-//   rounds.hear(event, path);                     // read in the next round
-//   rounds.go_on();                               // whenever all that has come was heard
-//   rounds.when_shown([&] { tell(outcome); });    // once the component can read what it tells of
+//   rounds.begin(connection);                     // new session: read the whole tree
+//   rounds.hear(event, path);                     // read the znode again in the next round
+//   rounds.go_on();                               // call after each batch of events
+//   rounds.when_shown([&] { tell(outcome); });    // runs once known changes are published
 //
-// Where others change something without a pause, what is shown now and then may have a part of a
-// transaction. One thread.
+// If the tree changes continuously, the copy is still published every few rounds, and may then
+// contain only part of a transaction. This class is not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -27,23 +28,24 @@ public:
     Rounds(std::string hides, Show show) : copy_(std::move(hides)), show_(std::move(show)) {}
 
     void begin(Connection& connection);
-    /// The connection is there again, and the library has renewed the watches.
+    /// Resumes reading after a reconnect, in which the library has restored the watches.
     void resume() { connected_ = true; }
-    /// It broke: nothing is asked for until then.
+    /// Starts no new rounds until resume() is called. Call this when the connection breaks.
     void pause() { connected_ = false; }
-    /// The session is over, and what waits will never be shown.
+    /// Drops the pending when_shown() tasks without running them. Call this when the session ends.
     void end();
 
     void hear(Event event, const std::string& path) { copy_.hear(event, path); }
-    /// The ensemble doesn't tell when it changes.
+    /// Schedules a read of the znode's ACL. ZooKeeper sends no watch event when an ACL changes.
     void read_access_of(const std::string& path) { copy_.look_again(Read::What::access, path); }
     void read_refused() { copy_.look_again_at_refused(); }
-    /// What came together is read together.
+    /// Once no reads are in flight, publishes the copy if that is due, and starts a new round for
+    /// all events received so far.
     void go_on();
     void when_shown(std::function<void()> task);
 
     const registry::Tree& tree() const { return copy_.tree(); }
-    /// The root was removed: it is for others to make it again, and to begin().
+    /// Returns true if the root znode is missing. The caller must then create it and call begin().
     bool lacks_root() const { return copy_.lacks_root(); }
 
 private:
@@ -51,7 +53,7 @@ private:
     void show();
 
     struct Waiting {
-        std::uint64_t round = 0;  ///< at whose end all that it tells of has been read
+        std::uint64_t round = 0;  ///< The round that must be published before `task` runs.
         std::function<void()> task;
     };
 
@@ -59,10 +61,10 @@ private:
     const Show show_;
     Connection* connection_ = nullptr;
     bool connected_ = false;
-    std::size_t under_way_ = 0;  ///< reads
+    std::size_t under_way_ = 0;  ///< The number of reads in flight.
     std::uint64_t round_ = 0;
-    std::uint64_t shown_ = 0;    ///< the last one that was
-    std::size_t not_shown_ = 0;  ///< rounds since then
+    std::uint64_t shown_ = 0;    ///< The last round that was published.
+    std::size_t not_shown_ = 0;  ///< The number of rounds completed since the last publication.
     std::deque<Waiting> waiting_;
 };
 

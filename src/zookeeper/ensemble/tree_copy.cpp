@@ -15,10 +15,11 @@ std::string below(const std::string& path, const std::string& name) {
     return (path == "/" ? path : path + "/") + name;
 }
 
-/// Sets to whom a node owes its life, which ZooKeeper says by who owns it.
+/// Sets the node's lifetime, session and TTL from ZooKeeper's ephemeralOwner field.
 void set_owner(registry::Node& node, std::uint64_t owner) {
     constexpr std::uint64_t container = std::uint64_t{1} << 63;
-    constexpr std::uint64_t expiring = std::uint64_t{0xff} << 56;  // then how many ms it has
+    // The low 40 bits hold the TTL in ms
+    constexpr std::uint64_t expiring = std::uint64_t{0xff} << 56;
     node.session = 0;
     node.expires_after_ms = 0;
     if (owner == 0) {
@@ -70,8 +71,9 @@ void TreeCopy::read_all_of(const std::string& path) {
     }
 }
 
-/// What was removed may be there again, and goes from the copy when all that went with it does:
-/// with the next list of its parent's children, of which the ensemble tells, too.
+/// Handles a watch event. A deleted znode is only marked here, since it may have been created
+/// again. The deletion also fires the parent's child watch, and the znode leaves the copy with the
+/// parent's new child list, together with any siblings that were deleted at the same time.
 void TreeCopy::hear(Event event, const std::string& path) {
     if (event == Event::removed && path != "/") {
         removed_.insert(path);
@@ -92,7 +94,7 @@ void TreeCopy::take(const Read& read, const Answer& answer) {
         return;
     }
     if (answer.error == ErrorCode::no_node) return forget(read.path);
-    if (tree_.find(read.path) == nullptr) return;  // it was removed meanwhile
+    if (tree_.find(read.path) == nullptr) return;  // the znode has since been deleted
     if (answer.error) {
         refused_.insert(read);
         if (read.what == What::data) reads_.push_back({What::stat, read.path});
@@ -127,7 +129,7 @@ void TreeCopy::take_data(const std::string& path, const Answer& answer) {
     });
 }
 
-/// One whose data may not be read has none here.
+/// Stores the Stat of a znode whose data the client may not read. Its data is empty in the copy.
 void TreeCopy::take_stat(const std::string& path, const Answer& answer) {
     tree_.change(path, [&](registry::Node& node) {
         set_stat(node, answer.stat);
@@ -156,13 +158,15 @@ void TreeCopy::take_children(const std::string& path, const Answer& answer) {
     tree_.change(path, [&](registry::Node& node) {
         node.children = registry::Children().with_last(all);
         node.children_at = answer.stat.children_at;
-        // Each came, and those that are gone went.
+        // cversion counts creations plus deletions, and the child count is creations minus
+        // deletions.
         node.children_ever =
             (std::uint64_t{answer.stat.children_version} + answer.stat.children) / 2;
     });
 }
 
-/// Nobody will ask for what was below children that are no more.
+/// Erases the `removed_` entries at or below those children of `path` that are not in `names`.
+/// Those subtrees will not be read again.
 void TreeCopy::forget_marks_below(const std::string& path, const std::vector<std::string>& names) {
     const std::string first = below(path, "");
     for (auto mark = removed_.lower_bound(first);

@@ -1,15 +1,16 @@
-// A copy of what an ensemble holds below a path. Each node is read with watches, which tell once
-// that something has changed; then it is read again.
+// A local copy of an ensemble's subtree. Each znode is read with one-shot watches, and is read
+// again when one of them fires.
 //
 //   copy.begin();
-//   for (const Read& read : copy.take_reads()) …        // ask for each, all at once
-//   copy.take(read, answer);                            // then there may be more to read
-//   copy.hear(Event::data_changed, "/a");               // what it means is read in the next round
+//   for (const Read& read : copy.take_reads()) …        // send all of these reads at once
+//   copy.take(read, answer);                            // may schedule further reads
+//   copy.hear(Event::data_changed, "/a");               // schedules a read for the next round
 //   if (copy.is_settled()) show(copy.tree());
 //
-// An ensemble answers in order, and tells of a change before it answers what was asked later. So
-// where all that was to be read has been, and no event came meanwhile, the copy is the tree of one
-// moment, with all of a transaction or nothing. Pure; one thread.
+// ZooKeeper responds in order, and delivers a watch event before any response that reflects the
+// change. So if all reads have completed and no event arrived meanwhile, the copy is a consistent
+// snapshot that contains each transaction entirely or not at all. This class does no I/O and is not
+// thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +25,7 @@
 namespace quorate::ensemble {
 
 struct Read {
-    /// stat: what is known of a node whose data may not be read.
+    /// The kind of read. `stat` is the fallback for a znode whose data the client may not read.
     enum class What : std::uint8_t { data, children, access, stat } what = What::data;
     std::string path;
     auto operator<=>(const Read&) const = default;
@@ -34,25 +35,25 @@ enum class Event : std::uint8_t { created, removed, data_changed, children_chang
 
 class TreeCopy {
 public:
-    /// `hides`: a child of the root that is not the registry's; empty: none is hidden.
+    /// `hides` names a child of the root to leave out of the copy, or is empty to leave out none.
     explicit TreeCopy(std::string hides) : hides_(std::move(hides)) {}
 
-    /// All is to be read anew.
+    /// Discards the copy and schedules a read of the whole tree.
     void begin();
-    /// What belongs to the round that goes on.
+    /// Returns the reads of the current round that have not been returned before.
     std::vector<Read> take_reads();
-    /// From now on, what has changed since the last one belongs to it.
+    /// Starts a new round, which consists of the reads scheduled since the previous round began.
     void begin_round();
-    /// Nothing has changed since the round began.
+    /// Returns true if no reads are scheduled for the next round.
     bool is_settled() const { return next_round_.empty(); }
 
     void take(const Read& read, const Answer& answer);
     void hear(Event event, const std::string& path);
-    /// In the next round.
+    /// Schedules a read for the next round.
     void look_again(Read::What what, const std::string& path) { next_round_.insert({what, path}); }
-    /// This component may read more than before: what was refused is read again.
+    /// Schedules all previously denied reads again. Call this when the session gains an identity.
     void look_again_at_refused();
-    /// Whether the root is missing: then nothing can be read.
+    /// Returns true if the root znode is missing, in which case nothing can be read.
     bool lacks_root() const { return lacks_root_; }
 
     const registry::Tree& tree() const { return tree_; }
@@ -71,7 +72,9 @@ private:
     std::vector<Read> reads_;
     std::set<Read> next_round_;
     std::set<Read> refused_;
-    std::set<std::string> removed_;  ///< and maybe made again: the parent's children tell
+    /// Paths reported as deleted. The parent's next child list shows whether they were created
+    /// again.
+    std::set<std::string> removed_;
     bool lacks_root_ = false;
 };
 
