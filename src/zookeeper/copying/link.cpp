@@ -20,10 +20,12 @@ using namespace std::chrono_literals;
 
 constexpr std::int32_t wished_timeout_ms = 30'000;
 constexpr std::size_t most_under_way = 1000;
-/// A longer request is sent alone, so that a server that hangs up is known to mean this one.
+/// The maximum size of a pipelined request. A larger request is sent alone, so that a closed
+/// connection can be attributed to it.
 constexpr std::size_t longest_among_others = 256 << 10;
 constexpr int most_breaks = 3;
-/// No tree has so long an answer: whoever says so speaks another protocol.
+/// The maximum plausible response size. A larger length means that the peer is not a ZooKeeper
+/// server.
 constexpr std::int32_t longest_answer = 1 << 30;
 constexpr std::int32_t first_sync_xid = 1;
 
@@ -46,7 +48,8 @@ std::string last_error() {
 Link::Link(std::string name, std::vector<base::HostPort> servers, std::vector<std::string> logins)
     : name_(std::move(name)), servers_(std::move(servers)), logins_(std::move(logins)) {}
 
-/// Nothing waits for the answer: a session that isn't closed ends by its timeout.
+/// Sends closeSession if the link is idle, without waiting for the response. A session that is not
+/// closed expires on its own.
 Link::~Link() {
     if (state_ != State::is_open || is_busy() || !out_.empty()) return;
     put(xid_of(answers_), request_of(Operation::close_session));
@@ -83,7 +86,8 @@ std::optional<Error> Link::find_failure(Clock::duration patience) const {
     return Error{ErrorCode::no_answer, name_ + " is out of reach: " + trouble_};
 }
 
-/// Each server in turn, and each of a name's addresses in turn.
+/// Starts connecting. Successive calls rotate through the servers and through each server's
+/// addresses.
 void Link::dial() {
     const base::HostPort& server = servers_[dialled_ % servers_.size()];
     const std::size_t round = dialled_++ / servers_.size();
@@ -104,16 +108,16 @@ void Link::dial() {
     due_ = Clock::now() + 4s;
 }
 
-/// If the connection wasn't made, sending says why.
+/// Sends the connect request. If the TCP connection failed, send() reports the error.
 void Link::greet() {
     RecordWriter writer(out_);
     const std::size_t frame = writer.begin_frame();
-    writer.number(0);  // the protocol's version
+    writer.number(0);  // protocol version
     writer.long_number(newest_change_);
     writer.number(wished_timeout_ms);
     writer.long_number(session_);
     writer.bytes(session_ != 0 ? password_ : std::string(zookeeper::password_bytes, '\0'));
-    writer.flag(false);  // no server that only reads
+    writer.flag(false);  // do not accept a read-only server
     writer.end_frame(frame);
     state_ = State::greets;
     timeout_ = 10s;
@@ -121,7 +125,8 @@ void Link::greet() {
     send();
 }
 
-/// The sync lets this server show all that was done through the former one.
+/// Parses the connect response, then sends the credentials and a sync. The sync ensures that this
+/// server has every write that was made through the previous server.
 void Link::log_in(RecordReader& greeting) {
     greeting.number();
     const std::int32_t timeout_ms = greeting.number();
@@ -177,7 +182,7 @@ void Link::receive() {
     const ssize_t got = recv(socket_.get(), piece.data(), piece.size(), 0);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (got <= 0) return break_off(got < 0 ? last_error() : "it has closed the connection");
-    // Apart from `in_`, which a break empties.
+    // Parse from a local buffer, because a disconnect during parsing clears `in_`.
     std::string bytes = std::move(in_.append(piece.data(), static_cast<std::size_t>(got)));
     in_.clear();
     std::string_view rest = bytes;
@@ -210,7 +215,7 @@ void Link::take(RecordReader frame) {
         return disconnect();
     }
     if (xid == zookeeper::event_xid) {
-        frame.long_number();  // what has happened, and the session's state
+        frame.long_number();  // skip the event type and the session state
         return on_event(frame.buffer());
     }
     if (xid < 0) return;
@@ -227,7 +232,7 @@ void Link::take(RecordReader frame) {
     }
     if (sent_ == 0 || xid != xid_of(answers_)) return break_off("it answers out of turn");
     answer_first(code, frame);
-    // The server is about to do the same.
+    // A server closes the connection after an unknown opcode, so disconnect now.
     if (code == Code::unknown_operation) disconnect();
 }
 

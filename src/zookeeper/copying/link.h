@@ -1,12 +1,15 @@
-// A client's connection to one ensemble, with many requests under way at once.
+// A ZooKeeper client connection to one ensemble, with pipelined requests.
 //
 //   link.ask(Operation::exists, body, [](Code code, RecordReader& answer) { … });
-//   while (link.is_busy()) { pollfd wanted = link.prepare(); poll(&wanted, 1, 100);
-//   link.go_on(wanted.revents); }
+//   while (link.is_busy()) {
+//       pollfd wanted = link.prepare();
+//       poll(&wanted, 1, 100);
+//       link.go_on(wanted.revents);
+//   }
 //
-// After a break it goes on at the next server, and repeats what wasn't answered. So a change may be
-// done twice, unless it names the version that it expects. It keeps its session if it can: that
-// makes the servers drop what still comes by the former connection.
+// If the connection breaks, the link connects to the next server and resends unanswered requests. A
+// write may therefore be applied twice unless it specifies an expected version. The link resumes
+// its session if possible, which makes the servers drop late requests from the old connection.
 #pragma once
 
 #include <poll.h>
@@ -31,9 +34,10 @@ using zookeeper::RecordReader;
 using zookeeper::RecordWriter;
 using Clock = std::chrono::steady_clock;
 
-/// The connection broke under a request that isn't repeated.
+/// The result of a request with Repeat::never whose connection broke before the response arrived.
 inline constexpr auto unanswered = static_cast<Code>(-4);
-/// The connection broke each time that the request was sent. Servers refuse a long one in this way.
+/// The result of a request whose connection broke on every attempt. Servers reject an oversized
+/// request in this way.
 inline constexpr auto hung_up = static_cast<Code>(-1000);
 
 class Link {
@@ -47,27 +51,32 @@ public:
         as_probe,
     };
 
-    /// `name`: as sentences call it. `logins`: USER:PASSWORD.
+    /// `name` identifies the ensemble in messages. Each of `logins` has the form USER:PASSWORD.
     Link(std::string name, std::vector<base::HostPort> servers, std::vector<std::string> logins);
     ~Link();
 
-    /// Answers come in the order of the requests. `told` must not ask.
+    /// Queues a request. Callbacks run in request order, and `told` must not call ask().
     void ask(Operation operation, std::string_view body, Told told,
              Repeat repeat = Repeat::after_a_break);
     bool is_busy() const { return !asked_.empty(); }
     std::size_t bytes_asked() const { return bytes_asked_; }
 
-    /// Connects and sends. Blocks only to look a name up.
+    /// Connects if necessary, sends queued requests, and returns the descriptor and events to poll
+    /// for. Blocks only to resolve a host name.
     pollfd prepare();
     void go_on(short happened);
 
-    /// Why it can't go on: a login is refused, or it has been out of reach for `patience`.
+    /// Returns an error if authentication was rejected, or if requests are pending and the ensemble
+    /// has been unreachable for `patience`. Otherwise returns nullopt.
     std::optional<Error> find_failure(Clock::duration patience) const;
-    /// The time out of reach counts from now.
+    /// Restarts the timer that find_failure() uses to measure how long the ensemble has been
+    /// unreachable.
     void forgive() { broken_at_ = Clock::now(); }
-    /// How often it was connected. Watches end with their connection.
+    /// Returns the number of connections established so far. Watches are lost with their
+    /// connection.
     std::uint64_t connections() const { return connections_; }
-    /// The newest change that a server has told of. No server with an older tree takes this client.
+    /// Returns the highest zxid seen in a response. A server with an older tree rejects this
+    /// client.
     std::int64_t newest_change() const { return newest_change_; }
 
     std::function<void(std::string_view path)> on_event = [](std::string_view) {};
@@ -76,10 +85,10 @@ public:
 private:
     enum class State : std::uint8_t { rests, dials, greets, logs_in, is_open };
     struct Asked {
-        std::string request;  ///< from its operation on
+        std::string request;  ///< The encoded opcode and body, without the xid.
         Told told;
         Repeat repeat;
-        int breaks = 0;  ///< while it alone was under way
+        int breaks = 0;  ///< How often the connection broke while only this request was in flight.
     };
 
     void dial();
@@ -101,22 +110,22 @@ private:
     io::Descriptor socket_;
     State state_ = State::rests;
     std::string in_, out_;
-    std::size_t written_ = 0;  ///< of `out_`
+    std::size_t written_ = 0;  ///< The number of bytes of `out_` already sent.
 
     std::deque<Asked> asked_;
     std::size_t bytes_asked_ = 0;
-    std::size_t sent_ = 0;  ///< the first so many of `asked_`
-    std::size_t window_ =
-        1;  ///< the bound on `sent_`: 1 after a break, and 1 more with each answer
+    std::size_t sent_ = 0;  ///< The number of requests at the front of `asked_` that are in flight.
+    /// The limit on `sent_`. It drops to 1 when the connection breaks and grows by 1 per response.
+    std::size_t window_ = 1;
     std::uint32_t answers_ = 0;
 
     std::size_t dialled_ = 0;
-    int failures_ = 0;  ///< since it was open
+    int failures_ = 0;  ///< Connection failures since the link was last open.
     std::string server_, trouble_ = "no server answers";
     std::optional<Error> refusal_;
     Clock::duration timeout_{};
     Clock::time_point due_{}, sent_at_{}, broken_at_ = Clock::now();
-    std::int64_t session_ = 0;  ///< 0: none
+    std::int64_t session_ = 0;  ///< The session id, or 0 if there is no session.
     std::string password_;
     std::uint64_t connections_ = 0;
     bool is_broken_by_probe_ = false;

@@ -1,4 +1,4 @@
-// Of Pass, how the trees are walked and compared.
+// The part of Pass that walks and compares the two trees.
 #include "zookeeper/copying/pass.h"
 
 #include <algorithm>
@@ -9,7 +9,8 @@ namespace quorate::copying {
 namespace {
 
 constexpr std::size_t nodes_at_once = 1000;
-/// Of their data and their children's names, unless one node alone has more.
+/// The approximate limit on the data and child names read in one batch. The last znode of a batch
+/// may exceed it.
 constexpr std::size_t bytes_at_once = 16 << 20;
 
 std::size_t weight_of(const Seen& node) {
@@ -37,7 +38,8 @@ Pass::Pass(Sides& sides, Target& target, const CopyOptions& options, Tally& tall
 void Pass::over_all() {
     is_whole_ = true;
     target_.forget_rejections();
-    // Where nothing is spared, a survey has only ephemeral nodes to look for.
+    // With trimming enabled, a survey only looks for ephemeral znodes on the target, so it does not
+    // need the source.
     const bool reads_source = purpose_ == Purpose::copy || !trims_;
     visit({{nullptr, "", reads_source}});
     tally_.report.nodes = nodes_;
@@ -93,7 +95,7 @@ void Pass::copy(std::span<Node> nodes) {
         if (node.plan != Plan::make_anew) continue;
         old.push_back({node.wanted->parent, node.wanted->name, false, true});
         anew.push_back({node.wanted->parent, node.wanted->name, true, false});
-        --nodes_;  // it is visited again
+        --nodes_;  // the znode is counted again when `anew` is visited
     }
     if (sides_.failure || !each(Plan::bring, &Pass::make) || !each(Plan::bring, &Pass::set_data)) {
         return;
@@ -112,7 +114,8 @@ void Pass::copy(std::span<Node> nodes) {
 }
 
 void Pass::read(Node& node) {
-    // Older servers tell anybody whether a node is ephemeral.
+    // Older servers allow exists() without the READ permission, which reveals whether the znode is
+    // ephemeral.
     if (node.from.code == Code::no_access) {
         sides_.from.read_numbers(node.path, node.from, [](Code) {});
     }
@@ -144,7 +147,8 @@ Pass::Plan Pass::plan_for(Node& node) {
                                              : why_unreadable("TO", node.to.code));
         return Plan::skip;
     }
-    // If it went between two reads, nobody has asked for the children that are to go with it.
+    // The source znode was recreated or deleted between two reads, so the children that would have
+    // to be deleted with it may not have been read. Leave it to a later pass.
     if (node.from.is_torn || (!node.from.is_there() && node.to.is_there() && !node.is_deep)) {
         was_overtaken_ = true;
         return Plan::skip;
@@ -171,7 +175,8 @@ Pass::Plan Pass::plan_for(Node& node) {
     return plan;
 }
 
-/// Sets `needs_two_writes`. Returns an objection if no request can bring the node to the target.
+/// Sets `needs_two_writes`. Returns the reason if the znode is too large for the target's request
+/// limit, and nullopt otherwise.
 std::optional<std::string> Pass::check_size(Node& node, const List& list) {
     const Seen &from = node.from, &to = node.to;
     const bool has_data = to.is_there() && to.version == from.version && to.data == from.data;
@@ -184,35 +189,38 @@ std::optional<std::string> Pass::check_size(Node& node, const List& list) {
     }
     node.needs_two_writes = target_.fits_set(node.path, bytes);
     if (node.needs_two_writes) return std::nullopt;
-    constexpr std::size_t overhead = 20;  // of a request that sets data, beside the path
+    constexpr std::size_t overhead = 20;  // bytes in a setData request besides path and data
     return "its data of " + std::to_string(bytes) +
            " bytes exceeds the request limit at TO: raise jute.maxbuffer there to at least " +
            std::to_string(bytes + sides_.to.whole(node.path).size() + overhead);
 }
 
-/// A copy is never ahead of its source. So either somebody has written to the target, or the
-/// source's node is another one of the same name.
+/// Plans the copy of a znode that exists on both sides. A copy is never newer than its source, so a
+/// newer target znode means that a client wrote to the target, or that the source znode is a
+/// different znode with the same path.
 Pass::Plan Pass::plan_for_both(Node& node) {
     const Seen &from = node.from, &to = node.to;
-    // Except after either of two writes that bring a node of version 0.
+    // The exception is a version-0 znode that the copier creates empty and then fills. After either
+    // write, the target can look newer than the source.
     const bool is_own_work =
         node.needs_two_writes && from.version == 0 &&
         (to.version == 0 ? to.data == "" : to.version == 1 && to.data == from.data);
     const bool is_newer = !is_own_work && (to.version > from.version ||
                                            (to.version == from.version && to.data != from.data));
-    // A root can't be made anew, so its version counts the change that made it equal.
+    // The root cannot be recreated, so the write that copied its data may leave its version ahead.
     const bool is_root = sides_.to.whole(node.path) == "/";
     if (is_newer && !trims_ && !(is_root && (to.version == 0 || to.data == from.data))) {
         spare(node, "it is newer at TO, or another node: CopyOptions::trim overwrites it");
         return Plan::children_only;
     }
-    // No server lowers the next number, and Apache's lowers no version.
+    // No server can lower a sequence counter, and Apache ZooKeeper cannot lower a version either.
     const bool counts_ahead = to.next_number > from.next_number;
     const bool is_stuck = target_.takes_numbers() ? counts_ahead && to.created_ms != from.created_ms
                                                   : counts_ahead || is_newer;
     if (!is_stuck || is_root) return Plan::bring;
     if (trims_) return Plan::make_anew;
-    // It counts as equal, but it is the target's own: no later pass may remove it.
+    // The znode counts as equal, but it did not come from the source. Record it as spared so that
+    // later passes do not delete it.
     if (!spared_)
         spared_ = shown(node) + ": it has had more children at TO: CopyOptions::trim makes it anew";
     return Plan::bring;
@@ -251,7 +259,8 @@ void Pass::visit_children(std::span<Node> nodes) {
 void Pass::name(Node& node, const std::string& why) {
     if (purpose_ == Purpose::survey) return;
     if (!std::exchange(node.is_named, true)) ++differing_;
-    // Of two hashes: one of 32 bits would hide a difference among some 100,000.
+    // Combine two hashes, because a 32-bit hash is likely to collide among 100,000 differences and
+    // so hide one of them.
     const std::hash<std::string> hash;
     const std::uint64_t both = std::uint64_t{hash(node.path)} << 32 ^ hash(why + '\0' + node.path);
     if (tally_.named.insert(both).second) {

@@ -1,12 +1,13 @@
-// One pass over both trees, which makes the target equal to the source.
+// One pass over the source and target trees, which makes the target equal to the source.
 //
 //   Pass pass(sides, target, options, tally, Pass::Purpose::copy, trims);
 //   pass.over_all();
 //
-// It compares what is there and remembers nothing, so it can follow any pass that was broken off.
-// Nodes are taken a thousand at a time: read at both sides, written, then their children, and last
-// their numbers and lists. Children come before these since making one raises its parent's next
-// number, and since the parent's list may forbid it.
+// A pass compares the current trees and needs no state from earlier passes, so it can follow an
+// interrupted pass. It handles znodes in batches of 1000: it reads them on both sides, writes their
+// data, recurses into their children, and finally sets their Stat counters and ACLs. The children
+// go first because creating a child advances the parent's sequence counter, and because the
+// parent's final ACL may forbid creating children.
 #pragma once
 
 #include <set>
@@ -19,57 +20,63 @@
 
 namespace quorate::copying {
 
-/// What the passes of one copy share.
+/// The state shared by all passes of one copy.
 struct Tally {
     CopyReport report;
-    std::uint64_t writes = 0;                 ///< that were done
-    std::unordered_set<std::uint64_t> named;  ///< hashes of what was told, so that it is told once
+    std::uint64_t writes = 0;  ///< The number of successful writes.
+    /// Hashes of the differences already reported, so that each is reported only once.
+    std::unordered_set<std::uint64_t> named;
 };
 
 class Pass {
 public:
-    /// A survey writes and tells nothing. It looks at what the target has, before a copy begins.
+    /// A survey only inspects the target before the copy begins. It writes and reports nothing.
     enum class Purpose : bool { survey, copy };
 
-    /// `trims`: as CopyOptions::trim. Each pass ends the copy if the target has an ephemeral node.
+    /// `trims` has the meaning of CopyOptions::trim. Any pass aborts the copy if it finds an
+    /// ephemeral znode on the target.
     Pass(Sides& sides, Target& target, const CopyOptions& options, Tally& tally, Purpose purpose,
          bool trims);
 
     void over_all();
-    /// These nodes alone; those that only one side has, with all below them.
+    /// Copies only the znodes in `paths`. If a znode exists on only one side, its subtree is
+    /// included.
     void over(const std::set<std::string>& paths);
 
-    /// A node changed between a read and a write, or a write was repeated: the trees may differ.
+    /// Returns true if a znode changed between a read and a write, or if a write was repeated. The
+    /// trees may then still differ.
     bool was_overtaken() const { return was_overtaken_; }
-    /// The first node that stayed for want of `trims`, and why.
+    /// Returns the path and reason for the first target znode that was kept because `trims` is
+    /// false, or nullopt if there was none.
     const std::optional<std::string>& spared() const { return spared_; }
 
 private:
     enum class Plan : std::uint8_t { skip, children_only, bring, remove, make_anew };
     struct Node;
-    /// A node that is to be looked at, and where it may be.
+    /// A znode to visit, and the sides on which it may exist.
     struct Wanted {
-        Node* parent;      ///< null: not looked at
-        std::string name;  ///< without a parent, the path
+        Node* parent;      ///< Null if the parent is not part of this visit.
+        std::string name;  ///< The znode's name, or its path if `parent` is null.
         bool at_from = true;
         bool at_to = true;
     };
     struct Node {
         const Wanted* wanted = nullptr;
         std::string path;
-        Seen from, to;  ///< `to` follows what is written
-        List list;      ///< that it is to have in the end
+        Seen from, to;  ///< The znode on the source and on the target. Writes update `to`.
+        List list;      ///< The ACL that the target znode should end up with.
         Plan plan = Plan::skip;
-        bool is_deep = false;  ///< its children are looked at
+        bool is_deep = false;  ///< True if the pass also visits the children.
         bool is_counted = false;
         bool is_named = false;
-        bool is_opened = false;  ///< it has the working list
-        /// Its data fits into a request that sets it, but not into one that creates the node.
+        /// True if the target znode has the temporary ACL from Target::working_list().
+        bool is_opened = false;
+        /// True if the data fits into a setData request but not into a create request.
         bool needs_two_writes = false;
-        // Of a dry run.
-        bool is_simulated = false;       ///< the target does not really have it
-        std::uint8_t tried_rights = 0;   ///< of its list, by Target::denies()
-        std::uint8_t denied_rights = 0;  ///< of those
+        // The remaining fields are used only in a dry run.
+        bool is_simulated = false;       ///< True if the znode's creation was only simulated.
+        std::uint8_t tried_rights = 0;   ///< The permissions already tested with Target::denies().
+        std::uint8_t denied_rights = 0;  ///< The tested permissions that were denied.
     };
 
     // pass.cpp

@@ -1,4 +1,4 @@
-// Of Pass, what is written for a node.
+// The part of Pass that writes znodes to the target.
 #include <algorithm>
 #include <tuple>
 
@@ -35,24 +35,26 @@ void Pass::make(Node& node) {
     Node* const parent = node.wanted->parent;
     open(parent, registry::may_create);
     if (would_be_denied(node, parent, registry::may_create, node.path)) return;
-    // With the right to administer it, the copier can open it when that is needed.
+    // If the real ACL grants the copier ADMIN, use it now: open() can replace it later if
+    // necessary.
     if (!target_.may(registry::may_administer, node.list)) node.to.list = target_.working_list();
     if (node.to.list.empty()) node.to.list = node.list;
-    // set_data() comes next, and writes what is missing.
+    // If the data does not fit, create the znode empty. set_data() runs next and writes the data.
     node.to.data = node.needs_two_writes ? Target::Data("") : node.from.data;
     if (node.needs_two_writes && node.from.version == 0 && !target_.takes_numbers()) {
         sides_.tell({.text = shown(node) + " gets version 1 at TO instead of 0: its data is too "
                                            "long to be sent with the request that creates it"});
     }
     target_.make(node.path, node.to.data, node.to.list, [this, &node, parent](Code code) {
-        // The top lacks a parent only if Target::make_parents() was denied.
+        // The subtree's root lacks a parent only if Target::make_parents() was denied.
         if (code == Code::no_node && node.path.empty()) code = Code::no_access;
-        // A repeated request finds its own node. Its children needn't wait for the next pass.
+        // A resent create fails with node_exists on its own znode. Treat the znode as present so
+        // that its children are copied in this pass.
         if (code == Code::ok || code == Code::node_exists) node.to.code = Code::ok;
         if (!is_done(node, code, Deed::would_make)) return;
         node.is_simulated = options_.dry_run;
         node.is_opened = node.to.list != node.list;
-        node.to.created_ms = -1;  // unknown, and unlike any other
+        node.to.created_ms = -1;  // unknown, so use a value that matches no real time
         if (parent) ++parent->to.next_number;
     });
 }
@@ -72,7 +74,8 @@ void Pass::set_data(Node& node) {
     node.to.version += steps;
 }
 
-/// Each round first asks how far a node has come, as answers to earlier writes may have been lost.
+/// Advances the target's sequence counters to match the source's. Each round first reads the
+/// counters again, because responses to earlier writes may have been lost.
 void Pass::raise_next_numbers(std::span<Node> nodes) {
     constexpr std::size_t most_bytes_a_round = 8 << 20;
     const auto is_behind = [](const Node& node) {
@@ -94,7 +97,7 @@ void Pass::raise_next_numbers(std::span<Node> nodes) {
             const std::uint32_t steps = node.from.next_number - node.to.next_number;
             if (steps > options_.most_steps) {
                 name(node, why_not_raised("the number of its next sequential child"));
-                node.is_deep = false;  // it is asked about no more
+                node.is_deep = false;  // excludes the znode from further rounds
                 continue;
             }
             const std::string child = node.path + Target::scratch_child;
@@ -124,11 +127,13 @@ void Pass::finish(Node& node) {
     const bool sets_list = has_other_list && (node.plan == Plan::bring || node.is_opened);
     if (node.plan == Plan::bring && target_.takes_numbers()) {
         Seen& from = node.from;
-        // Without the children it is unknown how many of them are still to be made.
+        // Leave the sequence counter unchanged if it would decrease, or if the children were not
+        // visited: children that are created later will advance it.
         if (!node.is_deep || from.next_number < node.to.next_number) {
             from.next_number = node.to.next_number;
         }
-        // The list comes last, as it may end the copier's rights. Setting it counts one.
+        // The ACL is set last because it may revoke the copier's permissions. Setting it increments
+        // the ACL version, so subtract 1 here.
         if (sets_list) --from.access_version;
         const auto numbers = [](const Seen& of) {
             return std::tie(of.next_number, of.version, of.access_version, of.created_ms,
@@ -144,7 +149,8 @@ void Pass::finish(Node& node) {
     }
 }
 
-/// Gives a node the working list, if the copier lacks `rights` and may do so. finish() undoes it.
+/// Gives the target znode the temporary ACL from Target::working_list() if the copier lacks
+/// `rights` but has ADMIN. finish() sets the real ACL.
 void Pass::open(Node* node, std::uint8_t rights) {
     if (node == nullptr || target_.may(rights, node->to.list) ||
         !target_.may(registry::may_administer, node->to.list)) {
@@ -152,17 +158,18 @@ void Pass::open(Node* node, std::uint8_t rights) {
     }
     List list = target_.working_list();
     if (list.empty()) return;
-    // If it fails, so does what needs the rights.
+    // Ignore the result: if this fails, the write that needs the permissions fails too.
     target_.set_list(node->path, list, node->to.access_version++, [](Code) {});
     node->to.list = std::move(list);
     node->is_opened = true;
-    // Apache's server judges requests that follow at once by the former list.
+    // Wait, because Apache ZooKeeper checks pipelined requests against the previous ACL.
     sides_.await();
 }
 
-/// In a dry run, names `node` and returns true if the list of `guard` would deny a change of
-/// `path`. A null `guard` is a parent that was not read. The list alone cannot prove a denial: the
-/// servers may skip access lists, or match the copier's address to a network.
+/// In a dry run, reports `node` as differing and returns true if the ACL of `guard` would deny a
+/// write to `path`. A null `guard` stands for a parent that was not read. The ACL alone cannot
+/// prove a denial, because the servers may skip ACL checks or match the copier's address to a
+/// network.
 bool Pass::would_be_denied(Node& node, Node* guard, std::uint8_t right, const std::string& path) {
     if (!options_.dry_run || (guard && target_.may(right, guard->to.list))) return false;
     Node unread;
@@ -175,7 +182,8 @@ bool Pass::would_be_denied(Node& node, Node* guard, std::uint8_t right, const st
     return (known.denied_rights & right) != 0 && !is_done(node, Code::no_access);
 }
 
-/// After a failure nothing more is written to the node: its numbers would pass it off as equal.
+/// Records the result of a write and returns true if it succeeded. After a failure the pass stops
+/// copying the znode, because matching versions would make it look equal to the source.
 bool Pass::is_done(Node& node, Code code, Deed deed) {
     if (code != Code::ok) {
         const bool is_overtaken = code == Code::node_exists || code == Code::no_node ||

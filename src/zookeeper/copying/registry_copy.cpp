@@ -1,4 +1,4 @@
-// A copy from its beginning to its end: whether it may begin, following, and the last pass.
+// Implements copy_registry(): the initial safety checks, follow mode, and the final passes.
 #include "quorate/registry_copy.h"
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// If more paths wait, a whole pass is made in their place.
+/// The maximum number of changed paths to queue. Beyond that, a full pass is made instead.
 constexpr std::size_t most_changed_paths = 100'000;
 
 bool is_within(std::string_view path, std::string_view top) {
@@ -42,8 +42,9 @@ public:
     }
 
 private:
-    /// One ensemble may go by several names. It shows by a node that both have from the same
-    /// change; for the root, which no change has made, by its children's last one.
+    /// Returns true if source and target are overlapping subtrees of one ensemble, possibly reached
+    /// under different addresses. That is the case if a subtree's root has the same czxid and ctime
+    /// on both sides. The znode "/" has no czxid, so its pzxid is compared instead.
     bool do_trees_overlap() {
         const std::string &from = sides_.from.top, &to = sides_.to.top;
         if ((!is_within(from, to) && !is_within(to, from)) || (from + to).empty()) return false;
@@ -63,7 +64,8 @@ private:
         return false;
     }
 
-    /// Looks before anything is written, as the two sides may have been mixed up.
+    /// Returns an error if the copy must not start, for example because source and target appear to
+    /// be swapped. Runs before anything is written.
     std::optional<Error> find_refusal() {
         if (do_trees_overlap()) return Error{ErrorCode::bad_argument, trees_overlap};
         Seen from, to;
@@ -73,7 +75,7 @@ private:
         if (from.code == Code::no_node) {
             return Error{ErrorCode::no_node, "FROM has no node " + sides_.from.whole("")};
         }
-        // A root has the child `zookeeper`.
+        // An ensemble's root always has the child `zookeeper`, which does not count.
         const bool has_nothing =
             from.is_there() && from.child_count <= (sides_.from.top.empty() ? 1 : 0);
         if (options_.trim && has_nothing && to.child_count > (sides_.to.top.empty() ? 1 : 0)) {
@@ -87,13 +89,15 @@ private:
         if (!sides_.failure && spared && options_.follow_while) {
             return Error{ErrorCode::not_empty, "TO can't become equal to FROM, for " + *spared};
         }
-        // If the target has nothing of its own now, whatever only it has later is a copy.
+        // If the target has no znodes of its own now, any znode that later exists only on the
+        // target was copied there, and is safe to delete.
         trims_ = !spared;
         return sides_.failure;
     }
 
-    /// Events tell of neither access lists nor the numbers that ephemeral children have used up.
-    /// Whole passes bring these, in a tenth of the time at most.
+    /// Copies changes as watch events arrive. Events do not cover ACL changes or the sequence
+    /// numbers consumed by ephemeral children, so periodic full passes copy those. If watches are
+    /// available, these passes take at most a tenth of the time.
     void follow() {
         Clock::time_point next_pass;
         std::uint64_t connections = 0;
@@ -117,14 +121,15 @@ private:
                 bring_changes(pass);
             }
         }
-        tally_.named.clear();  // the last pass names all that still differs
+        tally_.named.clear();  // so that the final pass reports all remaining differences
     }
 
-    /// The trees are equal after a pass during which the source had no change at all. But its
-    /// newest change also moves with sessions and with other paths. Then a further pass has to find
-    /// nothing to write.
+    /// Repeats full passes until the trees are known to be equal, or a pass limit is reached. They
+    /// are equal if the source's zxid did not change during a pass. Sessions and unrelated paths
+    /// also advance the zxid, so a further pass that finds nothing to write is accepted as proof
+    /// too.
     void settle() {
-        constexpr int most_calm_passes = 3;  // without a broken connection
+        constexpr int most_calm_passes = 3;  // counts only passes without a reconnect
         constexpr int most_passes = 20;
         for (int passes = 0, calm = 0; calm < most_calm_passes && passes < most_passes; ++passes) {
             watch();
@@ -143,7 +148,8 @@ private:
         }
     }
 
-    /// Both servers catch up with their leaders. Returns the source's newest change.
+    /// Syncs both servers with their leaders. Returns the source's latest zxid, or nullopt on
+    /// failure.
     std::optional<std::int64_t> sync() {
         bool is_synced = true;
         for (Side* side : {&sides_.from, &sides_.to}) {
@@ -154,17 +160,18 @@ private:
         return sides_.from.link.newest_change();
     }
 
-    /// Before a whole pass, which sees all that was told until now.
+    /// Sets a recursive watch on the source. Call this before a full pass: it discards the queued
+    /// events, which that pass will cover.
     void watch() {
         changed_.clear();
         has_lost_events_ = false;
         if (!can_watch_ || options_.dry_run) return;
         std::string body = sides_.from.body_for("");
-        RecordWriter(body).number(1);  // persistent and recursive
+        RecordWriter(body).number(1);  // watch mode PERSISTENT_RECURSIVE
         sides_.from.link.ask(Operation::add_watch, body,
                              [this](Code code, RecordReader&) { can_watch_ = code == Code::ok; });
         if (!sides_.await() || can_watch_) return;
-        sync();  // such a server has hung up
+        sync();  // reconnects, because a server without addWatch closes the connection
         if (options_.follow_while) {
             sides_.tell({.text = "FROM has no recursive watches: it is followed by whole passes"});
         }

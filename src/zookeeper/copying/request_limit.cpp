@@ -2,10 +2,10 @@
 
 namespace quorate::copying {
 
-/// The default limit is tried first, so that one probe answers for all ordinary nodes, and two for
-/// all nodes if the limit is the default.
+/// Probes ZooKeeper's default limit first. One probe then covers all znodes of ordinary size, and
+/// two probes cover all znodes if the target uses the default.
 bool RequestLimit::accepts(std::size_t body_bytes) {
-    constexpr std::size_t header_bytes = 8;  // the xid and the operation
+    constexpr std::size_t header_bytes = 8;  // the xid and the opcode
     constexpr std::size_t by_default = zookeeper::longest_frame - header_bytes;
     const auto is_unknown = [this](std::size_t bytes) {
         return longest_accepted_ < bytes && bytes < shortest_rejected_;
@@ -17,11 +17,11 @@ bool RequestLimit::accepts(std::size_t body_bytes) {
 }
 
 void RequestLimit::probe(std::size_t body_bytes) {
-    // With no other request under way, a closed connection can only be due to this one.
+    // Wait for other requests first, so that a closed connection can be attributed to the probe.
     if (!sides_.await()) return;
     std::string body;
     RecordWriter(body).bytes("/");
-    body.resize(body_bytes, '\0');  // "no watch", then padding that servers ignore
+    body.resize(body_bytes, '\0');  // a false watch flag, then padding that servers ignore
     const auto note = [this, body_bytes](Code code, RecordReader&) {
         (code == hung_up ? shortest_rejected_ : longest_accepted_) = body_bytes;
     };

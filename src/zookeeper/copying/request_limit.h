@@ -1,5 +1,6 @@
-// The longest request that an ensemble accepts (jute.maxbuffer). No server reports that limit, so
-// it is found with padded read requests: a server closes the connection if one is too long.
+// Discovers the largest request that an ensemble accepts (jute.maxbuffer). Servers do not report
+// that limit, so it is probed with padded read requests: a server closes the connection if a
+// request is too large.
 //
 //   if (!limit.accepts(body.size())) …
 #pragma once
@@ -13,7 +14,7 @@ namespace quorate::copying {
 
 class RequestLimit {
 public:
-    /// Measures the side `sides.to`.
+    /// Probes the target ensemble, `sides.to`.
     explicit RequestLimit(Sides& sides) : sides_(sides) {}
 
     /// Returns whether a request with a body of that size is accepted. May wait for the server.
@@ -27,7 +28,7 @@ private:
     void probe(std::size_t body_bytes);
 
     Sides& sides_;
-    // Sizes of bodies. Invariant: longest_accepted_ < shortest_rejected_.
+    // Request body sizes in bytes. Invariant: longest_accepted_ < shortest_rejected_.
     std::size_t longest_accepted_ = 0;
     std::size_t shortest_rejected_ = unknown;
 };

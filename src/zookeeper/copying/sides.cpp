@@ -24,11 +24,12 @@ void take_stat(RecordReader& reader, Seen& into) {
     into.data_bytes = count();
     into.child_count = count();
     into.children_at = reader.long_number();
-    // A child that is gone was counted twice: when it came, and when it went.
+    // cversion counts creations plus deletions, and the child count is creations minus deletions.
     into.next_number = (children_version + into.child_count) / 2;
 }
 
-/// The numbers at the end of a further answer about `node`.
+/// Parses and returns the Stat at the end of a follow-up response about `node`. Also records in
+/// `node` whether the read failed or the znode was recreated since the first read.
 Seen take_later_stat(Code code, RecordReader& reader, Seen& node) {
     Seen later;
     take_stat(reader, later);

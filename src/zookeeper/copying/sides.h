@@ -1,9 +1,10 @@
-// The two ensembles of a copy: how a node is read at either, and how their answers are awaited.
+// The source and target ensembles of a copy: reads znodes from either, and waits for the responses.
 //
 //   sides.from.read_list("/web", seen);
 //   if (!sides.await()) return *sides.failure;
 //
-// A path here begins at the top of what is copied: "" is that node, "/web" a child of it.
+// Paths are relative to the root of the copied subtree: "" is that root and "/web" is a child of
+// it.
 #pragma once
 
 #include <optional>
@@ -18,38 +19,39 @@ namespace quorate::copying {
 
 using List = std::vector<registry::Access>;
 
-/// A node as one side shows it.
+/// A znode as read from one ensemble.
 struct Seen {
-    Code code = Code::no_node;  ///< of the first read that failed
+    Code code = Code::no_node;  ///< The error of the first failed read, or `ok`.
     List list;
     std::optional<std::string> data;
-    std::vector<std::string> children;  ///< sorted
+    std::vector<std::string> children;  ///< The children's names, sorted.
     std::int64_t created_at = 0;
     std::int64_t children_at = 0;
     std::int64_t created_ms = 0;
     std::int64_t changed_ms = 0;
     std::uint32_t version = 0;
     std::uint32_t access_version = 0;
-    std::uint32_t next_number = 0;  ///< of a sequential child: how many children were ever made
+    /// The next sequential child's suffix, which equals the number of children ever created.
+    std::uint32_t next_number = 0;
     std::uint32_t data_bytes = 0;
     std::uint32_t child_count = 0;
     bool is_ephemeral = false;
-    bool is_torn = false;  ///< it was removed and made again between two reads
+    bool is_torn = false;  ///< True if the znode was deleted and recreated between two reads.
 
     bool is_there() const { return code == Code::ok; }
     bool is_unreadable() const { return code != Code::ok && code != Code::no_node; }
 };
 
-/// Where a side is.
+/// The location of the source or the target: an ensemble's servers and a subtree.
 struct Place {
     std::vector<base::HostPort> servers;
-    std::string top;  ///< the chroot and the path together; empty: the root
+    std::string top;  ///< The chroot joined with the copied path; empty for the ensemble's root.
 
-    /// Errors: bad_argument.
+    /// Parses "HOST:PORT,...[/CHROOT]" and a path. Returns bad_argument if either is invalid.
     static Result<Place> parse(const std::string& servers, const std::string& path);
 };
 
-/// Whether a path from the ensemble's root is /zookeeper or below it.
+/// Returns true if the absolute path `path` is /zookeeper or lies under it.
 bool is_the_servers_own(std::string_view path);
 
 class Side {
@@ -57,21 +59,22 @@ public:
     Side(std::string name, const Place& place, const CopySide& options)
         : link(std::move(name), place.servers, options.logins), top(place.top) {}
 
-    /// From the ensemble's root.
+    /// Converts a path in the copied subtree to an absolute path in the ensemble.
     std::string whole(std::string_view path) const;
-    /// A request's body, which begins with that path.
+    /// Returns the start of a request body: the encoded absolute form of `path`.
     std::string body_for(std::string_view path) const;
 
-    /// These ask; `into` is filled while the answers are awaited. The list comes first, and brings
-    /// all numbers. Data and children bring those again that have to fit them.
+    /// These functions queue a read, and Sides::await() stores the response in `into`. Call
+    /// read_list() first: it reads the ACL and the whole Stat. The other two refresh the Stat
+    /// fields that must match the data or the children.
     void read_list(std::string_view path, Seen& into);
     void read_data(std::string_view path, Seen& into);
     void read_children(std::string_view path, Seen& into);
-    /// The numbers alone. A failure leaves `into` as it is.
+    /// Queues a read of the Stat only. On failure, calls `failed` and leaves `into` unchanged.
     void read_numbers(std::string_view path, Seen& into, std::function<void(Code)> failed) {
         read_numbers_at(whole(path), into, std::move(failed));
     }
-    /// The same by a path from the ensemble's root.
+    /// Like read_numbers(), but takes an absolute path.
     void read_numbers_at(std::string_view path, Seen& into, std::function<void(Code)> failed);
 
     Link link;
@@ -82,10 +85,10 @@ class Sides {
 public:
     Sides(const Place& source, const Place& target, const CopyOptions& options);
 
-    /// Until all is answered. False: `failure` is set. From then on no answer is told, so that what
-    /// waits for one may be destroyed.
+    /// Waits for the responses to all requests. Returns false if `failure` is set. After a failure
+    /// no more callbacks run, so the objects that they refer to may be destroyed.
     bool await();
-    /// Lets both links work for a tenth of a second at most.
+    /// Performs I/O on both links, waiting for at most 100 ms.
     void turn();
     void tell(const CopyNews& news) const;
 

@@ -10,7 +10,8 @@ namespace quorate::copying {
 
 namespace {
 
-/// Of one transaction: both kinds of server take that much, unless jute.maxbuffer was lowered.
+/// Limits for one multi. Both Apache ZooKeeper and Quorate accept this much unless jute.maxbuffer
+/// was lowered.
 constexpr std::uint32_t most_parts = 1000;
 constexpr std::size_t most_transaction_bytes = 128 << 10;
 constexpr std::size_t most_bytes_asked = 8 << 20;
@@ -34,12 +35,12 @@ void write_list(const List& list, RecordWriter& writer) {
     }
 }
 
-/// `body`: the path.
+/// Returns the body of a create request. `body` must hold the encoded path.
 std::string creation(std::string body, const Target::Data& data, const List& list) {
     RecordWriter writer(body);
     data ? writer.bytes(*data) : writer.no_bytes();
     write_list(list, writer);
-    writer.number(0);  // persistent
+    writer.number(0);  // create mode PERSISTENT
     return body;
 }
 
@@ -69,7 +70,7 @@ std::string removal(std::string body, std::uint32_t version) {
     return body;
 }
 
-/// Operation::failed ends the transaction.
+/// Appends an operation to the multi in `parts`. Operation::failed appends the end marker.
 void add_part(Operation operation, std::string_view body, std::string& parts) {
     RecordWriter writer(parts);
     writer.number(static_cast<std::int32_t>(operation));
@@ -78,7 +79,8 @@ void add_part(Operation operation, std::string_view body, std::string& parts) {
     writer.append(body);
 }
 
-/// If one part has failed, all are told as failed, and those before it with the code `ok`.
+/// Returns the first error in a multi response, or `ok`. If an operation fails, the response marks
+/// all operations as failed, and gives the earlier operations the code `ok`.
 Code outcome_of_parts(RecordReader& reader) {
     while (static_cast<Operation>(reader.number()) == Operation::failed && !reader.flag()) {
         reader.number();
@@ -115,7 +117,7 @@ std::optional<std::string> find_excess_for_apache(const std::string& path) {
 
 }  // namespace
 
-/// One question at a time: a server hangs up behind one that it doesn't know.
+/// Sends one request at a time, because a server closes the connection after an unknown opcode.
 void Target::get_to_know() {
     for (const std::string& login : options_.to.logins) {
         identities_.push_back("digest:" + zookeeper::user_digest(login));
@@ -137,7 +139,7 @@ void Target::get_to_know() {
     sides_.await();
 }
 
-/// If one can't be made, that shows when the top is made.
+/// Errors are ignored here. They surface when the root of the copied subtree is created.
 void Target::make_parents() {
     const std::string& top = sides_.to.top;
     for (std::size_t end = 0; (end = top.find('/', end + 1)) != std::string::npos;) {
@@ -157,7 +159,7 @@ List Target::translated(const List& list) const {
     for (registry::Access entry : list) {
         const auto other = options_.identities.find(entry.who);
         if (other != options_.identities.end()) entry.who = other->second;
-        // Servers drop an entry that is there twice.
+        // Servers drop duplicate ACL entries, so drop them here too.
         if (std::find(result.begin(), result.end(), entry) == result.end()) result.push_back(entry);
     }
     return result;
@@ -183,7 +185,8 @@ std::optional<std::string> Target::find_objection(std::string_view path, const L
     return std::nullopt;
 }
 
-/// Servers validate a list before they look the node up.
+/// Returns true if the target accepts `identity` in an ACL. Servers validate an ACL before they
+/// look up the znode, so a setACL on a nonexistent path tests this without side effects.
 bool Target::accepts_identity(const std::string& identity) {
     const bool is_digest = identity.starts_with("digest:") && !identity.ends_with(':') &&
                            std::ranges::count(identity, ':') == 2;
@@ -197,7 +200,8 @@ bool Target::accepts_identity(const std::string& identity) {
     return known->second;
 }
 
-/// The node may be created with the working list, so the longer of the two counts.
+/// The znode may be created with the temporary ACL instead of `list`, so the larger of the two
+/// counts.
 bool Target::fits_create(std::string_view path, std::size_t data_bytes, const List& list) {
     const std::string named = sides_.to.body_for(path);
     std::size_t bytes = creation(named, "", list).size();
@@ -212,8 +216,9 @@ bool Target::fits_set(std::string_view path, std::size_t data_bytes) {
     return limit_.accepts(setting(sides_.to.body_for(path), "", 0).size() + data_bytes);
 }
 
-/// Servers check the access list before the version. A transaction is made to fail by a last part
-/// that removes the root; setting a list, which no transaction may do, by a wrong version.
+/// Servers check the ACL before the version. A setACL probe, which cannot be part of a multi, is
+/// therefore made to fail by a wrong version. Other probes are sent in a multi whose last
+/// operation, deleting the root, always fails.
 bool Target::denies(std::uint8_t right, std::string_view path, const Seen& node) {
     std::string whole = sides_.to.whole(path);
     if (right == registry::may_administer) {
@@ -238,7 +243,7 @@ bool Target::denies(std::uint8_t right, std::string_view path, const Seen& node)
         if (code != Code::no_node || right != registry::may_create || whole == "/") {
             return code == Code::no_access;
         }
-        // A real run would have made the missing parents first.
+        // A real run would have created the missing parents first, so test creating the parent.
         whole = std::string(registry::parent_of(whole));
     }
 }
@@ -248,7 +253,8 @@ void Target::forget_rejections() {
     std::erase_if(accepted_identities_, [](const auto& each) { return !each.second; });
 }
 
-/// Returns the size at which a transaction is sent. Its last part may be as long again.
+/// Returns the size in bytes at which a multi counts as full. Its last operation may overshoot that
+/// size, so the target must accept twice as much.
 std::size_t Target::transaction_bytes() {
     constexpr std::size_t least = 64;
     std::size_t bytes = most_transaction_bytes;
@@ -265,7 +271,7 @@ bool Target::may(std::uint8_t rights, const List& list) const {
     return is_super_user_ || (held & rights) == rights;
 }
 
-/// The identity is the same in the next run, which so can finish what a killed one has begun.
+/// The identity stays the same across runs, so a later run can finish the work of a killed run.
 List Target::working_list() {
     if (identities_.empty()) return {};
     const std::string& own = identities_.front();
@@ -285,8 +291,8 @@ void Target::remove(std::string_view path, std::uint32_t version, Told told) {
     change(Operation::remove, removal(sides_.to.body_for(path), version), std::move(told));
 }
 
-/// Only the last step carries the data. A run that ends before it leaves a version that is behind,
-/// so the next run goes on from there.
+/// Only the last write carries the data. If a run is interrupted before that write, the target's
+/// version is still behind, so the next run continues from there.
 void Target::set_data(std::string_view path, const Data& data, std::uint32_t version,
                       std::uint32_t steps, const Told& told) {
     const std::string named = sides_.to.body_for(path);
@@ -321,7 +327,8 @@ void Target::set_numbers(std::string_view path, const Seen& numbers, Told told) 
     change(Operation::set_stat, body, std::move(told));
 }
 
-/// Nobody ever sees the child. No version guards the transaction, so it isn't repeated.
+/// The child is created and deleted in one multi, so reads never see it. No version check guards
+/// the multi, so it is not resent after a broken connection.
 void Target::raise_next_number(std::string_view path, std::uint32_t steps, Told told) {
     const std::string child = sides_.to.body_for(std::string(path) + scratch_child);
     std::string step;

@@ -1,13 +1,13 @@
-// The side that is written: what its servers take, who the copier is there, and each kind of
-// change.
+// The target ensemble of a copy. This class discovers what its servers accept and which identities
+// the copier has there, and issues each kind of write.
 //
 //   Target target(sides, options);
 //   target.get_to_know();
 //   target.make("/web", data, list, [](Code code) { … });
 //   sides.await();
 //
-// Changes are only asked for; their outcome is told while the answers are awaited. In a dry run
-// each is told as done at once.
+// The write functions only queue requests, and their callbacks run during Sides::await(). In a dry
+// run, nothing is written and each callback immediately receives Code::ok.
 #pragma once
 
 #include <functional>
@@ -31,45 +31,51 @@ public:
     Target(Sides& sides, const CopyOptions& options)
         : sides_(sides), options_(options), limit_(sides) {}
 
-    /// Asks the servers, and waits.
+    /// Queries the copier's identities and whether the servers support set_stat. Blocks until they
+    /// respond.
     void get_to_know();
-    /// Makes the nodes above the top that are missing, and waits.
+    /// Creates the missing ancestors of the copied subtree, and waits for the responses.
     void make_parents();
 
-    /// Whether the servers are Quorate's, which can be told a node's numbers and times.
+    /// Returns true if the target runs Quorate, whose set_stat extension can set a znode's
+    /// versions, times and sequence counter.
     bool takes_numbers() const { return takes_numbers_; }
-    /// A list of the source's, with the identities that it is to have here.
+    /// Returns a source ACL with its identities mapped according to CopyOptions::identities.
     List translated(const List& list) const;
 
-    // These four may wait for the servers. They change nothing, so a dry run uses them too.
-    /// Returns why the servers cannot hold a node with this path and list, or nothing if they can.
+    // The next four functions may wait for the servers. They modify nothing, so dry runs use them
+    // too.
+    /// Returns the reason why the target cannot store a znode with this path and ACL, or nullopt if
+    /// it can.
     std::optional<std::string> find_objection(std::string_view path, const List& list);
-    /// Returns whether a request that creates the node with that much data is short enough.
+    /// Returns true if a create request with this much data is within the target's request limit.
     bool fits_create(std::string_view path, std::size_t data_bytes, const List& list);
-    /// Returns whether a request that sets that much data is short enough.
+    /// Returns true if a setData request with this much data is within the target's request limit.
     bool fits_set(std::string_view path, std::size_t data_bytes);
-    /// Returns whether the servers deny the copier a change of `path` that needs `right`: creating,
-    /// removing, writing or administering it. Sends that change in a form that always fails.
+    /// Returns true if the servers deny the copier the operation on `path` that needs the
+    /// permission `right` (CREATE, DELETE, WRITE or ADMIN). It tests this with a request that is
+    /// built to fail.
     bool denies(std::uint8_t right, std::string_view path, const Seen& node);
     /// Forgets the rejected sizes and identities, because the servers may have been reconfigured.
     void forget_rejections();
 
-    /// Whether the copier is known to have all of these rights.
+    /// Returns true if the ACL `list` is known to grant the copier all permissions in `rights`.
     bool may(std::uint8_t rights, const List& list) const;
-    /// The list that a node has while the copier works on it, if its own would lock the copier
-    /// out. Empty: the copier has no identity.
+    /// Returns the temporary ACL for a znode whose real ACL would lock the copier out. It grants
+    /// all permissions to the copier's first identity, and is empty if the copier has no identity.
     List working_list();
 
     void make(std::string_view path, const Data& data, const List& list, Told told);
     void remove(std::string_view path, std::uint32_t version, Told told);
-    /// Sets the data so often that `version` grows by `steps`, which is 1 or more. Tells of each
-    /// request. May wait for answers.
+    /// Writes the znode repeatedly so that its version rises from `version` by `steps` (at least 1)
+    /// and it ends up holding `data`. Calls `told` once per request. May wait for responses.
     void set_data(std::string_view path, const Data& data, std::uint32_t version,
                   std::uint32_t steps, const Told& told);
     void set_list(std::string_view path, const List& list, std::uint32_t access_version, Told told);
-    /// Only if takes_numbers().
+    /// Sets the znode's versions, times and sequence counter. Requires takes_numbers().
     void set_numbers(std::string_view path, const Seen& numbers, Told told);
-    /// Makes and removes a child up to `steps` times, as often as fits into one transaction.
+    /// Advances the znode's sequence counter by creating and deleting a child `steps` times, or as
+    /// many times as fit into one multi.
     void raise_next_number(std::string_view path, std::uint32_t steps, Told told);
 
 private:
@@ -86,7 +92,8 @@ private:
     std::map<std::string, bool> accepted_identities_;
     bool takes_numbers_ = false;
     bool is_super_user_ = false;
-    std::vector<std::string> identities_;  ///< logins first
+    /// The copier's identities on the target, digest logins first.
+    std::vector<std::string> identities_;
     bool has_told_of_address_ = false;
 };
 
