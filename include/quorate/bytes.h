@@ -1,6 +1,6 @@
-// The byte sequences that a request accepts without a std::string or a Payload.
+// Defines the byte sequences that requests accept in addition to std::string and Payload.
 //
-//   group.send("reset");                                    // text up to its zero byte
+//   group.send("reset");                                    // a zero-terminated string
 //   group.send(std::string_view(buffer, length));
 //   group.send(std::as_bytes(std::span(&reading, 1)));      // any contiguous range of bytes
 //
@@ -31,8 +31,9 @@ concept ByteRange = requires(const T& range) {
 };
 }  // namespace detail
 
-/// Text that converts to std::string_view, or a span, array or vector of bytes. An array of char
-/// is text, and ends at its first zero byte. A range that converts to std::string is sent as that string.
+/// Text that converts to std::string_view, or a span, array or vector of bytes. An array of char is
+/// treated as text and ends at its first zero byte. A range that converts to std::string is sent as
+/// that string.
 template <class T>
 concept ByteView = !std::is_convertible_v<const T&, Payload> &&
                    (std::is_convertible_v<const T&, std::string_view> ||
@@ -49,7 +50,8 @@ std::string_view view_of(const T& bytes) {
     }
 }
 
-/// Returns a payload for one request. A short one only refers to `bytes`: the request copies it.
+/// Returns a payload for one request. Up to preallocated_message_bytes, the payload only refers to
+/// `bytes`, and the request makes the copy. Longer data is copied here.
 template <ByteView T>
 Payload for_request(const T& bytes) {
     const std::string_view view = view_of(bytes);
@@ -57,7 +59,7 @@ Payload for_request(const T& bytes) {
     return Payload(std::string(view));
 }
 
-/// As above, but a long text is moved from instead of copied.
+/// Like the overload above, but moves a long string instead of copying it.
 inline Payload for_request(std::string&& text) {
     if (text.size() <= preallocated_message_bytes) return {text, nullptr};
     return Payload(std::move(text));

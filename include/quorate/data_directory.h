@@ -1,11 +1,12 @@
-// Inspects and repairs the data directory of a durable member (docs/how-to/durability.md) while no member uses it: `quorate inspect`,
-// `repair` and `recover` in the library.
+// Inspects, repairs and recovers the data directory of a durable member
+// (docs/how-to/durability.md). These functions are the library form of `quorate inspect`, `repair`
+// and `recover`. Repair and recovery require that no member is using the directory.
 //
 //   const auto kept = quorate::inspect_data("/var/lib/relay");
 //   if (kept && kept->damage) alarm(kept->damage->message);
 //
-// All functions block until the data is read, or is on disk. Any thread. Errors: unusable_data, with
-// a sentence.
+// Any thread may call these functions. They block until the data has been read, or written to disk.
+// On failure they return unusable_data, with a message that gives the reason.
 #pragma once
 
 #include <cstdint>
@@ -18,45 +19,53 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
+/// Describes one file of a data directory: a log segment, a snapshot or metadata.
 struct KeptFile {
     std::string name;
     std::uint64_t bytes = 0;
-    std::uint64_t last_index = 0;  ///< of its entries; 0: it has none. Of a state: the last entry in it
-    std::uint64_t first_index = 0;  ///< of its entries; 0: it has none, or is a state
-    std::uint64_t term = 0;         ///< of the last one
-    std::optional<Error> damage = {};  ///< a checksum doesn't match the content, or something is missing
+        std::uint64_t last_index = 0;  ///< the last log entry in the file, or covered by the snapshot; 0 if none
+    std::uint64_t first_index = 0;  ///< the first log entry in the file; 0 if none, and for a snapshot
+    std::uint64_t term = 0;         ///< the term of the entry at last_index
+    std::optional<Error> damage = {};  ///< set if a checksum does not match or data is missing
 };
 
+/// Describes the contents of a data directory, as returned by inspect_data().
 struct KeptData {
     std::string group;
-    MemberId id;                    ///< the member's in its group; none: it was never in
-    std::vector<std::string> members = {};  ///< of the group, by name, as far as this one knows
-    std::uint64_t runs = 0;         ///< how often it was started
-    bool in_use = false;            ///< a member uses it now; what it is writing may look damaged
-    bool stopped = false;           ///< the last run ended by itself, not by a kill or a power cut
+    MemberId id;                    ///< the member's id in its group; empty if it never joined
+    std::vector<std::string> members = {};  ///< the names of the group's members, according to this directory
+    std::uint64_t runs = 0;         ///< the number of times that the member was started
+    bool in_use = false;            ///< true if a member is using the directory; writes in progress may look damaged
+    bool stopped = false;           ///< true if the last run ended cleanly, not by a kill or a power loss
     std::uint64_t term = 0;
-    MemberId vote;                  ///< in that term
-    std::uint64_t state_index = 0;  ///< of the last entry that the state stands for
+    MemberId vote;                  ///< the candidate that the member voted for in `term`
+    std::uint64_t state_index = 0;  ///< the index of the last entry that the snapshot covers
     std::uint64_t state_bytes = 0;
-    std::uint64_t last_index = 0;  ///< of the last entry of the log
-    std::uint64_t told_index = 0;  ///< of the last one that the component was told of, or a little less
+    std::uint64_t last_index = 0;  ///< the index of the last log entry
+    std::uint64_t told_index = 0;  ///< the index of the last entry delivered to the component; may lag slightly
     std::vector<KeptFile> files = {};
-    /// Names the file and the byte. If the member can't start with this damage, the other fields tell what
-    /// can still be read.
+    /// Set if the directory is damaged. The message names the file and the byte offset. If the
+    /// damage prevents the member from starting, the other fields describe the data that is still
+    /// readable.
     std::optional<Error> damage = {};
 };
 
-/// Changes nothing, and works while a member runs, and on a damaged directory.
+/// Returns a description of the data directory at `path`, without modifying it. Also works on a
+/// damaged directory and while a member is running.
 Result<KeptData> inspect_data(const std::string& path);
 
-/// Sets the files aside, within the directory. The member then starts as a new one, and the others give it everything.
-/// It only joins: members that were repaired don't found a group among themselves. Returns where the old files are: one
-/// folder or, if there are several from before, `path/set-aside-*`; empty if there were no files.
+/// Moves the member's files to a subdirectory of `path`. The member then starts as a new member and
+/// receives all data from the others. It can only join an existing group: repaired members do not
+/// found a group among themselves. Returns the location of the old files: one subdirectory, or
+/// `path/set-aside-*` if there are several, including earlier ones. Returns an empty string if
+/// there were no files.
 Result<std::string> repair_data(const std::string& path);
 
-/// For a group whose majority is lost for good: starts a new group with the data of this member, which is alone in it until
-/// others join. Repair all others before they start. What only the lost members knew is gone. Entries that this member has
-/// and that were never decided are decided now. Returns where the old files are, as repair_data() does.
+/// Starts a new group from this member's data, for use when a majority of the group is permanently
+/// lost. This member is the only one in the new group until others join. Repair all other members
+/// before starting them. Changes that only the lost members had are gone, and uncommitted entries
+/// in this member's log become committed. Returns the location of the old files, like
+/// repair_data().
 Result<std::string> recover_data(const std::string& path);
 
 }  // namespace quorate

@@ -1,5 +1,5 @@
-// Ensemble: the registry's API (registry.h) on an existing ZooKeeper ensemble, in place of a group. One string names it.
-// Code that uses a Registry runs on either.
+// Provides the Registry API (registry.h) on an existing ZooKeeper ensemble instead of a group. A
+// connection string identifies the ensemble. Code that uses a Registry works with either backend.
 //
 //   auto opened = quorate::open_registry("zookeeper:zk1:2181,zk2:2181,zk3:2181/plant");
 //   if (!opened) return report(opened.error());
@@ -7,21 +7,23 @@
 //   quorate::Presence me = registry.announce("/web/10.0.0.7:8080", R"({"pid":7})");
 //   while (running()) opened->dispatch(10ms);    // runs all handlers
 //
-// The component holds a copy of all that is below that path, which Apache's C library reads, and reads it in-process. Changes
-// by others appear a few round trips later. A transaction appears as a whole, unless others change things without a pause.
+// The component uses Apache's C client library to keep a local copy of the subtree at the path in
+// the connection string, and reads from that copy. Changes by other clients appear after a few
+// round trips. A transaction appears atomically, unless other clients write continuously.
 //
-// What differs from a group's registry:
-//   - a request whose connection breaks ends as unknown_outcome. Registry::retry() doesn't repeat it: it ends as
-//     too_late, once the registry shows what became of the request;
-//   - Lock::held() relies on the servers' clocks, and is no proof. To be sure, change the registry by a transaction that
-//     is held(lock);
-//   - identities are users with passwords: identify({"digest:ann:secret"}). Access lists show their digest. A node that
-//     a component may not read has no data here. A session keeps each identity until it ends;
-//   - create() makes containers and nodes with expires_after; a transaction can't.
-// All of it: docs/how-to/zookeeper.md.
+// The main differences from a group's registry are (docs/how-to/zookeeper.md lists them all):
+//   - If the connection breaks, a request in flight fails with unknown_outcome. Registry::retry()
+//     does not resend it. The retry fails with too_late once the registry reflects the outcome.
+//   - Lock::held() relies on the servers' clocks and is not a guarantee. To be safe, change the
+//     registry in a transaction that includes held(lock).
+//   - Identities are users with passwords: identify({"digest:ann:secret"}). Access lists contain
+//     their digests. A session keeps each identity until the session ends. A node that the
+//     component may not read appears without data.
+//   - create() can create containers and nodes with expires_after, but a transaction cannot.
 //
-// Built where Apache's C library is, as a library of its own: quorate::ensemble for CMake. Threads: as for a Coordinator. One
-// thread, the component's, dispatches; requests may be called from any.
+// This API is a separate library (the CMake target quorate::ensemble), which is built only if
+// Apache's C library is available. The threading rules are those of a Coordinator: only the
+// component's thread dispatches, and any thread may make requests.
 #pragma once
 
 #include <cstddef>
@@ -34,34 +36,38 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 struct OpenOptions {
-    /// How long the ensemble waits for a component that it doesn't hear, before it removes the component's ephemeral nodes.
-    /// The servers may grant another timeout.
+    /// The ZooKeeper session timeout. If the ensemble does not hear from the component for this
+    /// long, it removes the component's ephemeral nodes. The servers may grant a different timeout.
     Duration session_timeout = std::chrono::seconds(10);
 };
 
-/// One component's session with an ensemble. Presences, locks, views and recipes on its registry must end before it does.
+/// A component's session with a ZooKeeper ensemble. It must outlive the presences, locks, views and
+/// recipes that use its registry.
 class OpenedRegistry {
 public:
     OpenedRegistry(OpenedRegistry&&) noexcept;
     OpenedRegistry& operator=(OpenedRegistry&&) noexcept;
-    /// Ends the session, and waits for that: a few seconds at most.
+    /// Closes the session. Blocks until it is closed, for a few seconds at most.
     ~OpenedRegistry();
 
-    /// The reference stays valid when this object is moved.
+    /// Returns the registry. The reference stays valid when this object is moved.
     Registry& registry() const;
 
-    /// As Coordinator::dispatch(): runs the handlers of locks, views and completions, or waits up to `timeout` for something
-    /// to tell. Returns how many handlers it ran.
+    /// Runs the pending handlers of locks, views and completions, like Coordinator::dispatch(). If
+    /// none are pending, blocks for up to `timeout`. Returns the number of handlers that ran.
     std::size_t dispatch(Duration timeout = Duration::zero());
-    /// As Group::await(): for start-up and tools.
+    /// Blocks until `request` completes and returns its outcome, with the same errors as
+    /// Group::await(). It is intended for start-up code and tools.
     Result<RequestDone> await(const Request& request, Duration timeout = std::chrono::seconds(6));
-    /// As Group::sync(). Done: later reads show all that the ensemble had decided when this was called.
+    /// Requests a sync, like Group::sync(). After it completes, reads reflect every change that the
+    /// ensemble had committed when sync() was called.
     Request sync(Completion done = {});
-    /// Readable (POLLIN) while something waits for dispatch(). Poll it, don't read it.
+    /// Returns a file descriptor that is readable (POLLIN) while dispatch() has work to do. Poll
+    /// the descriptor, but do not read from it.
     int descriptor() const;
 
-    /// Ends the session for good, and returns at once. Its ephemeral nodes are gone for all. Later requests fail with `left`.
-    /// For another session, open another registry.
+    /// Closes the session permanently, which removes its ephemeral nodes. Does not block. Later
+    /// requests fail with `left`. To start another session, call open_registry() again.
     void leave();
 
 private:
@@ -71,9 +77,10 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-/// `where`: "zookeeper:HOST[:PORT],…/PATH", the port is 2181 by default. The path is the registry's "/", and is made if it is
-/// missing; without one, it is the ensemble's own root. Returns at once: the session connects later, and requests wait until
-/// then. Errors: bad_argument, not_permitted (no thread or descriptor left).
+/// Opens the registry at `where`, which has the form "zookeeper:HOST[:PORT],…/PATH". The default
+/// port is 2181. PATH becomes the registry's "/" and is created if it is missing. Without PATH, the
+/// ensemble's root is used. Does not block: the session connects in the background, and requests
+/// are queued until then. Errors: bad_argument, not_permitted (out of threads or file descriptors).
 Result<OpenedRegistry> open_registry(const std::string& where, const OpenOptions& options = {});
 
 }  // namespace quorate

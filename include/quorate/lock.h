@@ -1,21 +1,23 @@
-// Lock: components take turns. They queue for a path of their group's registry, and one of them holds the lock at a
-// time. An election is a lock that its holder keeps.
+// Lock is a distributed lock. Components queue at a path in their group's registry, and by default
+// one of them holds the lock at a time. To use a lock as an election, let the holder keep it.
 //
 //   quorate::Lock disk(plant.registry(), "/disk");
 //   disk.on_granted([&](std::uint64_t token) {
-//       write(token);                                   // what a lock guards takes the token, and refuses lower ones
+//       write(token);      // the guarded resource should reject tokens below the highest seen
 //       disk.release();
 //   });
 //   disk.acquire();
 //
-// A holder that is killed, stopped or cut off loses the lock: held() turns false there before anybody else gets it, as
-// safely as am_leader() does (docs/concepts/guarantees.md). So, to be sure, ask held() just before you act, or change the registry
-// by a transaction that is `held(lock)`.
+// A holder that is killed, stopped or partitioned loses the lock. Its held() becomes false before
+// another component is granted the lock, under the same conditions that make am_leader() safe
+// (docs/concepts/guarantees.md). Check held() immediately before you act, or change the registry in
+// a transaction that includes `held(lock)`.
 //
-// Who holds it and who waits: recipes/contenders.h. To wait for it no longer than for a while: recipes/lock_within.h.
+// recipes/contenders.h lists a lock's holders and waiters. recipes/lock_within.h waits for a lock
+// with a timeout.
 //
-// Everything belongs to the component's thread, except held(), which any thread may call. A Lock must end
-// before its Coordinator does.
+// Any thread may call held(). All other functions must be called on the component's thread. None of
+// them blocks. A Lock must be destroyed before its Coordinator.
 #pragma once
 
 #include <cstdint>
@@ -28,38 +30,43 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 struct LockOptions {
-    std::uint32_t holders = 1;  ///< how many may hold it at once; all contenders must say the same
-    bool shared = false;        ///< shared holders may hold it together, but never together with one that isn't
-    std::string name = {};      ///< what others read as the data of this contender's node
+    std::uint32_t holders = 1;  ///< the maximum number of simultaneous holders; must be equal for all contenders
+    bool shared = false;        ///< true for a shared (read) lock, which excludes only non-shared holders
+    std::string name = {};      ///< a name for this contender, stored as the data of its node
 };
 
 class Lock {
 public:
-    /// `path`: the node below which each contender has a node, named as kazoo does. It is made if it is missing. Programs
-    /// with a library for ZooKeeper may queue there, too (docs/how-to/zookeeper.md).
+    /// Creates a lock on `path` without acquiring it. Each contender creates a child of `path`,
+    /// named as kazoo names its lock nodes. `path` is created if it is missing. ZooKeeper clients
+    /// may contend for the same lock (docs/how-to/zookeeper.md).
     Lock(Registry& registry, std::string path, LockOptions options = {});
     Lock(Lock&&) noexcept;
     Lock& operator=(Lock&&) noexcept;
-    ~Lock();  ///< releases it
+    ~Lock();  ///< Releases the lock.
 
-    /// Queues for it until release(). If this member loses its place because it was out of the group, it queues
-    /// again.
+    /// Joins the queue for the lock and returns immediately. The component contends until
+    /// release(). If this member drops out of the group and loses its position, it queues again.
     void acquire();
-    /// Gives it up, or its place in the queue.
+    /// Releases the lock, or leaves the queue if the lock has not been granted yet.
     void release();
 
-    /// Whether this component holds it, for certain, at this moment. Costs no lock.
+    /// Returns true if this component is certain to hold the lock now. The call takes no mutex.
     bool held() const;
-    /// The token of this turn. It is greater than every earlier one. 0: the lock is not held.
+    /// Returns the fencing token of the current grant, or 0 if the lock is not held. The token is
+    /// greater than those of all earlier holders.
     std::uint64_t token() const;
 
-    /// This handler and the next one run in dispatch() or next_event(). One handler each.
+    /// Sets the handler that is called when the lock is granted, replacing any previous handler.
+    /// Lock handlers run in dispatch() or next_event().
     void on_granted(std::function<void(std::uint64_t token)> handler);
-    /// The lock was lost without release(). It may be granted again with the same token: then the same turn goes on, and
-    /// nobody else has had its place meanwhile.
+    /// Sets the handler that is called when the lock is lost without release(). The lock may be
+    /// granted again with the same token, which means that no other contender took this holder's
+    /// place in between.
     void on_lost(std::function<void()> handler);
-    /// Tells why this component can't queue at all: bad_argument (the path), no_access, not_coordinated. It has then stopped
-    /// waiting.
+    /// Sets the handler that is called if this component cannot queue for the lock, with
+    /// bad_argument (invalid path), no_access or not_coordinated. The component then stops waiting
+    /// for the lock.
     void on_refused(std::function<void(const Error&)> handler);
 
 private:

@@ -1,13 +1,15 @@
-// The record of votes and timed actions: who asked for what, who said what, and what came of it.
+// Defines the history of polls (votes and timed actions): each poll's requester, topic, ballots and
+// outcome.
 //
 //   const auto answer = inspector->polls();
 //   for (const quorate::PollRecord& poll : answer->polls) {
 //       std::cout << poll.topic << ": " << (poll.outcome ? to_string(*poll.outcome) : "open") << '\n';
 //   }
 //
-// Plain values. A record is what one member saw of one poll. `poll` tells which records of two members belong
-// together; they differ in the times, and in what became of an action at each of them. A member that has not seen
-// all of a vote, because it was far behind or started again, has no `ballots`, and perhaps no `number` and `requester`.
+// A record is a plain value that holds one member's view of one poll. Records from different
+// members describe the same poll if their `poll` fields are equal. Such records may differ in their
+// times and in the local outcome of an action. If a member missed part of a poll because it lagged
+// or restarted, its record has no `ballots`, and may lack `number` and `requester`.
 #pragma once
 
 #include <cstdint>
@@ -20,58 +22,61 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// A member's answer, as the group has counted it.
+/// A member's vote in a poll, as counted by the group.
 enum class PollAnswer : std::uint8_t {
-    none,            ///< not yet; in a closed poll: not before the outcome was certain, or the time was up
+    none,            ///< the member has not voted, or did not vote before the poll was decided or timed out
     yes,
     no,
-    unsynchronised,  ///< no, said by its library: its clock's error is above the action's tolerance
-    gone,            ///< it left or was lost before it answered
+    unsynchronised,  ///< an automatic no, because the member's clock error exceeds the action's tolerance
+    gone,            ///< the member left or was lost before it voted
 };
 
 struct PollBallot {
     MemberId voter;
-    std::string voter_name;  ///< empty: not known any more
+    std::string voter_name;  ///< empty if the name is no longer known
     PollAnswer answer = PollAnswer::none;
     bool operator==(const PollBallot&) const = default;
 };
 
-/// What became of a timed action at one member.
+/// The state of a timed action at one member.
 enum class ActionFate : std::uint8_t {
-    none,       ///< it is no action, is not agreed on, or this member had no vote in it
-    armed,      ///< this member waits for the moment
-    done,       ///< ActionDue
-    missed,     ///< ActionMissed
-    cancelled,  ///< called off, before or after it was agreed on
+    none,       ///< the poll is not an action, the action is not agreed, or this member had no vote in it
+    armed,      ///< this member is waiting for the scheduled time
+    done,       ///< the action became due (ActionDue)
+    missed,     ///< this member missed the action (ActionMissed)
+    cancelled,  ///< the action was cancelled, before or after it was agreed
 };
 
 struct PollRecord {
-    PollId poll;               ///< the same at all members
-    std::uint64_t number = 0;  ///< the log entry that opened it: the same at all members, and grows within an epoch
+    PollId poll;               ///< the poll's id, which is the same at all members
+    /// The index of the log entry that opened the poll. It is the same at all members, and
+    /// increases within an epoch.
+    std::uint64_t number = 0;
     std::uint64_t epoch = 0;
     MemberId requester;
-    std::string requester_name;     ///< empty: not known any more
-    std::string topic;              ///< any bytes: the first kept_topic_bytes of them
-    std::uint32_t topic_bytes = 0;  ///< how long the whole topic is
+    std::string requester_name;  ///< empty if the name is no longer known
+    std::string topic;  ///< the first kept_topic_bytes of the topic; may be binary
+    std::uint32_t topic_bytes = 0;  ///< the length of the untruncated topic
     Voting kind = Voting::majority;
     Subject subject = Subject::value;
-    std::int64_t opened_ns = 0;      ///< CLOCK_REALTIME: when this member learned of it
-    Duration took{};                 ///< from then until the outcome was known here
-    std::optional<Outcome> outcome;  ///< none: it is open
+    std::int64_t opened_ns = 0;  ///< when this member learned of the poll (CLOCK_REALTIME)
+    Duration took{};  ///< the time from opened_ns until this member knew the outcome
+    std::optional<Outcome> outcome;  ///< empty while the poll is open
     std::uint32_t yes_votes = 0;
     std::uint32_t no_votes = 0;
     std::uint32_t electorate = 0;
-    std::vector<PollBallot> ballots;  ///< by voter's id; the first kept_ballots of the electorate
-    Duration at{};                    ///< actions: the moment, as read on `clock`
+    std::vector<PollBallot> ballots;  ///< at most the first kept_ballots, sorted by voter id
+    Duration at{};  ///< for actions: the scheduled time on `clock`
     ActionClock clock = ActionClock::realtime;
-    Duration tolerance{};                ///< actions: how late a member may be
-    ActionFate fate = ActionFate::none;  ///< actions: at this member
-    std::optional<Duration> lateness;    ///< actions: how late this member woke up, if it did
-    std::string reason;                  ///< of `missed`: a sentence
+    Duration tolerance{};  ///< for actions: the maximum permitted lateness
+    ActionFate fate = ActionFate::none;  ///< for actions: the state at this member
+    std::optional<Duration> lateness;  ///< for actions: how late this member woke up, if it did
+    std::string reason;  ///< a readable explanation if the action was missed
     bool operator==(const PollRecord&) const = default;
 };
 
-/// How many records a member keeps: the last ones. Open polls and armed actions give way last.
+/// The number of recent records that a member keeps. Records of open polls and armed actions are
+/// discarded last.
 inline constexpr std::size_t kept_polls = 32;
 inline constexpr std::size_t kept_ballots = 64;
 inline constexpr std::size_t kept_topic_bytes = 128;

@@ -1,5 +1,5 @@
-// Registry: named data that a group agrees on, for example configuration, or which service runs where. It is
-// a tree of small nodes like ZooKeeper's, without a server beside the group.
+// Registry is a group's replicated store for data such as configuration or service addresses. Like
+// ZooKeeper, it holds a tree of small nodes, but it needs no separate server.
 //
 //   quorate::Registry& registry = plant.registry();
 //   registry.create("/web/10.0.0.7:8080", R"({"pid":7})", {.ephemeral = true, .make_parents = true});
@@ -10,16 +10,19 @@
 //
 //   if (quorate::Node config = registry.find("/config")) apply(config.data());
 //
-// Every member except a witness holds the whole registry, and reads it in-process. Changes go through the log: all
-// members see them in one order, and each is done or refused as a whole. The data lasts as long as the group's
-// incarnation. When that is given up, the registry is empty again.
+// Every member except a witness holds a full replica and reads it in-process. Changes go through
+// the Raft log, so each change is atomic and all members see them in the same order. The data lasts
+// as long as the group's incarnation. If the incarnation is abandoned, the registry starts empty
+// again.
 //
-// Paths begin with "/" and don't end with it. Exception: a sequential node may be made at "/queue/"; its name is
-// then the number alone.
+// A path starts with "/" and does not end with "/". As an exception, a sequential node may be
+// created at a path such as "/queue/"; its name is then just the number.
 //
-// Requests may be called from any thread, and end as those of group.h do: with an error at once, or by a RequestDone that
-// has a PartDone for each part. A change requested before this member is in the group, or during an election, waits for
-// the leader. Reading, views and their handlers belong to the component's thread.
+// Any thread may make requests, and requests do not block. As in group.h, a request either returns
+// an error immediately or completes with a RequestDone, which has one PartDone per operation. A
+// change that is requested before this member has joined, or during an election, is queued until
+// there is a leader. Reads and views must be used on the component's thread, which also runs their
+// handlers.
 #pragma once
 
 #include <cstddef>
@@ -44,64 +47,79 @@ struct Node;
 /// Matches any version.
 inline constexpr std::int64_t any_version = -1;
 
-/// What somebody may do with a node. Access lists guard changes only: every member that holds the registry
-/// can read all of it.
+/// An access list (ACL) entry: the permissions of one identity on a node. Access lists restrict
+/// only changes. Every member that holds the registry can read all of it.
 struct Access {
-    /// SCHEME:ID, as given to Registry::identify(); or world:anyone; or session:own, the component that made this ephemeral
-    /// node.
+    /// The identity: SCHEME:ID as passed to Registry::identify(), world:anyone, or session:own for
+    /// the component that created this ephemeral node.
     std::string who;
-    bool read = false;        ///< check its version
-    bool write = false;       ///< change its data
-    bool create = false;      ///< children
-    bool remove = false;      ///< children
-    bool administer = false;  ///< change this list
+    bool read = false;  ///< may check the node's version in a transaction
+    bool write = false;  ///< may change the node's data
+    bool create = false;  ///< may create children
+    bool remove = false;  ///< may remove children
+    bool administer = false;  ///< may change the access list
 
-    static Access all(std::string who) { return {std::move(who), true, true, true, true, true}; }  ///< every right
+    /// Returns an entry that grants all permissions to the given identity.
+    static Access all(std::string who) { return {std::move(who), true, true, true, true, true}; }
 };
 
-/// How a node is made.
+/// Options for creating a node.
 struct NodeOptions {
-    bool ephemeral = false;     ///< removed as soon as this member is out of the group; it can't have children
-    /// The name ends with a number: how many nodes were made below the parent before. If that name is taken, the next
-    /// free number.
+    /// If true, the node is removed as soon as this member leaves or is removed from the group. An
+    /// ephemeral node cannot have children.
+    bool ephemeral = false;
+    /// If true, a sequence number is appended to the name: the number of children created under the
+    /// parent so far. If that name is taken, the next free number is used.
     bool sequential = false;
-    bool make_parents = false;  ///< makes the parents that are missing; these stay
-    bool container = false;     ///< removed when the last of its children has gone
-    /// Above 0: removed when it has no children, and nobody has changed it for this long. The leader counts the time,
-    /// and a new leader begins anew: a node may stay longer, but never goes early. As with ZooKeeper, only a persistent
-    /// node can have it: together with `ephemeral` or `container` it is refused at once, with bad_argument.
+    bool make_parents = false;  ///< if true, missing parents are created as persistent nodes
+    bool container = false;  ///< if true, the node is removed when its last child is removed
+    /// The node's time to live, or 0 for none. The node is removed once it has no children and has
+    /// not been changed for this long. The leader measures the time and a new leader restarts the
+    /// timer, so a node may expire late but never early. As in ZooKeeper, only persistent nodes can
+    /// expire: with `ephemeral` or `container`, the request fails immediately with bad_argument.
     Duration expires_after{};
-    std::vector<Access> access = {};  ///< none: anyone may do anything
+    std::vector<Access> access = {};  ///< the access list; if empty, anyone may do anything
 };
 
-/// A node as it was when the component's thread last dispatched; absent, if there was none. The Node and all that it
-/// returns are valid until the next dispatch(), next_event() or await(). In a handler they are valid until it returns.
+/// A read-only view of a node as of the last dispatch. If no such node existed, the Node is absent.
+/// A Node and everything that it returns stay valid until the next dispatch(), next_event() or
+/// await(). Inside a handler, they stay valid until the handler returns.
 class Node {
 public:
     Node() = default;
 
-    bool exists() const { return node_ != nullptr; }  ///< false: it is absent
+    bool exists() const { return node_ != nullptr; }  ///< Returns false if the node is absent.
     explicit operator bool() const { return exists(); }
 
-    // An absent node returns empty values, 0 or false.
-    std::string_view name() const { return name_; }  ///< the last part of its path; empty: the root
-    std::string_view data() const;  ///< any bytes
-    std::uint32_t version() const;     ///< how often its data was changed
-    std::uint64_t created_at() const;  ///< the number of the change that made it: they only grow
-    std::uint64_t changed_at() const;  ///< the number of the last change of its data
-    std::int64_t created_ms() const;   ///< since 1970, by the clock of the leader at that time
-    std::int64_t changed_ms() const;  ///< when its data was changed, by the same clock
-    bool ephemeral() const;  ///< it goes with its maker's session
-    std::uint64_t children_version() const;     ///< how often a child came or went
-    std::uint64_t children_changed_at() const;  ///< the number of the last change by which one did
-    std::uint32_t access_version() const;       ///< how often its access list was changed
-    std::vector<Access> access() const;         ///< a copy; none: anyone may do anything
+    // On an absent node, these functions return an empty value, 0 or false.
 
-    /// Sorted by name, and not copied.
+    /// Returns the last component of the node's path, which is empty for the root.
+    std::string_view name() const { return name_; }
+    std::string_view data() const;     ///< Returns the node's data, which may be binary.
+    std::uint32_t version() const;     ///< Returns the number of times that the data was changed.
+    /// Returns the number of the registry change that created the node. Change numbers only
+    /// increase.
+    std::uint64_t created_at() const;
+    std::uint64_t changed_at() const;  ///< Returns the number of the change that last set the data.
+    /// Returns the creation time in milliseconds since 1970, by the clock of the leader at that
+    /// time.
+    std::int64_t created_ms() const;
+    std::int64_t changed_ms() const;  ///< Returns the time of the last data change, like created_ms().
+    bool ephemeral() const;  ///< Returns true if the node is removed when its creator's session ends.
+    std::uint64_t children_version() const;     ///< Returns how often a child was created or removed.
+    /// Returns the number of the registry change that last created or removed a child.
+    std::uint64_t children_changed_at() const;
+    std::uint32_t access_version() const;       ///< Returns how often the access list was changed.
+    /// Returns a copy of the access list. An empty list means that anyone may do anything.
+    std::vector<Access> access() const;
+
+    /// A range over a node's children, sorted by name. It does not copy them.
     class Children;
-    Children children() const;
+    Children children() const;  ///< Returns the node's children.
+    /// Returns the child called `name`, or an absent node if there is none.
     Node child(std::string_view name) const;
-    /// A node further down: node.below("db/host").
+    /// Returns the descendant at a relative path such as "db/host", or an absent node if there is
+    /// none.
     Node below(std::string_view path) const;
 
 private:
@@ -116,7 +134,7 @@ class Node::Children {
 public:
     std::size_t size() const;
     bool empty() const { return size() == 0; }
-    /// The child at this position, from 0.
+    /// Returns the child at the zero-based `index`, which must be less than size().
     Node operator[](std::size_t index) const;
 
     class Iterator {
@@ -143,20 +161,22 @@ private:
     const registry::Node* parent_;
 };
 
-/// What a view tells: how the node is now, and which of its children have changed since the last time. The lists hold
-/// names. For the view of a whole tree they hold paths below the node, such as "db/host", each after its parent. A node
-/// that was removed and made again is in both `joined` and `left`.
+/// The argument of a view's handler: the current state of the watched node, and the children that
+/// were created (`joined`), removed (`left`) or changed since the previous call. For watch(), the
+/// lists hold child names. For watch_tree(), they hold relative paths such as "db/host", with
+/// parents before their children. A node that was removed and created again appears in both
+/// `joined` and `left`.
 struct Change {
     std::string_view path;
     Node node;
     std::vector<std::string_view> joined = {};
     std::vector<std::string_view> left = {};
     std::vector<std::string_view> changed = {};  ///< nodes whose data has changed
-    /// Why this component sees no node, whatever the others have: Registry::problem().
+    /// Set if this component holds no registry and therefore sees no node; see Registry::problem().
     std::optional<Error> error = {};
 };
 
-/// Keeps a Registry::watch() going. Destroy it to end the watch.
+/// A handle that keeps a Registry::watch() active. Destroy it to cancel the watch.
 class View {
 public:
     View() = default;
@@ -171,8 +191,8 @@ private:
     std::shared_ptr<Watching> watching_;
 };
 
-/// A node that shows that this component is there (Registry::announce()). The node is removed when the
-/// Presence is destroyed.
+/// A handle to an ephemeral node that announces this component (see Registry::announce()).
+/// Destroying the Presence removes the node.
 class Presence {
 public:
     Presence() = default;
@@ -180,12 +200,14 @@ public:
     Presence& operator=(Presence&&) noexcept;
     ~Presence();
 
-    /// Whether the node is there now, as find() sees it.
+    /// Returns true if the node currently exists in the state that Registry::find() reads.
     bool exists() const;
-    /// The node's path, with its number if it is sequential. Empty: it has not been made yet.
+    /// Returns the node's path, including any sequence number, or an empty string if the node has
+    /// not been created yet.
     const std::string& path() const;
-    /// Replaces the node's data. If that is refused, by an access list or because the data is too long, the old data stays,
-    /// and the handler given to announce() is told why.
+    /// Replaces the node's data asynchronously. If an access list or the size limit rejects the
+    /// change, the node keeps its old data, and the handler passed to announce() receives the
+    /// error.
     void set(std::string data);
 
 private:
@@ -195,17 +217,21 @@ private:
     std::shared_ptr<Impl> impl_;
 };
 
-/// How far a component can rely on what it reads, and on what the group holds for it.
+/// The state of a component's session, which determines whether it can rely on its reads, ephemeral
+/// nodes and locks.
 enum class Session {
-    lost,       ///< out of the group, which holds nothing of this component any more; what it reads may be old, or gone
+    /// The member is not in the group, and its ephemeral nodes and locks are gone. Reads may return
+    /// stale data or nothing.
+    lost,
     connected,
-    suspended,  ///< too few members are heard: reads may be old, and nothing can be changed
+    suspended,  ///< the member cannot reach a quorum; reads may be stale, and changes are not possible
 };
 std::string_view to_string(Session session);
 
 class Lock;
 
-/// Either all parts are done, in their order, or none. Each part sees what the earlier ones did.
+/// A sequence of operations (parts) that is applied atomically: either all succeed in order, or
+/// none takes effect. Each operation sees the effects of the earlier ones.
 ///
 ///   registry.commit(quorate::Transaction{}.check("/a", 3).create("/b").remove("/c"));
 class Transaction {
@@ -216,16 +242,21 @@ public:
     Transaction& operator=(Transaction) noexcept;
     ~Transaction();
 
-    /// The transaction fails unless the node is there and has that version.
+    /// Adds a check that fails the transaction unless the node exists and has `version`.
     Transaction& check(std::string path, std::int64_t version = any_version);
-    Transaction& create(std::string path, std::string data = {}, NodeOptions options = {});  ///< as in Registry
-    Transaction& set(std::string path, std::string data, std::int64_t version = any_version);  ///< as in Registry
-    Transaction& remove(std::string path, std::int64_t version = any_version);  ///< as in Registry
-    /// The transaction fails with no_node unless this component holds the lock (lock.h).
+    /// Adds an operation that creates a node, like Registry::create().
+    Transaction& create(std::string path, std::string data = {}, NodeOptions options = {});
+    /// Adds an operation that replaces a node's data, like Registry::set().
+    Transaction& set(std::string path, std::string data, std::int64_t version = any_version);
+    /// Adds an operation that removes a node, like Registry::remove().
+    Transaction& remove(std::string path, std::int64_t version = any_version);
+    /// Adds a check that fails the transaction with no_node unless this component holds `lock`
+    /// (lock.h).
     Transaction& held(const Lock& lock);
 
-    /// Why the group would refuse it whatever the registry holds: paths that are none, or something over its
-    /// bounds (docs/reference/limits.md).
+    /// Returns an error if the group would reject the transaction regardless of the registry's
+    /// contents, because a path is invalid or a limit is exceeded (docs/reference/limits.md).
+    /// Otherwise returns an empty optional.
     std::optional<Error> problem() const;
 
 private:
@@ -240,59 +271,77 @@ public:
     Registry(const Registry&) = delete;
     Registry& operator=(const Registry&) = delete;
 
-    // ---- requests: as in group.h ----
-    // Requests over the bounds (of a path, an access list, the identities: docs/reference/limits.md) are refused at once, with
-    // bad_argument or too_large. So are options that exclude each other. Further errors by RequestDone, both in its `error`
-    // and in that of the part that failed: no_node, node_exists, not_empty, bad_version, ephemeral_parent, bad_argument (a
-    // path), too_large.
+    // ---- requests (see group.h) ----
+    // A request fails immediately with bad_argument or too_large if its options conflict, or if a
+    // path, an access list or the identities exceed their limits (docs/reference/limits.md). Other
+    // errors are reported in RequestDone, both in its `error` and in the part that failed: no_node,
+    // node_exists, not_empty, bad_version, ephemeral_parent, no_access, bad_argument (invalid path)
+    // and too_large.
 
-    /// Done: the node is there, at PartDone::path.
+    /// Creates a node. On success, PartDone::path holds its path, including any sequence number.
+    /// Fails with node_exists if the path is taken, or with no_node if the parent is missing.
     Request create(std::string path, std::string data = {}, NodeOptions options = {},
                    Completion done = {});
-    /// Done: the node has the new data, and the version in PartDone::version.
+    /// Replaces a node's data. On success, PartDone::version holds the new version. Fails with
+    /// no_node if the node is missing, or with bad_version if `version` does not match.
     Request set(std::string path, std::string data, std::int64_t version = any_version,
                 Completion done = {});
-    Request remove(std::string path, std::int64_t version = any_version, Completion done = {});  ///< done: it is gone
-    Request commit(Transaction parts, Completion done = {});  ///< done: all parts are
-    /// Repeats a change that ended as unknown_outcome or no_leader, as Group::retry() does: it is done once. If the first
-    /// attempt was refused: rolled_back.
+    /// Removes a node. Fails with no_node if the node is missing, with not_empty if it has
+    /// children, or with bad_version if `version` does not match.
+    Request remove(std::string path, std::int64_t version = any_version, Completion done = {});
+    /// Applies a transaction atomically. The request succeeds only if every part succeeds.
+    Request commit(Transaction parts, Completion done = {});
+    /// Retries a change that failed with unknown_outcome or no_leader, like Group::retry(). The
+    /// change is applied at most once. Fails with rolled_back if the first attempt was rejected.
     Request retry(RequestId request, Completion done = {});
-    /// Replaces the node's access list; none: anyone may do anything. Further error of all of these: no_access.
+    /// Replaces a node's access list. An empty list lets anyone do anything. Like the other
+    /// changes, it fails with no_access if the current access list forbids it.
     Request set_access(std::string path, const std::vector<Access>& access, Completion done = {});
-    /// Says who this component is. Access lists judge its later requests by these identities, SCHEME:ID each.
-    /// The group believes its members.
+    /// Sets this component's identities, each of the form SCHEME:ID. Later requests are checked
+    /// against access lists with these identities. The group trusts its members and does not
+    /// authenticate the identities.
     void identify(std::vector<std::string> identities);
 
     // ---- reading ----
 
-    /// Takes no lock, makes no copy and never waits. It shows this member's own changes once their outcome was told, and
-    /// those of others a moment after these were told, or after Group::sync(). Within a view's handler it shows the
-    /// state that the view tells of, also after Group::await().
+    /// Returns the node at `path`, or an absent node if there is none. Never locks, copies or
+    /// blocks. This member's own changes are visible once their outcome has been delivered. Other
+    /// members' changes are visible shortly after those members receive the outcome, or after
+    /// Group::sync(). Inside a view's handler, find() reads the state that the handler was called
+    /// for, even after Group::await().
     Node find(std::string_view path) const;
-    /// Why this component holds no registry: then find() finds nothing, views tell of no node, and every change is refused.
-    /// bad_argument: it is a witness. not_coordinated: the group's kind is `membership`.
+    /// Returns an error if this component holds no registry: bad_argument for a witness, or
+    /// not_coordinated in a group of kind `membership`. In that case find() and views see no nodes,
+    /// and every change is rejected. Otherwise returns an empty optional.
     std::optional<Error> problem() const;
 
-    /// Tells `changed` how the node at `path` is, as long as the view lives: first in the next dispatch(), then after each
-    /// lasting change of its data, of its children's data, or of which children there are. Quick changes may be told as
-    /// one. Changes made while this member was cut off are told later, and never missed.
+    /// Watches the node at `path` for as long as the returned View exists. `changed` is called with
+    /// the current state in the next dispatch(). It is called again whenever the node's data, its
+    /// set of children or a child's data has changed. Changes in quick succession may be merged
+    /// into one call, so only their net effect is reported. Changes made while this member was
+    /// partitioned are reported when it catches up.
     [[nodiscard]] View watch(std::string path, std::function<void(const Change&)> changed);
-    /// The same for everything below that node, at any depth: a configuration with its sections.
+    /// Like watch(), but covers the node's descendants at any depth, for example a configuration
+    /// with nested sections.
     [[nodiscard]] View watch_tree(std::string path, std::function<void(const Change&)> changed);
 
-    /// Keeps an ephemeral node at `path` as long as the presence lives. It is made again when this member is back in the
-    /// group, and when another component's node at that path is gone. Missing parents are made too; the access list is for
-    /// this node alone, and anyone may change the parents. `told` is called with the path when the node is there, or with
-    /// an error that says why it isn't: node_exists while another component has the path. After an error that waiting can't
-    /// mend, nothing is tried before Presence::set().
+    /// Keeps an ephemeral node at `path` for as long as the returned Presence exists. The node is
+    /// created again when this member rejoins the group, or when another component's node at that
+    /// path is removed. Missing parents are created without an access list, so anyone may change
+    /// them. `told` is called with the path once the node exists, or with the error that prevents
+    /// its creation, such as node_exists while another component holds the path. After a permanent
+    /// error, creation is not retried until Presence::set() is called.
     [[nodiscard]] Presence announce(std::string path, std::string data = {}, NodeOptions options = {},
                                     std::function<void(const PartDone&)> told = {});
 
-    Session session() const;  ///< how it is now
-    /// Tells the present session, unless it is `lost`, and each change. There is one handler, and
-    /// any number of views.
+    Session session() const;  ///< Returns the current state of the session.
+    /// Sets the handler for session changes, replacing any previous handler. It is first called
+    /// with the current state, unless that is `lost`. For more than one handler, use
+    /// watch_session().
     void on_session(std::function<void(Session)> handler);
-    [[nodiscard]] View watch_session(std::function<void(Session)> handler);  ///< as on_session(), while the view lives
+    /// Like on_session(), but adds a handler that stays active for as long as the returned View
+    /// exists.
+    [[nodiscard]] View watch_session(std::function<void(Session)> handler);
 
 private:
     friend class Group;

@@ -1,11 +1,12 @@
-// Copies a tree between two ensembles that speak ZooKeeper's protocol: Apache's servers, or `quorate serve`.
-// `quorate registry copy` does this as a command. It is in the library quorate::observe.
+// Copies a tree between two ensembles that implement ZooKeeper's protocol: Apache ZooKeeper or
+// `quorate serve`. The command `quorate registry copy` uses this API, which is part of the library
+// quorate::observe.
 //
 //   const auto report = quorate::copy_registry({.from = {"old1:2181,old2:2181"}, .to = {"new1:2181"}});
-//   if (!report) return complain(report.error());
-//   if (!report->is_whole()) return complain("the trees differ");
+//   if (!report) return fail(report.error());
+//   if (!report->is_whole()) return fail("the trees differ");
 //
-// docs/how-to/moving.md says what is copied, and how to move clients without losing a write.
+// docs/how-to/moving.md describes what is copied, and how to migrate clients without losing writes.
 #pragma once
 
 #include <chrono>
@@ -19,68 +20,74 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// One of the two ensembles. The connection has no TLS.
+/// The source or the target ensemble of a copy. The connection does not use TLS.
 struct CopySide {
     std::string servers;                   ///< HOST[:PORT],...[/CHROOT]
-    std::vector<std::string> logins = {};  ///< USER:PASSWORD of the scheme `digest`
+    std::vector<std::string> logins = {};  ///< USER:PASSWORD credentials for the `digest` scheme
 };
 
-/// What a copy tells while it runs.
+/// A progress notification from a running copy.
 struct CopyNews {
-    /// Which of these it is.
+    /// The type of notification. The `would_` kinds report what a dry run would do.
     enum class Kind : std::uint8_t {
-        differs,    ///< the node isn't the same at both sides; `text` says why
-        notice,     ///< `text` alone, such as that a connection broke
-        caught_up,  ///< while following: a whole pass is done, and what changed during it
+        differs,  ///< the node differs between source and target; `text` gives the reason
+        notice,  ///< a general message in `text`, for example about a lost connection
+        caught_up,  ///< follow mode has finished a full pass and the changes made during it
         would_make,
         would_change,
         would_remove,
     };
     Kind kind = Kind::notice;
-    std::string path = {};  ///< as a client with that side's chroot names it
+    std::string path = {};  ///< the node's path, relative to the ensemble's chroot
     std::string text = {};
 };
 
-/// What to copy, and how.
+/// Options for copy_registry().
 struct CopyOptions {
-    CopySide from;  ///< is only read
-    CopySide to;
-    std::string path = "/";  ///< this node and all below it
-    /// In access lists, each SCHEME:ID on the left is replaced by that on the right.
+    CopySide from;  ///< the source, which is never modified
+    CopySide to;    ///< the target
+    std::string path = "/";  ///< the root of the subtree to copy
+    /// Rewrites identities in access lists: each key (SCHEME:ID) is replaced by its value.
     std::map<std::string, std::string> identities = {};
-    /// Removes nodes that only `to` has, and overwrites those that are newer there. Without it they stay, and are named;
-    /// but if `to` has none such at the beginning, all that it has later counts as a copy.
+    /// If true, removes nodes that exist only in the target and overwrites nodes that are newer
+    /// there. If false, such nodes are kept and reported. However, if the target has no such nodes
+    /// when the copy starts, any that appear later are treated as stale copies and trimmed.
     bool trim = false;
-    bool dry_run = false;  ///< tells what it would do, and changes nothing
-    /// If set, `from` is followed for as long as this returns true; then comes a last pass. It is asked ten times a
-    /// second, or more often.
+    bool dry_run = false;  ///< if true, reports the planned changes without making them
+    /// If set, the copy keeps replicating changes from the source while this function returns true,
+    /// and then makes a final pass. The function is called at least ten times per second.
     std::function<bool()> follow_while = {};
-    /// How long a side may be out of reach. While following, there is no bound once both were reached.
+    /// How long either ensemble may be unreachable before the copy fails. In follow mode there is
+    /// no limit once both ensembles have been reached.
     std::chrono::milliseconds patience = std::chrono::seconds(30);
-    /// Apache's server takes one write for each step of a node's version, and two for each of its next sequential number.
-    /// A node that needs more steps is named.
+    /// The maximum number of steps by which the copy advances a node's version or its next sequence
+    /// number. Apache's server needs one write per version step and two per sequence number step. A
+    /// node that would need more steps is reported as differing.
     std::uint32_t most_steps = 1'000'000;
     std::function<void(const CopyNews&)> on_news = {};
 };
 
-/// How a copy has ended.
+/// The result of a copy.
 struct CopyReport {
-    std::uint64_t nodes = 0;      ///< that the last pass found at `from`, without ephemeral ones
-    std::uint64_t ephemeral = 0;  ///< that it left out
-    std::uint64_t differing = 0;  ///< that it named
-    std::uint64_t made = 0;       ///< in all passes, as the next two
-    std::uint64_t changed = 0;
-    std::uint64_t removed = 0;
-    bool is_settled = false;  ///< false: the tree still changed during each of the last passes
+    std::uint64_t nodes = 0;  ///< non-ephemeral nodes that the last pass found in the source
+    std::uint64_t ephemeral = 0;  ///< ephemeral nodes that the last pass skipped
+    std::uint64_t differing = 0;  ///< nodes that the last pass reported as differing
+    std::uint64_t made = 0;       ///< nodes created in all passes
+    std::uint64_t changed = 0;    ///< nodes changed in all passes
+    std::uint64_t removed = 0;    ///< nodes removed in all passes
+    bool is_settled = false;  ///< false if the tree kept changing during all of the final passes
 
-    /// Both trees are equal.
+    /// Returns true if the two trees are equal.
     bool is_whole() const { return is_settled && differing == 0; }
 };
 
-/// Blocks until it is done; the options' functions run on this thread. It goes on after broken connections, writes no node
-/// that is equal, and can be run again after any failure.
-/// Errors: bad_argument; no_answer (CopyOptions::patience is over); no_access (a login is refused, or missing); no_node
-/// (`from` has nothing at the path); not_empty (`to` looks like the ensemble that is in use).
+/// Copies the tree and returns a report. Blocks until the copy is finished, and runs the callbacks
+/// in `options` on the calling thread. The copy survives broken connections and skips nodes that
+/// are already equal, so it can be run again after any failure.
+///
+/// Errors: bad_argument; no_answer (an ensemble was unreachable for CopyOptions::patience);
+/// no_access (a login is missing or was rejected); no_node (the path does not exist in the source);
+/// not_empty (the target appears to be the ensemble that is in use).
 Result<CopyReport> copy_registry(const CopyOptions& options);
 
 }  // namespace quorate

@@ -1,12 +1,12 @@
-// ZooKeeper's clients: programs written for ZooKeeper (with kazoo, Curator or its C library) use a group's
-// registry unchanged, through any member that serves them. `quorate serve` does this as a program of its
-// own.
+// Options for serving a group's registry to ZooKeeper clients. Programs that use kazoo, Curator or
+// ZooKeeper's C library can connect, unmodified, to any member that serves the registry. `quorate
+// serve` is a standalone server built on this API.
 //
 //   const auto port = coordinator.serve_registry(plant, {.port = 2181});
 //   if (!port) return report(port.error());
-//   while (running()) coordinator.dispatch(10ms);   // they are served meanwhile, on this thread
+//   while (running()) coordinator.dispatch(10ms);   // serves the clients on this thread
 //
-// docs/how-to/zookeeper.md says what clients can do, and what differs from ZooKeeper.
+// docs/how-to/zookeeper.md lists the supported features and the differences from ZooKeeper.
 #pragma once
 
 #include <cstddef>
@@ -21,79 +21,92 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// TLS for clients, on a port of its own. The names in brackets are those of zoo.cfg.
+/// TLS options for clients, which connect on a separate port. The names in brackets are the
+/// corresponding zoo.cfg settings.
 struct ServeTls {
-    std::uint16_t port = 0;     ///< 0: none [secureClientPort]
-    std::string host = {};      ///< as in ServeOptions [secureClientPortAddress]
-    bool alone = false;         ///< serve TLS clients only
-    /// The server's certificate and its key: PEM, or PKCS #12 where the name ends in .p12 or .pfx [ssl.keyStore.location].
+    std::uint16_t port = 0;  ///< the TLS port; 0 disables TLS [secureClientPort]
+    /// The address to listen on, as in ServeOptions [secureClientPortAddress]
+    std::string host = {};
+    bool alone = false;  ///< if true, only TLS clients are served
+    /// The file with the server's certificate and private key. The format is PKCS #12 if the name
+    /// ends in .p12 or .pfx, and PEM otherwise [ssl.keyStore.location].
     std::string key_file = {};
     std::string key_password = {};  ///< [ssl.keyStore.password]
-    /// The certificates that must have signed those of clients, in the same formats
-    /// [ssl.trustStore.location].
+    /// The file with the trusted certificates that sign client certificates, in the same formats as
+    /// key_file [ssl.trustStore.location].
     std::string trust_file = {};
     std::string trust_password = {};  ///< [ssl.trustStore.password]
-    /// Whether clients show a certificate. Access lists then know them as x509:SUBJECT [ssl.clientAuth: need,
-    /// want, none].
+    /// Whether a client certificate is required, optional or not requested. A client that presents
+    /// one has the identity x509:SUBJECT in access lists [ssl.clientAuth: need, want, none].
     enum class Certificates : std::uint8_t { needed, asked, none } certificates = Certificates::needed;
 };
 
-/// A number of a server, by the name and in the unit that Apache's server has for it. docs/how-to/observability.md lists
-/// them.
+/// A server metric, with the name and unit that Apache's server uses. docs/how-to/observability.md
+/// lists the metrics.
 struct ServerMetric {
-    std::string name;     ///< as in `mntr`, without zk_
-    std::string meaning;  ///< a sentence
-    /// A counter only grows. A summary is the sum of `count` times.
+    std::string name;  ///< the name that `mntr` prints, without the zk_ prefix
+    std::string meaning;  ///< a one-sentence description
+    /// The metric type. A counter only increases. For a summary, `value` is the sum of `count`
+    /// measured durations.
     enum class Kind : std::uint8_t { gauge, counter, summary } kind = Kind::gauge;
     double value = 0;
-    std::uint64_t count = 0;  ///< of a summary
+    std::uint64_t count = 0;  ///< the number of samples in a summary
 };
 
-/// How a server stands.
+/// The current status of a server.
 struct ServeStatus {
-    bool serves = false;   ///< clients can open sessions and write
-    std::string sentence;  ///< "serves clients as follower; server-2 leads"
+    bool serves = false;  ///< true if clients can open sessions and write
+    std::string sentence;  ///< the status as text, such as the server's role and the current leader
     bool operator==(const ServeStatus&) const = default;
 };
 
-/// The names in brackets are those of zoo.cfg.
+/// Options for Coordinator::serve_registry(). The names in brackets are the corresponding zoo.cfg
+/// settings.
 struct ServeOptions {
-    /// Where clients connect: an address or a name of this host; empty: all addresses [clientPortAddress].
+    /// The local address or host name to listen on. If empty, the server listens on all addresses
+    /// [clientPortAddress].
     std::string host = {};
-    std::uint16_t port = 2181;  ///< 0: one that the system chooses [clientPort]
-    /// The unit of clients' timeouts [tickTime].
+    std::uint16_t port = 2181;  ///< 0 lets the system choose a free port [clientPort]
+    /// The base unit of session timeouts [tickTime].
     Duration tick = std::chrono::seconds(3);
-    Duration least_timeout = {};        ///< 0: 2 ticks [minSessionTimeout]
-    Duration most_timeout = {};         ///< 0: 20 ticks [maxSessionTimeout]
-    std::size_t most_per_address = 60;  ///< connections of one host; 0: any number [maxClientCnxns]
-    /// Which four-letter words are answered, beside `ruok`; "*": all [4lw.commands.whitelist].
+    /// The minimum session timeout; 0 means 2 ticks [minSessionTimeout].
+    Duration least_timeout = {};
+    /// The maximum session timeout; 0 means 20 ticks [maxSessionTimeout].
+    Duration most_timeout = {};
+    /// The maximum number of connections from one host; 0 means no limit [maxClientCnxns].
+    std::size_t most_per_address = 60;
+    /// The four-letter commands that are enabled in addition to `ruok`; "*" enables all of them
+    /// [4lw.commands.whitelist].
     std::vector<std::string> words = {"srvr"};
-    /// USER:DIGEST of the user who may do anything, as in an access list; empty: nobody.
+    /// The superuser, which bypasses access lists, as USER:DIGEST. If empty, there is no superuser.
     std::string super_digest = {};
-    /// The data that clients read at /zookeeper/config. Curator connects to the addresses in it. Empty: Curator
-    /// keeps its own addresses.
+    /// The data that clients read at /zookeeper/config. Curator connects to the addresses listed
+    /// there. If it is empty, Curator keeps its configured addresses.
     std::string ensemble = {};
-    /// The answer to the four-letter word `conf`.
+    /// The settings, as names and values, that the four-letter command `conf` prints.
     std::vector<std::pair<std::string, std::string>> shown = {};
     ServeTls tls = {};
-    /// The longest request of a client, 64 bytes to 16 MiB, and so the bound on a node's data. A longer one ends
-    /// the connection [jute.maxbuffer].
+    /// The maximum size of a client request, from 64 bytes to 16 MiB, which also limits a node's
+    /// data. The server closes the connection on a larger request [jute.maxbuffer].
     std::size_t most_request_bytes = 1'048'575;
-    /// A client is served once it has authenticated by one of these schemes: `digest`, `x509`, `ip`. Empty:
-    /// everybody is served [enforce.auth.schemes].
+    /// If not empty, a client is served only after it has authenticated with one of these schemes:
+    /// `digest`, `x509` or `ip` [enforce.auth.schemes].
     std::vector<std::string> needed_schemes = {};
-    bool skips_access_lists = false;  ///< every client may do anything [skipACL]
-    /// Clients may change `ensemble` by `reconfig` requests, if they may write /zookeeper/config. The new text is
-    /// that node of the registry. Acting on it is up to the program, as `quorate serve` does [reconfigEnabled].
-    /// If this member is named `server-N`, it refuses a request unless a majority of the new participants is connected;
-    /// it identifies them by server_id_of().
+    bool skips_access_lists = false;  ///< if true, access lists are not checked [skipACL]
+    /// If true, clients with write access to /zookeeper/config may change `ensemble` with
+    /// `reconfig` requests [reconfigEnabled]. The new configuration is stored in that registry
+    /// node. The program is responsible for acting on it, as `quorate serve` does. A member named
+    /// `server-N` rejects the request unless a majority of the new participants is connected; it
+    /// identifies them with server_id_of().
     bool reconfigurable = false;
-    /// The server's own lines, written in dispatch(): its status (group, info) and clients that it has refused (net,
-    /// warning; ten lines a minute at most, and how many were left out).
+    /// Options for the server's log, which is written in dispatch(). The server logs its status
+    /// (category group, level info) and rejected clients (category net, level warning). Rejections
+    /// are limited to ten lines per minute, plus a count of the suppressed lines.
     LogOptions log = {};
-    /// Called in dispatch(): at first, and whenever the status has changed.
+    /// A callback that dispatch() runs with the initial status and after each status change.
     std::function<void(const ServeStatus&)> on_status = {};
-    /// Called in dispatch() once a second, with what `mntr` tells: for MetricsServer::show().
+    /// A callback that dispatch() runs once per second with the metrics that `mntr` reports. They
+    /// can be passed to MetricsServer::show().
     std::function<void(std::vector<ServerMetric>)> on_metrics = {};
 };
 

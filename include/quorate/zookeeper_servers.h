@@ -1,9 +1,10 @@
-// The servers of an ensemble, as ZooKeeper writes them in zoo.cfg and at /zookeeper/config.
+// Parses and formats an ensemble's server list, in the format that ZooKeeper uses in zoo.cfg and at
+// /zookeeper/config.
 //
 //   auto ensemble = quorate::parse_ensemble(registry.find("/zookeeper/config").data());
 //   if (ensemble) for (const auto& [id, server] : ensemble->servers) std::cout << server.host << '\n';
 //
-// Any thread. Nothing blocks.
+// Any thread may call these functions, and none of them blocks.
 #pragma once
 
 #include <cstdint>
@@ -17,35 +18,39 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// HOST:PORT:PORT[:ROLE][;[HOST:]CLIENTPORT]. A host of IPv6 stands in brackets.
+/// One server, written as HOST:PORT:PORT[:ROLE][;[HOST:]CLIENTPORT]. An IPv6 host is enclosed in
+/// brackets.
 struct EnsembleServer {
     std::string host = {};
-    std::uint16_t port = 0;           ///< where it listens for the other servers
-    std::uint16_t election_port = 0;  ///< clients are told of it; nobody listens there
-    bool observes = false;            ///< its role is `observer`, not `participant`
-    std::string client_host = {};     ///< empty: the line names none
-    std::uint16_t client_port = 0;    ///< 0: the line names none
+    std::uint16_t port = 0;  ///< the port for connections from the other servers
+    std::uint16_t election_port = 0;  ///< reported to clients, but not listened on
+    bool observes = false;  ///< true if the role is `observer`, false if `participant`
+    std::string client_host = {};  ///< the host for clients; empty if not specified
+    std::uint16_t client_port = 0;  ///< the port for clients; 0 if not specified
     bool operator==(const EnsembleServer&) const = default;
 };
 
 struct EnsembleConfig {
-    std::map<std::uint64_t, EnsembleServer> servers = {};  ///< by the N of server.N
-    std::uint64_t version = 0;                             ///< grows with each change
+    std::map<std::uint64_t, EnsembleServer> servers = {};  ///< keyed by the N of server.N
+    std::uint64_t version = 0;  ///< increases with each reconfiguration
 
+    /// Returns the number of servers that are not observers.
     std::uint32_t participants() const;
-    /// Whether server `id` is one of them.
+    /// Returns true if server `id` is a participant, and false if it is an observer or unknown.
     bool has_participant(std::uint64_t id) const;
 };
 
-/// Reads `server.N=…` and `version=HEX`, between line ends or commas. Errors: bad_argument, with a sentence that names
-/// the line.
+/// Parses `server.N=…` and `version=HEX` entries, separated by newlines or commas. Fails with
+/// bad_argument and a message that names the invalid line.
 Result<EnsembleConfig> parse_ensemble(std::string_view text);
-/// As clients read it at /zookeeper/config. Empty if there are no servers.
+/// Returns `ensemble` in the format of /zookeeper/config, or an empty string if it has no servers.
 std::string to_string(const EnsembleConfig& ensemble);
 
-/// The property that holds a member's server id, the N of `server.N`, if its name is not `server-N`.
+/// The member property that holds the server id (the N of `server.N`) of a member that is not named
+/// `server-N`.
 inline constexpr const char* server_id_property = "server";
-/// Returns the server id from the member's property or name, or nothing if the member is not a server.
+/// Returns the server id from the member's property or name, or an empty optional if the member is
+/// not a server.
 std::optional<std::uint64_t> server_id_of(const MemberInfo& member);
 
 }  // namespace quorate

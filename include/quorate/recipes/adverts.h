@@ -1,5 +1,6 @@
-// Adverts: a process says under which name and address it offers something, and others find it. This takes a group of
-// kind `membership`, and neither a server nor a quorum. When the process ends, its adverts are gone.
+// Adverts provide service discovery: a process publishes a name and an address, and other processes
+// look the name up. A group of kind `membership` is sufficient, so no server or quorum is needed. A
+// process's adverts disappear when it exits.
 //
 //   quorate::Group& room =
 //       coordinator.join_group("house", "1", {.kind = quorate::Kind::membership});
@@ -8,8 +9,9 @@
 //   if (auto light = quorate::discover(coordinator, room, "kitchen/light", 10s)) use(*light);
 //   for (const quorate::Advert& each : quorate::discover_group(room, "kitchen")) …
 //
-// An advert is a property of its member (Group::set_property()). The events MemberChanged and MemberLeft tell when
-// adverts come and go. In a coordinated group, the members agree on them.
+// An advert is stored as a member property (Group::set_property()). The MemberChanged and
+// MemberLeft events therefore signal when adverts appear and disappear. In a coordinated group, all
+// members agree on the adverts.
 #pragma once
 
 #include <optional>
@@ -24,34 +26,40 @@ namespace [[gnu::visibility("default")]] quorate {
 struct Advert {
     std::string name;
     std::string address;
-    MemberId from;  ///< who advertises it: send_to_member(), ask()
+    MemberId from;  ///< the advertising member, for use with send_to_member() or ask()
     bool operator==(const Advert&) const = default;
 };
 
 struct AdvertOptions {
-    /// The request is refused at once, with node_exists, if this member knows an advert of that name, also one of its own.
-    /// If two members advertise at the same moment, neither knows of the other, and both adverts stay. For a name that
-    /// only one may have, use Registry::announce() in a coordinated group.
+    /// If true, the request fails immediately with node_exists if this member knows of an advert
+    /// with that name, including its own. The check is local: if two members advertise at the same
+    /// time, both adverts remain. For a unique name, use Registry::announce() in a coordinated
+    /// group.
     bool fail_if_exists = false;
 };
 
-/// An empty address takes the advert back. A member has at most 16 adverts. A name has up to 57 printable characters.
+/// Advertises `address` under `name`. An empty address withdraws the advert. A member can have at
+/// most 16 adverts, and a name can have at most 57 printable characters. Does not block.
 Request advertise(Group& group, const std::string& name, std::string address);
 Request advertise(Group& group, const std::string& name, std::string address,
                   const AdvertOptions& options);
-/// Makes up an address, and returns it: the host by which the others reach this member, and a free port. Listen there
-/// at once. If you have a part of an address, address() (address.h) adds the rest.
+/// Chooses an address, advertises it under `name`, and returns it. The address consists of the host
+/// at which other members reach this member, and a free port. The port is not reserved, so start
+/// listening on it immediately. To complete a partial address instead, use address() (address.h).
 Result<std::string> advertise(Group& group, const std::string& name);
 
-/// All adverts that this member knows, sorted by name.
+/// Returns all adverts that this member knows of, sorted by name.
 std::vector<Advert> discover_all(const Group& group);
-/// The adverts whose names begin with `prefix` and the separator, except those in `exclude`.
+/// Returns the adverts whose names start with `prefix` followed by `separator`, except the names in
+/// `exclude`.
 std::vector<Advert> discover_group(const Group& group, const std::string& prefix,
                                    const std::string& separator = "/",
                                    const std::vector<std::string>& exclude = {});
-std::optional<Advert> discover(const Group& group, const std::string& name);  ///< the advert of that name
-/// Dispatches the coordinator's groups until the advert is there. Returns nothing if it doesn't come in time. Don't call
-/// it in a handler: dispatch() does nothing there.
+/// Returns the advert called `name`, or an empty optional if there is none. Does not block.
+std::optional<Advert> discover(const Group& group, const std::string& name);
+/// Dispatches the coordinator's groups until the advert called `name` appears, and returns it.
+/// Returns an empty optional if it does not appear within `wait`. Do not call this from a handler,
+/// where dispatch() does nothing.
 std::optional<Advert> discover(Coordinator& coordinator, const Group& group,
                                const std::string& name, Duration wait);
 

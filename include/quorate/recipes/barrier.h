@@ -1,13 +1,15 @@
-// A barrier: components wait for each other, begin together and end together, as often as they like.
+// Barrier is a reusable double barrier: components wait for each other before they start a task,
+// and again after they finish it.
 //
 //   quorate::Barrier barrier(registry, "/night-shift", 3);
-//   barrier.on_all_there([] { begin(); });      // all three are there
+//   barrier.on_all_there([] { begin(); });      // all three have entered
 //   barrier.enter();
 //   …
 //   barrier.on_all_gone([] { report(); });
 //   barrier.leave();
 //
-// If one component is to open a gate for all others, this takes no barrier: it creates a node, and the others watch it.
+// If one component only needs to signal all the others, no barrier is needed: it can create a node
+// that the others watch.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +21,8 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// The component's thread.
+/// One participant's handle to a barrier. No function blocks. Use it only on the component's
+/// thread.
 class Barrier {
 public:
     Barrier(Registry& registry, std::string path, std::size_t participants);
@@ -27,14 +30,17 @@ public:
     Barrier& operator=(Barrier&&) noexcept;
     ~Barrier();
 
-    void enter();  ///< this component is there
-    void leave();  ///< this component has done its part
-    /// Told once after each enter(), when all participants were there at the same time. A component that looks late is
-    /// told, too.
+    void enter();  ///< Marks this component as having arrived at the barrier.
+    void leave();  ///< Marks this component as having finished its task.
+    /// Sets the handler that is called once after each enter(), when all participants have been in
+    /// the barrier at the same time. It is called even if this component dispatches only after
+    /// others have left again.
     void on_all_there(std::function<void()> handler);
-    /// Told once after each leave(), when all who were there with this component have left the barrier, or the group.
+    /// Sets the handler that is called once after each leave(), when all participants of the same
+    /// round have left the barrier or the group.
     void on_all_gone(std::function<void()> handler);
-    /// Tells why this component can't enter, as Lock::on_refused() does.
+    /// Sets the handler that is called if this component cannot enter the barrier, like
+    /// Lock::on_refused().
     void on_refused(std::function<void(const Error&)> handler);
 
 private:

@@ -1,11 +1,12 @@
-// Who has a lock, and who waits for it: for any component to read.
+// Lists the holders and waiters of a lock. Any component can read the list.
 //
 //   for (const quorate::Contender& each : quorate::contenders(registry, "/disk")) {
 //       std::cout << each.name << (each.has_turn ? " has the disk\n" : " waits\n");
 //   }
 //
-// Only the holder itself knows for certain that it still holds the lock (Lock::held()). A holder that was lost is
-// listed until its node is gone. To be told of each change, watch the lock's path.
+// Only the holder itself can be certain that it still holds the lock (Lock::held()). A holder that
+// has failed stays in the list until its node is removed. To be notified of changes, watch the
+// lock's path.
 #pragma once
 
 #include <cstdint>
@@ -17,13 +18,15 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 struct Contender {
-    std::string name;         ///< LockOptions::name; of ZooKeeper's clients what their library writes there
-    std::uint64_t token = 0;  ///< of its turn
+    std::string name;  ///< LockOptions::name, or the node data written by a ZooKeeper client
+    std::uint64_t token = 0;  ///< the fencing token that the contender has while it holds the lock
     bool shared = false;
-    bool has_turn = false;  ///< nobody before it keeps it from holding the lock
+    bool has_turn = false;  ///< true if no earlier contender blocks this contender
 };
 
-/// All who queue for the lock at `path`, in their order: who holds it comes first. `holders`: as in their LockOptions.
+/// Returns the contenders for the lock at `path` in queue order, so the holders come first.
+/// `holders` must match LockOptions::holders. Does not block. Use it only on the component's
+/// thread.
 std::vector<Contender> contenders(const Registry& registry, const std::string& path, std::uint32_t holders = 1);
 
 }  // namespace quorate

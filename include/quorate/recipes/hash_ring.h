@@ -1,13 +1,15 @@
-// A hash ring: it spreads any number of keys over the components that are there. Each key belongs to one of them.
+// HashRing distributes any number of keys over the live components by consistent hashing. Each key
+// has one owner.
 //
 //   quorate::HashRing cache(registry, "/cache", "10.0.0.7:8080");
 //   if (cache.is_mine("user/4711")) answer_from_memory();
-//   else hand_on_to(cache.owner_of("user/4711"));             // "10.0.0.9:8080"
+//   else forward_to(cache.owner_of("user/4711"));             // "10.0.0.9:8080"
 //
-// A component that comes gets some keys of each of the others. The keys of one that goes are spread over the others. No
-// other key moves. Nothing is stored for a key: each component works out its owner from the same nodes. So while a
-// component comes or goes, two may believe for a moment that a key is theirs. If only one may ever have a thing, use a
-// Lock, or a Partition if you can name all things.
+// A component that joins takes some keys from each of the others. When a component leaves, its keys
+// are distributed over the others. No other keys move. Nothing is stored per key: each component
+// computes the owner from the same registry nodes. While a component joins or leaves, two
+// components may therefore briefly both believe that they own a key. For exclusive ownership, use a
+// Lock, or a Partition if the items are known in advance.
 #pragma once
 
 #include <cstddef>
@@ -22,29 +24,34 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// The component's thread.
+/// One component's handle to a hash ring. No function blocks. Use it only on the component's
+/// thread.
 class HashRing {
 public:
-    /// This component only looks, and has no keys. They belong to the components that have a node below `path`,
-    /// also by register_server().
+    /// Creates a read-only ring in which this component owns no keys. The owners are the components
+    /// that have a node under `path`, including nodes created by register_server().
     HashRing(Registry& registry, std::string path);
-    /// This component has keys, too. No other may have the same name. `weight`, 1 to 100: with 3 it has three times as
-    /// many keys as a component with 1.
+    /// Joins the ring under `name`, which must be unique. The component's share of the keys is
+    /// proportional to `weight`, which ranges from 1 to 100.
     HashRing(Registry& registry, std::string path, std::string name, std::uint32_t weight = 1);
     HashRing(HashRing&&) noexcept;
     HashRing& operator=(HashRing&&) noexcept;
     ~HashRing();
 
-    /// Empty: nobody is there.
+    /// Returns the name of the component that owns `key`, or an empty string if the ring is empty.
     std::string owner_of(std::string_view key) const;
-    /// The owner first, then those who would be the owner without it: for copies. Fewer than `count` if fewer are there.
+    /// Returns up to `count` components for placing replicas of `key`: first the owner, then the
+    /// components that would take over from it, in order.
     std::vector<std::string> owners_of(std::string_view key, std::size_t count) const;
-    /// Also false while this component's own node isn't there.
+    /// Returns true if this component owns `key`. Returns false while this component's node does
+    /// not exist.
     bool is_mine(std::string_view key) const;
 
-    /// Told in the next dispatch, and then whenever a component has come or gone: keys may have moved.
+    /// Sets the handler that is called when keys may have moved: once in the next dispatch, and
+    /// then whenever a component joins or leaves.
     void on_changed(std::function<void()> handler);
-    /// Tells why this component's node can't be there, as Registry::announce() does.
+    /// Sets the handler that is called if this component's node cannot be created, with the errors
+    /// of Registry::announce().
     void on_refused(std::function<void(const Error&)> handler);
 
 private:

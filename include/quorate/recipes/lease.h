@@ -1,18 +1,20 @@
-// A lease: one holder has something to itself for a while. It is granted or refused at once, and nobody queues. A lease
-// needs no session: its holder may leave the group or restart, and still has it.
+// Lease grants exclusive use of a resource for a fixed time. A request is granted or refused
+// without queueing. A lease is not tied to a session, so the holder keeps it even if it leaves the
+// group or restarts.
 //
 //   quorate::Lease::take(registry, "/leases/cleanup", {.holder = "db-7", .length = 70min},
 //                        [](const quorate::Result<quorate::Lease>& lease) {
-//                            if (lease) clean_up();  // else another machine does, or has done it
+//                            if (lease) clean_up();  // otherwise it is another machine's job
 //                        });
 //
-// Two never hold it at the same time, even if somebody sets the wall clocks. The holder counts from the moment when it
-// asked. The group's leader counts from the grant, and 1% longer, because clocks may differ by that much. Both use clocks
-// that nobody can set. A new leader begins to count anew. So a lease that nobody renews may become free later than it
-// says, by up to its length, but never earlier.
+// Two holders never overlap, even if the wall clocks are changed. The holder measures the lease
+// from the time of its request. The group's leader measures it from the grant, and adds 1% to allow
+// for clock drift. Both use clocks that cannot be set. A new leader restarts the timer. A lease
+// that is not renewed may therefore become free late, by up to its length, but never early.
 //
-// The group remembers leases as long as its other data. If its incarnation is given up, another holder may get the lease
-// too early. If something must not be done twice even then, give it the token, and let it refuse lower ones.
+// Leases last only as long as the rest of the registry. If the group's incarnation is abandoned,
+// another holder may get the lease early. To guard against that, pass the token to the protected
+// resource, and have the resource reject lower tokens.
 #pragma once
 
 #include <cstdint>
@@ -24,36 +26,39 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 struct LeaseOptions {
-    /// Who wants the lease: a name for a node. Asking again with the same name renews the lease, also from another
-    /// component. The last length counts.
+    /// The holder's name, which must be a valid node name. A request with the same name renews the
+    /// lease, even if it comes from another component. The length of the latest request applies.
     std::string holder = {};
-    Duration length{};          ///< above 0
-    std::uint32_t holders = 1;  ///< how many may have one at once; all who ask must give the same number
+    Duration length{};  ///< the duration of the lease; must be positive
+    /// The maximum number of simultaneous holders. All requests must use the same number.
+    std::uint32_t holders = 1;
 };
 
-/// A granted lease: a value, for any thread.
+/// A granted lease. It is a plain value that any thread may use.
 class Lease {
 public:
-    Lease() = default;  ///< one that is over
+    Lease() = default;  ///< Creates an expired lease.
 
-    /// `path`: the node below which each holder has a node. It is made if it is missing. `told` is called once, with the
-    /// lease or an error: node_exists while others have it, else the error of the last try. After unknown_outcome the
-    /// lease may have been granted: ask again, which renews it. The component's thread.
+    /// Requests a lease without blocking. Each holder has a child node of `path`, which is created
+    /// if it is missing. `told` is called once, with the lease or an error: node_exists if others
+    /// hold the lease, and otherwise the error of the last attempt. After unknown_outcome the lease
+    /// may have been granted; call take() again, which renews it in that case. Use it only on the
+    /// component's thread.
     static void take(Registry& registry, const std::string& path, const LeaseOptions& options,
                      const std::function<void(const Result<Lease>& lease)>& told);
 
-    /// Whether the holder still has it, for certain, at this moment.
+    /// Returns true if the lease is certain to be valid now.
     bool held() const { return left() > Duration::zero(); }
-    /// How much time is left; 0: the lease is over.
+    /// Returns the remaining time, or 0 if the lease has expired.
     Duration left() const;
-    /// Greater than the token of every earlier lease.
+    /// Returns the fencing token, which is greater than the token of every earlier lease.
     std::uint64_t token() const { return token_; }
 
 private:
     class Taking;
     Lease(Duration until, std::uint64_t token) : until_(until), token_(token) {}
 
-    Duration until_{};  ///< since this machine was started
+    Duration until_{};  ///< the expiry time on CLOCK_BOOTTIME
     std::uint64_t token_ = 0;
 };
 

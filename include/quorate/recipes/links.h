@@ -1,5 +1,5 @@
-// Links between nodes, and between their properties, as in zc.zk. So a service is described in one place, and all who use
-// it link to that.
+// Resolves symbolic links to nodes and to properties, in the format of the Python library zc.zk.
+// With links, a service is described in one place, and its users refer to that description.
 //
 //   /web            {"threads": 4, "main ->": "/databases/web"}
 //   /shop           {"threads =>": "/web", "colour =>": "../style accent"}
@@ -7,10 +7,11 @@
 //   quorate::resolve(registry, "/web/main/providers");      // "/databases/web/providers"
 //   quorate::properties_of(registry, "/shop")["threads"];   // "4"
 //
-// `NAME ->` stands for a child called NAME: its value is the path of the node that takes the child's place. `NAME =>`
-// stands for a property called NAME: its value is the path of the node that has the property. If the property has another
-// name there, that follows after a blank. A path may also begin at the node that has the link, with . and .. as in a file
-// system.
+// A property `NAME ->` defines a virtual child NAME, and its value is the path of the target node.
+// A property `NAME =>` defines a virtual property NAME, and its value is the path of the node that
+// has the real property. If the real property has a different name, that name follows the path
+// after a space. A path may be relative to the node that holds the link, and may contain . and ..
+// as in a file system.
 #pragma once
 
 #include <map>
@@ -20,12 +21,13 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// The path of the node that `path` leads to. Empty: there is none.
+/// Follows the links in `path` and returns the path of the target node, or an empty string if there
+/// is no such node. Does not block. Use it only on the component's thread.
 std::string resolve(const Registry& registry, const std::string& path);
 
-/// The properties of the node that `path` leads to, as properties_of(Node) reads them, but with links replaced by what
-/// they lead to. A link that leads nowhere, or in a circle, stays as it is. A view of this node is not told when a node
-/// changes to which it links.
+/// Returns the properties of the node that `path` resolves to, like properties_of(Node), but with
+/// property links replaced by their values. A dangling or circular link is returned unchanged. A
+/// view of this node is not notified when a linked node changes.
 std::map<std::string, std::string> properties_of(const Registry& registry,
                                                  const std::string& path);
 

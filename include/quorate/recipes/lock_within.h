@@ -1,8 +1,9 @@
-// Waits for a lock, but not for longer than so: for tools, and for whoever has nothing else to do meanwhile.
+// Acquires a lock, blocking up to a timeout. It is intended for tools and other programs that have
+// nothing else to do while they wait.
 //
 //   auto disk = quorate::lock_within(coordinator, registry, "/disk", 5s);
-//   if (!disk) return report(disk.error());  // timeout: another has it
-//   write(disk->token());                    // the lock is released where `disk` ends
+//   if (!disk) return report(disk.error());  // timeout: another component holds the lock
+//   write(disk->token());                    // destroying `disk` releases the lock
 #pragma once
 
 #include <algorithm>
@@ -15,10 +16,14 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// `dispatcher`: the registry's Coordinator, or its OpenedRegistry (ensemble.h). Other handlers run meanwhile. Not for
-/// handlers, nor for groups whose events are pulled (Group::pull_events): there dispatch() does nothing, which is
-/// bad_argument. Other errors: `timeout`, and those of Lock::on_refused(). After an error this
-/// component queues no longer.
+/// Dispatches until the lock at `path` is granted, and returns the held lock. `dispatcher` is the
+/// registry's Coordinator or OpenedRegistry (ensemble.h), whose other handlers also run during the
+/// wait.
+///
+/// Errors: `timeout` if the lock is not granted within `wait`; the errors of Lock::on_refused();
+/// bad_argument if dispatch() does nothing, which is the case inside a handler and for groups whose
+/// events are pulled (Group::pull_events). After an error, this component is no longer in the
+/// lock's queue.
 template <class Dispatcher>
 Result<Lock> lock_within(Dispatcher& dispatcher, Registry& registry, const std::string& path, Duration wait,
                          LockOptions options = {}) {
@@ -33,7 +38,8 @@ Result<Lock> lock_within(Dispatcher& dispatcher, Registry& registry, const std::
         if (refused) return *refused;
         const Duration left = deadline - std::chrono::steady_clock::now();
         if (left <= Duration::zero()) return Error{ErrorCode::timeout, path + ": this lock wasn't free in time"};
-        // It returns early where it runs no handler. A signal does that, too, but not so often.
+        // dispatch() returns 0 immediately if it cannot run handlers. A signal has the same effect,
+        // but not a thousand times in a row.
         in_vain = dispatcher.dispatch(left) == 0 ? in_vain + 1 : 0;
         if (in_vain > 1000) return Error{ErrorCode::bad_argument, path + ": dispatch() runs no handlers here"};
     }

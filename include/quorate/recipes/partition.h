@@ -1,13 +1,13 @@
-// A partition: it shares things out among the components that are there. No thing belongs to two of them at the same
-// time.
+// Partition distributes a fixed set of items (`things`) over the live components. An item never has
+// two owners at the same time.
 //
 //   quorate::Partition shards(registry, "/shards", {"a", "b", "c", "d"});
 //   shards.on_changed([](const std::set<std::string>& mine) { serve(mine); });
 //   …
-//   if (shards.owns("a")) write_to_a();      // ask just before acting
+//   if (shards.owns("a")) write_to_a();      // check immediately before acting
 //
-// When a component comes or goes, the things are shared out anew. A thing gets its new owner when the former one has given
-// it up, or has lost it for certain (lock.h).
+// The items are reassigned whenever a component joins or leaves. The new owner gets an item only
+// after the previous owner has released it or has certainly lost it (lock.h).
 #pragma once
 
 #include <functional>
@@ -20,21 +20,25 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// The component's thread.
+/// One component's handle to a partition. No function blocks. Use it only on the component's
+/// thread.
 class Partition {
 public:
-    /// All components must name the same things.
+    /// Joins the partition at `path`. All components must pass the same `things`, in the same
+    /// order.
     Partition(Registry& registry, const std::string& path, std::vector<std::string> things);
     Partition(Partition&&) noexcept;
     Partition& operator=(Partition&&) noexcept;
     ~Partition();
 
-    /// What on_changed() told last. A component that was stopped or cut off may have lost some of it since.
+    /// Returns the items last reported to on_changed(). A component that was stopped or
+    /// disconnected may have lost some of them since.
     const std::set<std::string>& mine() const;
-    /// Whether the thing belongs to this component for certain, at this moment (Lock::held()).
+    /// Returns true if this component is certain to own `thing` now (see Lock::held()).
     bool owns(const std::string& thing) const;
-    void on_changed(std::function<void(const std::set<std::string>& mine)> handler);  ///< told what is its own now
-    /// Tells why this component can't have anything, as Lock::on_refused() does.
+    /// Sets the handler that is called with this component's items whenever they change.
+    void on_changed(std::function<void(const std::set<std::string>& mine)> handler);
+    /// Sets the handler that is called if this component cannot take part, like Lock::on_refused().
     void on_refused(std::function<void(const Error&)> handler);
 
 private:

@@ -1,15 +1,16 @@
-// A queue of work. Any component puts work in, and one component takes it.
+// Queue is a distributed work queue. Any component can add items, and each item is delivered to one
+// component.
 //
 //   quorate::Queue jobs(registry, "/jobs");
 //   jobs.put("bake 12 loaves");
 //   jobs.put("put out the fire", quorate::Queue::Priority{1});
-//   jobs.take([](std::string job) { work(job); });  // the first one, as soon as there is one
+//   jobs.take([](std::string job) { work(job); });  // receives the first available item
 //
-// Work that was taken is gone from the queue, also when the component that took it is lost. If that must not
-// happen, hold the work instead, and finish it when it is done:
+// take() removes the item from the queue, so the item is lost if its consumer fails. To avoid that,
+// use hold(), and call finish() when the work is done:
 //
 //   jobs.hold([](quorate::Queue::Held job) {
-//       if (work(job.data())) job.finish();         // else it goes to another component
+//       if (work(job.data())) job.finish();         // otherwise the item is delivered again
 //   });
 #pragma once
 
@@ -22,26 +23,28 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// The component's thread.
+/// One component's handle to a queue. No function blocks. Use it only on the component's thread.
 class Queue {
 public:
-    /// Work with a lower number comes first. Among equals the oldest does.
+    /// Items with a lower number are delivered first. Items of equal priority are delivered oldest
+    /// first.
     struct Priority {
         explicit Priority(std::uint32_t its_number) : number(its_number) {}
-        std::uint32_t number;  ///< 0 to 999; 100: as without a priority
+        std::uint32_t number;  ///< 0 to 999; items without a priority have 100
     };
 
-    /// Work that stays in the queue while this component does it. Nobody else gets it meanwhile. It must end before
-    /// its Coordinator does.
+    /// An item that stays in the queue while this component processes it. No other consumer
+    /// receives the item in the meantime. A Held must be destroyed before its Coordinator.
     class Held {
     public:
         Held(Held&&) noexcept;
         Held& operator=(Held&&) noexcept;
-        ~Held();  ///< gives it back, unless it was finished
+        ~Held();  ///< Returns the item to the queue, unless finish() was called.
 
-        const std::string& data() const;  ///< as it was put in
-        /// Removes it from the queue. An error says that it is there still, or that another component has it by now,
-        /// because this one was out of the group. bad_argument: it was finished already, or moved elsewhere.
+        const std::string& data() const;  ///< Returns the data that was passed to put().
+        /// Removes the item from the queue. If `done` receives an error, the item may still be in
+        /// the queue, or another component may have received it because this member dropped out of
+        /// the group. bad_argument means that this object was already finished or moved from.
         void finish(const Completion& done = {});
 
     private:
@@ -54,17 +57,20 @@ public:
     Queue(Registry& registry, std::string path);
     Queue(Queue&&) noexcept;
     Queue& operator=(Queue&&) noexcept;
-    ~Queue();  ///< work that wasn't handed out yet goes to others
+    ~Queue();  ///< Items that were claimed but not yet delivered return to the queue.
 
-    Request put(std::string data, Completion done = {});  ///< done: the work is in the queue
-    /// Error: bad_argument (the priority).
+    /// Adds an item with the default priority. The request completes when the item is in the queue.
+    Request put(std::string data, Completion done = {});
+    /// Adds an item with `priority`. Fails immediately with bad_argument if the priority exceeds
+    /// 999.
     Request put(std::string data, Priority priority, Completion done = {});
-    /// Each call takes one piece of work, in the order of the queue. No other component gets the same one.
+    /// Removes the next item from the queue as soon as there is one, and passes its data to
+    /// `handler`. Each call receives one item, and no other component receives the same item.
     void take(std::function<void(std::string data)> handler);
-    /// The same, but the work stays in the queue until it is finished.
+    /// Like take(), but the item stays in the queue until Held::finish() is called.
     void hold(std::function<void(Held work)> handler);
-    /// Tells why this component can't take anything, as Lock::on_refused() does. After any other error it tries again
-    /// when the queue changes.
+    /// Sets the handler that is called if this component cannot consume items, like
+    /// Lock::on_refused(). After an error, the component tries again when the queue changes.
     void on_refused(std::function<void(const Error&)> handler);
 
 private:

@@ -2,8 +2,8 @@
 //
 //   quorate::remove_all(registry, "/web", [](const quorate::RequestDone& done) { … });
 //
-// The nodes below go first, up to 1,024 in one transaction. So while a larger tree is being removed, others may see a part
-// of it. Nodes that others add meanwhile are removed, too.
+// Descendants are removed first, in transactions of up to 1,024 nodes, so other components may see
+// a large tree partly removed. Nodes that are added during the removal are also removed.
 #pragma once
 
 #include <string>
@@ -12,8 +12,9 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// `done` is called once. Errors: no_node if there was no such node, else the reason why something is left. The root
-/// itself is never removed.
+/// Starts removing the subtree at `path`, and returns without blocking. `done` is called once. It
+/// receives no_node if the node did not exist, or the error that prevented a complete removal. The
+/// root "/" itself is never removed. Use it only on the component's thread.
 void remove_all(Registry& registry, std::string path, Completion done = {});
 
 }  // namespace quorate

@@ -1,5 +1,6 @@
-// Which servers offer a service, in zc.zk's format. Each server has a node below the service's path. The node's name is the
-// server's address, and its data are the server's properties, a JSON object.
+// Registers the servers of a service, in the format of the Python library zc.zk. Each server has a
+// child node of the service's path. The node's name is the server's address, and its data is a JSON
+// object with the server's properties.
 //
 //   auto me = quorate::register_server(registry, "/web/providers", "10.0.0.7:8080",
 //                                      {{"weight", "2"}});
@@ -18,9 +19,10 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// The server's node is there as long as the presence lives. Only the presence can change its data; others can read it. The
-/// property `pid` is added: the number of this process. An address without a host, ":8080", gets this machine's
-/// (address.h). `told`: as for Registry::announce().
+/// Registers a server under `path` for as long as the returned Presence exists. Others can read the
+/// node, but only the Presence can change its data. The process id is added as the property `pid`.
+/// An address without a host, such as ":8080", is completed with this machine's address
+/// (address.h). `told` is called as for Registry::announce().
 [[nodiscard]] Presence register_server(Registry& registry, const std::string& path,
                                        const std::string& address,
                                        std::map<std::string, std::string> properties = {},
@@ -28,16 +30,18 @@ namespace [[gnu::visibility("default")]] quorate {
 
 /// A server that is about to be registered.
 struct Registration {
-    const std::string path;  ///< of its node
+    const std::string path;  ///< the path of the server's node
     std::map<std::string, std::string> properties;
 };
-/// From now on, `add` is called for each server that this process registers, before others see the server. It may add
-/// properties: so the version, or the rack, is set in one place for all servers. It runs in register_server(). A process
-/// has one such function. An empty one removes it.
+/// Sets a process-wide hook that register_server() calls for each server, before the server becomes
+/// visible. The hook may add properties, so that values such as the version or the rack are set in
+/// one place. Each call replaces the previous hook, and an empty function removes it. Any thread
+/// may call on_registration().
 void on_registration(std::function<void(Registration& server)> add);
 
-/// The server's properties, if its data is a JSON object; else none. Strings come as they are, other values as JSON text.
-/// Properties that link to other nodes: links.h.
+/// Returns the server's properties, or an empty map if its data is not a JSON object. String values
+/// are returned as they are, and other values as JSON text. To follow links to other nodes, see
+/// links.h.
 std::map<std::string, std::string> properties_of(const Node& server);
 
 }  // namespace quorate

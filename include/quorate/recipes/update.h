@@ -1,4 +1,5 @@
-// Changes a node's data, based on what it is now, even if others change it at the same time.
+// Performs an atomic read-modify-write of a node's data, and retries if another component changes
+// the node concurrently.
 //
 //   quorate::update(registry, "/config", [](std::string now) { return now + "threads=2\n"; });
 #pragma once
@@ -12,16 +13,21 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// Is given the data, and returns the new data. If it returns nothing, the data stays as it is. It is called again if
-/// another component was faster. If the node is missing, it is given empty data, and the node is made.
+/// A function that takes a node's current data and returns the new data, or an empty optional to
+/// leave the node unchanged. It is called again if another component changed the node first. If the
+/// node is missing, the function receives an empty string, and its result creates the node.
 using Edit = std::function<std::optional<std::string>(std::string data)>;
 
-/// `done` is called once, with the error of the last try if there was one. unknown_outcome: for 15 s no leader lasted, and
-/// nobody knows whether the change was made. In all other cases it was made once, or not at all.
+/// Applies `edit` to the node at `path`, without blocking. `done` is called once, with the error of
+/// the last attempt if that failed. unknown_outcome means that the change may or may not have been
+/// applied, for example because the group had no stable leader for 15 s. Otherwise the change was
+/// applied exactly once on success, and not at all on failure. Use it only on the component's
+/// thread.
 void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done = {});
 
-/// Adds to a whole number that all share. If the node is missing, the number is 0. `done` is given the sum, or an error:
-/// bad_argument if the node holds something else, or the sum doesn't fit.
+/// Atomically adds `amount` to the integer stored at `path`, using update(). A missing node counts
+/// as 0. `done` receives the sum or an error, which is bad_argument if the node does not hold an
+/// integer or the sum overflows 64 bits.
 void add(Registry& registry, const std::string& path, std::int64_t amount,
          const std::function<void(Result<std::int64_t> sum)>& done = {});
 
