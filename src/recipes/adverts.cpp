@@ -10,7 +10,7 @@ namespace quorate {
 namespace {
 constexpr std::string_view mark = "advert:";
 
-/// Of tcp://HOST:PORT; none where there is no endpoint yet.
+/// Returns the HOST of tcp://HOST:PORT, or an empty string if the member has no endpoint yet.
 std::string host_in(const std::string& endpoint) {
     constexpr std::string_view scheme = "tcp://";
     if (!endpoint.starts_with(scheme)) return {};

@@ -11,7 +11,7 @@ namespace quorate {
 
 namespace {
 
-/// The names of those who were there together last time, in the data of the node `all`.
+/// The name of the child node whose data lists the participants of the latest round.
 constexpr const char* together = "all";
 
 std::set<std::string> names_in(std::string_view data) {
@@ -23,9 +23,10 @@ std::set<std::string> names_in(std::string_view data) {
 
 }  // namespace
 
-// Those who are there have a numbered node each. Who sees that all are there writes down who they
-// are, and what is written counts: so all are told of the same ones, also who looks when the first
-// have left again. The next time others are there, by other numbers.
+// Each participant that enters creates a sequential node. The first participant to see enough nodes
+// writes their names to the node `all` by compare-and-set. That list is authoritative, so all
+// participants agree on the round, even one that checks after others have left. The next round
+// consists of nodes with new sequence numbers.
 struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
     State(Registry& its_registry, std::string its_path, std::size_t expected)
         : registry(its_registry), path(std::move(its_path)), participants(expected) {}
@@ -38,19 +39,20 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
     std::function<void()> all_gone = {};
     std::function<void(const Error&)> refused = {};
     std::optional<Presence> presence = {};
-    std::set<std::string> others = {};  ///< who was there with this one
+    std::set<std::string> others = {};  ///< the node names of this round's participants
     bool writes = false;
     View view = {};
     View session = {};
 
-    /// From the next dispatch on, in which it is told how it is.
+    /// Watches the barrier's node. The first callback runs in the next dispatch, even if nothing
+    /// has changed.
     void watch() {
         view = registry.watch(path, [weak = weak_from_this()](const Change&) {
             if (const auto state = weak.lock()) state->look();
         });
     }
-    /// Whoever was out of the group is there no more for those it was there with. Under another
-    /// number it would be there for the next time.
+    /// Drops this participant's node if the session is lost after the round has started. Otherwise
+    /// the node would be recreated with a new sequence number and count toward the next round.
     void watch_session() {
         session = registry.watch_session([weak = weak_from_this()](Session now) {
             const auto state = weak.lock();
@@ -70,7 +72,7 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
     }
 
     void look() {
-        // Found anew each time: what is told in between may wait for an outcome.
+        // The node is looked up twice, because a handler in between may await() and invalidate it.
         if (waits == Waits::for_all) look_for_all(registry.find(path));
         if (waits == Waits::for_nobody) look_for_nobody(registry.find(path));
     }
@@ -101,7 +103,7 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
         waits = Waits::for_nothing;
         if (const auto handler = all_gone) handler();
     }
-    /// Of several who do so at the same time, the first one's stands.
+    /// Writes the round's participants by compare-and-set. Of concurrent writers, the first wins.
     void write_down(const std::string& names, const Node& list) {
         if (std::exchange(writes, true)) return;
         const auto write = [&where = registry, at = path + "/" + together, names,
@@ -116,14 +118,14 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
     }
     void written(const RequestDone& done) {
         writes = false;
-        // Whoever was the first, what is written counts.
+        // Whichever participant won, the stored list is authoritative, so read it again.
         if (!done.error) return look();
         const ErrorCode code = done.error->code;
         const bool overtaken = code == ErrorCode::bad_version || code == ErrorCode::node_exists ||
                                code == ErrorCode::no_node || code == ErrorCode::rolled_back ||
                                code == ErrorCode::unknown_outcome;
         if (overtaken) return look();
-        // This member is out: it is there anew when it is in again.
+        // `left` and `lost` are not reported: this member enters again when it rejoins the group.
         if (code != ErrorCode::left && code != ErrorCode::lost) refuse(*done.error);
     }
     void refuse(const Error& why) const {
@@ -146,7 +148,7 @@ void Barrier::enter() {
 void Barrier::leave() {
     state_->waits = State::Waits::for_nobody;
     state_->presence.reset();
-    state_->watch();  // they may have gone already
+    state_->watch();  // the other participants may have left already
 }
 void Barrier::on_all_there(std::function<void()> handler) {
     state_->all_there = std::move(handler);

@@ -11,8 +11,9 @@ namespace {
 
 constexpr std::uint32_t most_weight = 100;
 
-// All members have to find the same owner, whatever their machine and their version: so these two
-// stay as they are. They are FNV-1a, and the end of splitmix64, which sets apart what is alike.
+// All members must compute the same owner on any machine and in any version, so hash_of() and
+// spread() must never change. They are FNV-1a and the splitmix64 finalizer, which scatters similar
+// inputs.
 std::uint64_t hash_of(std::string_view text) {
     std::uint64_t hash = 0xCBF29CE484222325;
     for (const char each : text) {
@@ -26,7 +27,8 @@ std::uint64_t spread(std::uint64_t number) {
     return number ^ (number >> 31);
 }
 
-/// What a member's node says; who says nothing of the kind has 1.
+/// Returns the weight stored in a member's node, clamped to the valid range, or 1 if the data is
+/// not a number.
 std::uint32_t weight_of(const Node& member) {
     const std::string_view data = member.data();
     std::uint32_t weight = 0;
@@ -35,8 +37,9 @@ std::uint32_t weight_of(const Node& member) {
     return is_weight ? std::clamp(weight, 1u, most_weight) : 1;
 }
 
-/// Each member draws a number for the key, one for each unit of its weight, and the greatest wins:
-/// whoever comes or goes changes nobody else's.
+/// Returns the member's score for `key` (rendezvous hashing): the maximum of one hash per unit of
+/// weight. The member with the highest score owns the key. Scores are independent, so a join or
+/// leave does not change other members' scores.
 std::uint64_t draw(const Node& member, std::uint64_t key) {
     const std::uint64_t name = hash_of(member.name());
     std::uint64_t greatest = 0;

@@ -12,22 +12,23 @@ namespace quorate {
 
 namespace {
 
-/// Goes on while the machine sleeps, and is never set.
+/// Returns the time since boot. This clock advances during suspend and cannot be set.
 Duration time_since_start() {
     timespec now{};
     clock_gettime(CLOCK_BOOTTIME, &now);
     return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
 }
 
-/// The leader's clock may be faster than the holder's.
+/// Returns `length` plus 1%, because the leader's clock may run faster than the holder's.
 Duration length_for_leader(Duration length) {
     return std::chrono::ceil<std::chrono::milliseconds>(length + length / 100);
 }
 
 }  // namespace
 
-// Whoever takes one writes the parent anew, by the version that it has read: so of several at the
-// same time one is the first, and the others look again.
+// One attempt to take a lease. The transaction also rewrites the parent node, conditional on the
+// version that was read. Of several concurrent attempts only the first succeeds, and the others
+// read the holders again.
 class Lease::Taking : public std::enable_shared_from_this<Taking> {
 public:
     Taking(Registry& registry, std::string path, LeaseOptions options,
@@ -44,9 +45,10 @@ public:
         if (options_.length <= Duration::zero()) {
             return end(Error{ErrorCode::bad_argument, "a lease's length is above 0"});
         }
-        // What this member reads may be old: one that was free since would be refused.
+        // The local replica may be stale and still show an expired lease. A check through the log
+        // brings it up to date first.
         ask(Transaction{}.check(path_), [](Taking& self, const RequestDone& done) {
-            const bool is_new = recipes::was_overtaken(done);  // there is no such node yet
+            const bool is_new = recipes::was_overtaken(done);  // the parent node does not exist yet
             done.error && !is_new ? self.end(*done.error) : self.look();
         });
     }

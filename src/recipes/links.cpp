@@ -14,12 +14,12 @@ using Properties = std::map<std::string, std::string>;
 
 constexpr std::string_view node_mark = " ->";
 constexpr std::string_view property_mark = " =>";
-/// Whoever follows more than that goes in a circle.
+/// The maximum number of links to follow. A longer chain is treated as a cycle.
 constexpr int most_links = 32;
-/// No node is further down.
+/// The maximum depth of a node in the registry.
 constexpr std::ptrdiff_t most_parts = 64;
 
-/// What a link at `node` means, without . and .. in it.
+/// Returns the absolute, normalized path of `link`, which may be relative to `node`.
 std::string path_meant(const std::string& node, const std::string& link) {
     const std::string path = link.starts_with('/') ? link : node + "/" + link;
     std::string plain = std::filesystem::path(path).lexically_normal().string();
@@ -44,7 +44,8 @@ std::string resolve_with(const Registry& registry, const std::string& path, int&
     return resolve_with(registry, path_meant(parent, link->second), links_left);
 }
 
-/// Of the node at `path`, or of another that a link leads to.
+/// Returns the property `name` of the node at `path`, following property links. Returns nullopt if
+/// the property is missing or the links form a cycle.
 std::optional<std::string> find_property(const Registry& registry, std::string path,
                                          std::string name) {
     for (int followed = 0; followed < most_links; ++followed) {
@@ -54,7 +55,7 @@ std::optional<std::string> find_property(const Registry& registry, std::string p
         if (link == properties.end()) return std::nullopt;
         std::istringstream words(link->second);
         std::string target;
-        words >> target >> name;  // which stays as it is where there is no second word
+        words >> target >> name;  // `name` is unchanged if there is no second word
         path = resolve(registry, path_meant(path, target));
     }
     return std::nullopt;
@@ -79,7 +80,7 @@ Properties properties_of(const Registry& registry, const std::string& path) {
             ++each;
             continue;
         }
-        properties.emplace(meant, *value);  // what the node says itself counts
+        properties.emplace(meant, *value);  // the node's own property takes precedence
         each = properties.erase(each);
     }
     return properties;

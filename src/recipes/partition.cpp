@@ -19,7 +19,8 @@ struct Partition::State : std::enable_shared_from_this<Partition::State> {
     std::function<void(const std::set<std::string>&)> changed = {};
     std::function<void(const Error&)> refused = {};
 
-    /// Each thing belongs to the member whose place it has, counted round.
+    /// Assigns the items round-robin to the members, in the order of their nodes. Acquires the
+    /// locks of this member's items and releases the others.
     void share_out(const Node& all) {
         const std::string own = presence.path();
         const std::string_view name = std::string_view(own).substr(own.rfind('/') + 1);
@@ -39,13 +40,15 @@ struct Partition::State : std::enable_shared_from_this<Partition::State> {
             if (wanted) {
                 things[i].lock.acquire();
             } else {
-                // First, so that nobody has it while this one still serves it.
+                // Notify the handler first, so that it stops serving the item before another member
+                // can acquire it.
                 lose(things[i].name);
                 things[i].lock.release();
             }
         }
     }
-    /// A thing's lock tells as long as the partition lives, which a handler may end.
+    /// Installs the handlers of an item's lock. They hold weak references, because a user's handler
+    /// may destroy the partition.
     void follow(const std::string& name, Lock& lock) {
         const std::weak_ptr<State> weak = weak_from_this();
         lock.on_granted([weak, name](std::uint64_t) {
@@ -65,7 +68,7 @@ struct Partition::State : std::enable_shared_from_this<Partition::State> {
         if (mine.erase(name) > 0) tell();
     }
     void tell() const {
-        if (const auto handler = changed) handler(mine);  // a copy: it may be replaced meanwhile
+        if (const auto handler = changed) handler(mine);  // copied, as it may replace itself
     }
     void refuse(const Error& why) const {
         if (const auto handler = refused) handler(why);
@@ -83,7 +86,7 @@ Partition::Partition(Registry& registry, const std::string& path, std::vector<st
     const auto look = [&registry, members, weak = state_->weak_from_this()] {
         if (const auto state = weak.lock()) state->share_out(registry.find(members));
     };
-    // A member finds its own place when it is told that it is there.
+    // This member's position is known only once its node exists, so reassign the items then.
     const auto told = [look, weak = state_->weak_from_this()](const PartDone& done) {
         if (!done.error) return look();
         if (const auto state = weak.lock()) state->refuse(*done.error);

@@ -18,24 +18,25 @@ bool nobody_knows(const RequestDone& done) {
     return done.error && done.error->code == ErrorCode::unknown_outcome;
 }
 
-/// What its name begins with. Nodes are sorted by name, and those of the usual priority have a
-/// number alone: "-" stands before all digits, and "p" behind them.
+/// Returns the node name prefix for `priority`. Nodes are sorted by name, and items of the default
+/// priority have only a sequence number. "-" sorts before all digits, and "p" after them.
 std::string prefix_of(std::uint32_t priority) {
     if (priority == usual_priority) return "";
     const std::string digits = std::to_string(last_priority + 1 + priority).substr(1);
     return (priority < usual_priority ? "-" : "p") + digits + "-";
 }
 
-/// A node that is there while somebody holds the work. It goes with its holder, and has a name of
-/// its own: whoever lost the work can't give back, or finish, what another holds by now.
+/// Returns a new path for the marker, an ephemeral child that exists while a consumer holds the
+/// item. The name is random, so a consumer that lost the item cannot release or finish it while
+/// another consumer holds it.
 std::string new_mark_on(const std::string& node) {
     std::random_device random;
     return node + "/held-" + std::to_string(random()) + "-" + std::to_string(random());
 }
 
-/// Also where nobody knows whether the mark was ever made: with it left behind, nobody would
-/// get the work. What is removed later was asked for later, so that the mark doesn't come
-/// afterwards.
+/// Returns an item to the queue by removing its marker, and retries until the outcome is known. It
+/// is also called if the marker may never have been created, because a leftover marker would block
+/// the item. The removal is requested after the creation, so the marker cannot appear afterwards.
 void give_back(Registry& registry, const std::string& held_mark) {
     recipes::ask_until_known(
         registry,
@@ -94,7 +95,7 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     State(Registry& its_registry, std::string its_path)
         : registry(its_registry), path(std::move(its_path)) {}
 
-    /// One of the two.
+    /// A pending take() or hold() call. Exactly one of the two handlers is set.
     struct Taker {
         std::function<void(std::string)> take;
         std::function<void(Held)> hold;
@@ -104,18 +105,18 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     const std::string path;
     std::deque<Taker> waiting = {};
     std::function<void(const Error&)> refused = {};
-    std::optional<ErrorCode> reason = {};  ///< that was told last
+    std::optional<ErrorCode> reason = {};  ///< the error last reported to `refused`
     View view = {};
     View session = {};
     bool watches = false;
-    bool asks = false;  ///< for one of them
+    bool asks = false;  ///< true while a request for the first waiting taker is in flight
 
     void add(Taker taker) {
         waiting.push_back(std::move(taker));
         watch();
         look();
     }
-    /// What might be taken is looked at when the queue changes, and when this member is in again.
+    /// Starts checking for available items whenever the queue or this member's session changes.
     void watch() {
         if (std::exchange(watches, true)) return;
         find_why_never();
@@ -125,7 +126,8 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
         view = registry.watch_tree(path, [look](const Change&) { look(); });
         session = registry.watch_session([look](Session) { look(); });
     }
-    /// A view tells of nothing for ever where the path is none, or the registry isn't held here.
+    /// Reports permanent errors: the path is invalid, or this member holds no registry. A watch
+    /// would just stay silent in those cases, so this sends a check request.
     void find_why_never() {
         recipes::ask_until_known(
             registry,
@@ -145,12 +147,12 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     void look() {
         if (asks || waiting.empty()) return;
         for (const Node& each : registry.find(path).children()) {
-            if (!each.children().empty()) continue;  // somebody holds it
+            if (!each.children().empty()) continue;  // another consumer holds this item
             asks = true;
             return waiting.front().take ? take(each) : hold(each);
         }
     }
-    /// Whoever removes it has it.
+    /// Tries to claim an item by removing its node. Only one consumer's removal can succeed.
     void take(const Node& first) {
         const std::string node = path + "/" + std::string(first.name());
         recipes::ask_until_known(
@@ -172,7 +174,8 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
                 state->look();
             });
     }
-    /// Nobody waits for it any more: it is the others', in its place.
+    /// Recreates a removed item at its old position. Used if the Queue was destroyed before the
+    /// item could be delivered.
     static void put_back(Registry& where, const std::string& node, const std::string& data) {
         recipes::ask_until_known(where,
                                  [&where, node, data](Completion done) {
@@ -181,12 +184,12 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
                                  },
                                  recipes::Patience::lasting, {});
     }
-    /// Whoever makes the mark has it.
+    /// Tries to claim an item by creating a marker under its node.
     void hold(const Node& first) {
         const std::string node = path + "/" + std::string(first.name());
         const std::string held_mark = new_mark_on(node);
         const std::string data(first.data());
-        // Of several who try, the first one gives the node another version.
+        // The set() increments the node's version, so only the first of several consumers succeeds.
         recipes::ask_until_known(
             registry,
             [&where = registry, node, held_mark, data, version = first.version()](Completion done) {
@@ -202,7 +205,7 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
                 const auto state = weak.lock();
                 const std::optional<Taker> taker = state ? state->asked(done) : std::nullopt;
                 if (done.error) return;
-                // Where nobody waits for it any more, it goes back at once.
+                // If the Queue was destroyed, there is no taker, and ~Held() returns the item.
                 Held held(
                     std::unique_ptr<Held::Work>(new Held::Work{where, node, held_mark, data}));
                 if (!taker) return;
@@ -210,7 +213,8 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
                 state->look();
             });
     }
-    /// Who gets it; nobody: it isn't this component's.
+    /// Handles the outcome of a claim. Returns the taker that receives the item, or nullopt if the
+    /// claim failed.
     std::optional<Taker> asked(const RequestDone& done) {
         asks = false;
         if (!done.error) {
@@ -219,7 +223,7 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
             waiting.pop_front();
             return taker;
         }
-        // Another was faster, or nobody knows: what is there is looked at anew.
+        // If another consumer won or the outcome is unknown, scan the queue again.
         const ErrorCode code = done.error->code;
         const bool open = recipes::was_overtaken(done) || code == ErrorCode::not_empty ||
                           code == ErrorCode::unknown_outcome;
@@ -227,10 +231,11 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
             look();
         } else if (code != ErrorCode::left && code != ErrorCode::lost) {
             refuse(*done.error);
-        }  // else this member is out: the session tells when it is in again
+        }  // otherwise this member is out of the group, and the session watch retries on rejoin
         return std::nullopt;
     }
-    /// Once for each reason; it is tried again when the queue changes.
+    /// Reports an error unless its code was the last one reported. The claim is retried when the
+    /// queue changes.
     void refuse(const Error& why) {
         if (std::exchange(reason, why.code) == why.code) return;
         if (const auto handler = refused) handler(why);

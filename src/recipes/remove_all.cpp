@@ -10,10 +10,11 @@ namespace quorate {
 
 namespace {
 
-/// A transaction has no more parts.
+/// The maximum number of operations in a transaction.
 constexpr std::size_t most_together = 1024;
 
-/// Those below first. `path`: the node's; empty: the root, which is not to go.
+/// Appends the paths of the subtree at `node` to `paths`, children first, until there are `most`.
+/// `path` is the node's path, or empty for the root, which is never removed.
 void collect(const Node& node, const std::string& path, std::size_t most,
              std::vector<std::string>& paths) {
     for (const Node& child : node.children()) {
@@ -34,7 +35,7 @@ public:
         if (node) collect(node, path_ == "/" ? "" : path_, most_, paths);
         Transaction parts;
         for (std::string& each : paths) parts.remove(std::move(each));
-        if (paths.empty()) parts.check(path_);  // whose outcome is that there is nothing to remove
+        if (paths.empty()) parts.check(path_);  // fails with no_node if the node is missing
         recipes::ask_until_known(
             registry_,
             [&registry = registry_, parts](Completion done) {
@@ -54,10 +55,10 @@ private:
         }
         const ErrorCode code = done.error->code;
         if (code == ErrorCode::too_large && most_ > 1) {
-            most_ /= 2;  // long paths
+            most_ /= 2;  // long paths exceeded the size limit, so halve the batch
             return go_on();
         }
-        // Others have changed it meanwhile.
+        // These errors mean that another component changed the subtree concurrently.
         const bool overtaken = code == ErrorCode::no_node || code == ErrorCode::not_empty ||
                                code == ErrorCode::rolled_back;
         if (overtaken && !is_gone) return go_on();
@@ -71,7 +72,7 @@ private:
     const std::string path_;
     const Completion done_;
     std::size_t most_ = most_together;
-    bool removed_ = false;  ///< some of it
+    bool removed_ = false;  ///< true once at least one batch has succeeded
 };
 
 }  // namespace

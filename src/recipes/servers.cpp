@@ -12,7 +12,7 @@ namespace quorate {
 
 namespace {
 
-/// Components of several threads register servers.
+/// The on_registration() hook. It needs a mutex because several threads may register servers.
 struct Subscriber {
     std::mutex mutex;
     std::function<void(Registration&)> add;
@@ -22,7 +22,8 @@ Subscriber& subscriber() {
     return only;
 }
 
-/// Others can't tell what a blank host stands for.
+/// Completes ":PORT" with this machine's address, because other machines cannot use an empty host.
+/// Returns `given` unchanged in all other cases, or on failure.
 std::string with_host(const std::string& given) {
     if (!given.starts_with(':')) return given;
     const auto whole = address(given);
@@ -41,7 +42,7 @@ Presence register_server(Registry& registry, const std::string& path, const std:
                          std::function<void(const PartDone&)> told) {
     Registration server{path + "/" + with_host(address), std::move(properties)};
     std::unique_lock lock(subscriber().mutex);
-    const auto add = subscriber().add;  // a copy: it may be replaced while it runs
+    const auto add = subscriber().add;  // copied, because it may be replaced while it runs
     lock.unlock();
     if (add) add(server);
     nlohmann::json data(std::move(server.properties));

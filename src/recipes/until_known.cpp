@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration brief = std::chrono::seconds(15);
 
-/// It may be taken at another time.
+/// Returns true if the request failed with a transient error, so that a retry may succeed.
 bool is_for_now(const RequestDone& done) {
     if (!done.error) return false;
     const ErrorCode code = done.error->code;
@@ -18,7 +18,8 @@ bool is_for_now(const RequestDone& done) {
            code == ErrorCode::would_block || code == ErrorCode::unknown_outcome;
 }
 
-/// Lives by the requests and the view that it waits for.
+/// The state of one ask_until_known() call. The callbacks of its pending request or session watch
+/// keep it alive.
 class Asking : public std::enable_shared_from_this<Asking> {
 public:
     Asking(Registry& registry, std::function<Request(Completion)> ask, Patience patience,
@@ -36,7 +37,8 @@ public:
 private:
     void heard(const RequestDone& done) {
         if (done.error && done.error->code == ErrorCode::too_late && open_ != 0 && !unknown_) {
-            // Nothing was kept of it, as it was refused before anybody could do it.
+            // The request was rejected before it could be applied, so there is no record to retry.
+            // Submit it as a new request.
             open_ = 0;
             return ask();
         }
@@ -45,7 +47,8 @@ private:
         unknown_ |= done.error->code == ErrorCode::unknown_outcome;
         wait(done);
     }
-    /// Until what `done` says has passed.
+    /// Schedules a retry for when the transient error in `done` has cleared, or gives up if
+    /// `patience_` is exhausted.
     void wait(const RequestDone& done) {
         const ErrorCode code = done.error->code;
         const bool is_late = std::chrono::steady_clock::now() >= begun_ + brief;
@@ -54,14 +57,15 @@ private:
         if (code == ErrorCode::no_quorum || code == ErrorCode::would_block) {
             return wait_for_session();
         }
-        // A change waits for the next leader.
+        // Changes are queued until there is a leader, so this check completes after the election.
         const auto then = [self = shared_from_this()](const RequestDone& led) {
             is_for_now(led) ? self->wait(led) : self->ask();
         };
         const Request asked = registry_.commit(Transaction{}.check("/"), then);
         if (!asked) then(RequestDone{0, asked.error(), 0, {}});
     }
-    /// Whoever begins to watch it is told in the next dispatch, if this member is connected then.
+    /// Retries once the session is connected. If it is connected already, the new watch fires in
+    /// the next dispatch.
     void wait_for_session() {
         session_ = registry_.watch_session([self = shared_from_this()](Session now) {
             if (now != Session::connected) return;
@@ -85,8 +89,8 @@ private:
     const Patience patience_;
     const Completion done_;
     const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
-    RequestId open_ = 0;    ///< the number under which it is asked for again
-    bool unknown_ = false;  ///< it may have been done
+    RequestId open_ = 0;    ///< the request id to retry; 0 before the first failure
+    bool unknown_ = false;  ///< true if an earlier attempt may have been applied
     View session_;
 };
 

@@ -1,11 +1,11 @@
-// Asks for a change of the registry until somebody knows what became of it.
+// Submits a registry change and retries it until its outcome is known.
 //
 //   ask_until_known(
 //       registry, [&](Completion done) { return registry.remove(path, version, done); },
 //       Patience::lasting, [](const RequestDone& done) { … });
 //
-// Where leadership changes under a request, nobody may know whether it was done. It is asked for
-// again under its number when somebody leads again, and so it is done once.
+// If the leader changes while a request is in flight, its outcome may be unknown. The request is
+// then retried with the same request id once there is a new leader, so it is applied at most once.
 #pragma once
 
 #include <functional>
@@ -14,17 +14,20 @@
 
 namespace quorate::recipes {
 
+/// How long ask_until_known() keeps retrying.
 enum class Patience {
-    brief,    ///< until the quorum is gone, or leaders have changed for 15 s
-    lasting,  ///< as long as the group lives
+    brief,    ///< until the quorum is lost, or for 15 s without a stable leader
+    lasting,  ///< for as long as the group exists
 };
 
-/// `done` is told once, with unknown_outcome where nobody will ever know. What can't be asked at
-/// all is told before this returns.
+/// Submits a request by calling `ask`, and retries it after transient errors. Calls `done` once,
+/// with unknown_outcome if the outcome cannot be determined. If the request is rejected immediately
+/// and is not retried, `done` runs before this function returns.
 void ask_until_known(Registry& registry, std::function<Request(Completion)> ask, Patience patience,
                      Completion done);
 
-/// Somebody else was faster: what is there now is to be looked at.
+/// Returns true if the request lost a race with another change, so the caller should read the
+/// registry again.
 bool was_overtaken(const RequestDone& done);
 
 }  // namespace quorate::recipes

@@ -22,7 +22,7 @@ std::optional<std::int64_t> number_in(std::string_view text) {
 
 void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done) {
     const Node node = registry.find(path);
-    // Before the edit: if that awaits something, the node is void.
+    // Read these before calling `edit`, which may await() and invalidate `node`.
     const bool exists = node.exists();
     const std::uint32_t version = node.version();
     const std::optional<std::string> data = edit(std::string(node.data()));
@@ -30,7 +30,7 @@ void update(Registry& registry, const std::string& path, const Edit& edit, const
         if (done) done(RequestDone{});
         return;
     }
-    // Only over what was edited: so it counts once, though it may be asked for several times.
+    // The write is conditional on the version that was edited, so retries apply it at most once.
     const auto write = [&registry, path, data = *data, exists, version](Completion then) {
         return exists ? registry.set(path, data, version, std::move(then))
                       : registry.create(path, data, {.make_parents = true}, std::move(then));
