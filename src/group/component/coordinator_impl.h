@@ -1,4 +1,5 @@
-// What is behind a Coordinator: its groups, and what it serves of them.
+// Declares the implementation of Coordinator, which owns a component's groups and their ZooKeeper
+// servers.
 #pragma once
 
 #include <atomic>
@@ -31,7 +32,7 @@ public:
     bool in_child() const { return fork_ && fork_->in_child(); }
 
     bool serves(const Group& group) const { return served_.contains(&group); }
-    /// False: the machine refuses to watch one more descriptor.
+    /// Adds a server for `group`. Returns false if the kernel refuses to watch another descriptor.
     bool add(const Group& group, std::unique_ptr<group::Served> served);
 
 private:
@@ -39,12 +40,13 @@ private:
     std::size_t dispatch_all(std::size_t max_events);
     bool pulled_events_wait() const;
 
-    /// From the first group on: before it there is nothing that a child couldn't have.
+    /// Detects fork(). It is set when the first group is joined; until then a forked child can
+    /// safely use this Coordinator.
     std::optional<io::ForkWatch> fork_;
     CoordinatorOptions options_;
     group::Shared shared_;
-    std::vector<std::unique_ptr<Group>> groups_;  ///< only grows: references stay valid
-    std::size_t first_group_ = 0;                 ///< where the next bounded dispatch begins
+    std::vector<std::unique_ptr<Group>> groups_;  ///< only grows, so references stay valid
+    std::size_t first_group_ = 0;  ///< the group that the next bounded dispatch starts at
     std::map<const Group*, std::unique_ptr<group::Served>> served_;
     group::WakeSet watch_;
     std::atomic<bool> dispatching_{false};

@@ -1,5 +1,6 @@
-// What a member's options ask of this machine (quorate/doctor.h), looked at one by one: its clock,
-// its limits, and what it permits. Blocks for milliseconds; any thread.
+// Declares the host checks behind quorate/doctor.h: whether this machine's clocks, resource limits
+// and permissions meet a member's options. Any thread may call them. Each blocks for a few
+// milliseconds at most.
 #pragma once
 
 #include <filesystem>
@@ -9,17 +10,18 @@
 
 namespace quorate::group {
 
-/// Whether there is a bound on the error of the clock that actions are to be timed by.
+/// Checks that the clock used for timed actions has a known error bound.
 Finding examine_clock(const MemberOptions& member, const KernelClock& kernel);
-/// Whether its clocks count the time for which this machine is suspended, as Moment::elapsed must.
-/// `sys`: /sys, or a folder like it; `slept`: what they have counted since the machine started.
+/// Checks that the clocks count time spent in suspend, as Moment::elapsed requires. `sys` is /sys
+/// or a directory with the same layout. `slept` is the suspend time that the clocks have counted
+/// since boot.
 Finding examine_suspension(const std::filesystem::path& sys, base::Nanos slept);
-/// How many descriptors a process may have: each link takes some.
+/// Checks the limit on file descriptors, which each link to another member consumes.
 Finding examine_descriptors();
-/// Whether there is a thread to be had, and threads get what is asked for them; where nothing is
-/// asked, what they could get.
+/// Checks that threads can be started with the scheduling in `wanted`. If no scheduling is
+/// requested, reports whether real-time scheduling would be permitted.
 Finding examine_scheduling(const RealTime& wanted);
-/// Whether memory could be locked.
+/// Checks whether the process may lock its memory. Fails only if `wanted` requires that.
 Finding examine_memory(const RealTime& wanted);
 
 }  // namespace quorate::group

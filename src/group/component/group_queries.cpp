@@ -1,4 +1,5 @@
-// A group's queries: they read what the worker published last. Any thread may call them.
+// Implements Group's queries, which read the state that the worker last published. Any thread may
+// call them.
 #include <algorithm>
 #include <utility>
 
@@ -31,7 +32,8 @@ GroupStatus Group::Impl::status() const {
     const auto now = std::chrono::steady_clock::now();
     const base::Nanos elapsed = group::read_elapsed();
     status.lease = elapsed < until && status.state == State::leader;
-    // Leases run by an unslewed clock. A time service may slow the steady one by up to a tenth.
+    // Leases use an unslewed clock, whereas a time service may slew steady_clock by up to 10%. So
+    // only 90% of the remaining time is reported.
     if (status.lease) status.lease_until = now + (until - elapsed) / 10 * 9;
     status.loop_lateness = published_.lateness();
     return status;

@@ -1,4 +1,4 @@
-// Lock: who comes first among those that queue.
+// Implements Lock. Each contender creates a sequential node, and the oldest nodes hold the lock.
 #include "quorate/lock.h"
 
 #include <algorithm>
@@ -19,18 +19,19 @@ namespace quorate {
 
 namespace {
 
-// The names that kazoo's recipes give: its programs wait for no others.
+// Node name markers. The first two match kazoo's lock recipes, which ignore nodes with other names.
 constexpr std::string_view exclusive_mark = "__lock__";
 constexpr std::string_view shared_mark = "__rlock__";
 constexpr std::string_view shared_mark_of_curator = "__READ__";
 
-/// The leader confirms sessions more often.
+/// How often a contender that is first in the queue checks whether the leader has confirmed its
+/// session again.
 constexpr base::Nanos until_confirmed = std::chrono::milliseconds(10);
 
 enum class Queues { not_at_all, alone, shared };
 
-/// Whether it ends as the nodes that ZooKeeper numbers do: with ten digits, or as many characters
-/// where the number has run over and is negative.
+/// Returns true if `name` ends with a ZooKeeper sequence number: ten digits, or a minus sign and
+/// nine digits after the counter has overflowed.
 bool is_numbered(std::string_view name) {
     constexpr std::size_t width = 10;
     if (name.size() < width) return false;
@@ -40,8 +41,8 @@ bool is_numbered(std::string_view name) {
            std::all_of(number.begin() + 1, number.end(), is_digit);
 }
 
-/// Each library gives names of its own, and all queue by a numbered node that goes with its
-/// session. One that isn't known to share the lock excludes all others.
+/// Classifies a child of the lock's node. Client libraries use different names, but all contenders
+/// are ephemeral sequential nodes. A contender without a known shared marker is exclusive.
 Queues how_it_queues(std::string_view name, bool ephemeral) {
     if (!ephemeral || !is_numbered(name)) return Queues::not_at_all;
     const bool shares =
@@ -49,15 +50,16 @@ Queues how_it_queues(std::string_view name, bool ephemeral) {
     return shares ? Queues::shared : Queues::alone;
 }
 
-/// One that no other contender of this session has: by it a node is known for this one's
-/// (persistent_node.h). 32 digits, as kazoo's have; those of one member begin alike.
+/// Returns a node name that is unique within this session, so that PersistentNode can recognize its
+/// own node. The name starts with 32 hex digits, as in kazoo. The first 16 are the same for all
+/// contenders of a member.
 std::string name_of_contender(MemberId member, bool shared) {
     static std::atomic<std::uint64_t> made{0};
     const MemberId unique{member.high, ++made};
     return unique.hex() + std::string(shared ? shared_mark : exclusive_mark);
 }
 
-/// Before it in the queue, and not to be held beside it.
+/// Returns true if `other` is ahead of `own` in the queue and conflicts with it.
 bool stands_before(const registry::ChildEntry& other, const registry::Node& own, bool shared) {
     if (other.node->created_at >= own.created_at) return false;
     const Queues how = how_it_queues(registry::view(other.name), other.node->session != 0);
@@ -93,7 +95,7 @@ public:
         node_->drop();
     }
     std::size_t look() override;
-    /// Its own node is watched already (persistent_node.h).
+    /// Returns the path that this contender waits on. Its own node is watched by `node_`.
     std::string_view watched() const override { return waits_for_; }
 
     bool held() const {
@@ -101,7 +103,8 @@ public:
         return session != 0 && backend_->usable() && is_confirmed(session);
     }
     std::uint64_t token() const { return held() ? token_ : 0; }
-    /// Of the node that is there while it is held.
+    /// Returns the path for a transaction to check: the holder's node, or a nonexistent path if the
+    /// lock is not held.
     std::string guard() const { return held() ? node_->path() : queue_ + "/nobody"; }
 
     std::function<void(std::uint64_t)> granted;
@@ -109,24 +112,27 @@ public:
     std::function<void(const Error&)> refused;
 
 private:
-    /// Returns no id in a forked child, which is not a member.
+    /// Returns this member's id, or an empty id in a forked child, which is not a member.
     MemberId own_id() const {
         return backend_->usable() ? backend_->published.summary().id : MemberId{};
     }
     bool is_confirmed(std::uint64_t session) const {
         const group::PublishedSession& shown = backend_->session();
         const base::Nanos until = shown.until(session);
-        // The clock after the lease: who is held up between the two finds it expired. And once more
-        // after the clock: it may have been renewed at that very moment (inproc_mailbox.cpp).
+        // Read the clock after the lease, so that a thread preempted in between finds the lease
+        // expired. Then read the lease again, because it may just have been renewed
+        // (inproc_mailbox.cpp).
         const base::Nanos now = backend_->elapsed();
         return now < until || now < shown.until(session);
     }
-    /// It doesn't come first before that one has gone, whatever others do.
+    /// Returns true if a single conflicting contender is enough to block this contender, so that it
+    /// only needs to watch one node.
     bool has_one_blocker() const { return options_.shared || options_.holders == 1; }
     bool is_first(const registry::Node& own);
-    /// Only while it is wanted: the node is told of no more once the lock is gone.
+    /// Passes an error from `node_` to the `refused` handler. `node_` calls this only while the
+    /// lock is wanted, so never after the Lock is destroyed.
     void tell_refusal(const PartDone& told) const {
-        const auto handler = refused;  // a copy: it may be replaced while it runs
+        const auto handler = refused;  // copied, because it may be replaced while it runs
         if (told.error && handler) handler(*told.error);
     }
 
@@ -135,16 +141,17 @@ private:
     const std::shared_ptr<const group::RegistryBackend> backend_;
     const std::shared_ptr<group::PersistentNode> node_;
     bool wanted_ = false;
-    std::string blocker_;    ///< the name of one before it, when it was looked at last
-    std::string waits_for_;  ///< the path of that one, or of the queue; empty: it doesn't wait
-    std::atomic<std::uint64_t> session_{0};  ///< of its node, while that comes first; else 0
+    std::string blocker_;  ///< the name of the nearest conflicting node ahead, as of the last check
+    std::string waits_for_;  ///< the path of the blocker or of the queue; empty if not waiting
+    /// The node's session while it is first in line, else 0
+    std::atomic<std::uint64_t> session_{0};
     std::uint64_t token_ = 0;
-    std::uint64_t told_ = 0;  ///< the token that the component believes to hold
+    std::uint64_t told_ = 0;  ///< the token last reported to `granted`; 0 after a loss or release
 };
 
 bool Lock::Impl::is_first(const registry::Node& own) {
     const registry::Node* queue = backend_->tree().find(queue_);
-    // Whoever waits looks at one other alone, however many there are.
+    // Fast path: if the known blocker is still there, the rest of the queue need not be scanned.
     const registry::ChildEntry* blocker =
         blocker_.empty() ? nullptr : queue->children.entry(blocker_);
     if (blocker != nullptr && has_one_blocker() && stands_before(*blocker, own, options_.shared)) {
@@ -171,7 +178,7 @@ std::size_t Lock::Impl::look() {
     token_ = first ? own->created_at : 0;
     session_.store(first ? own->session : 0);
     const std::uint64_t now = token();
-    // It is this one's, once the session is confirmed again.
+    // This contender is first, but its session is not confirmed. Check again shortly.
     if (first && now == 0) {
         backend_->look_later(weak_from_this(), backend_->monotonic() + until_confirmed);
     }
@@ -179,10 +186,10 @@ std::size_t Lock::Impl::look() {
     std::size_t told = 0;
     if (std::exchange(told_, 0) != 0 && lost) {
         ++told;
-        const auto handler = lost;  // a copy: it may be replaced while it runs
+        const auto handler = lost;  // copied, because it may be replaced while it runs
         handler();
     }
-    // What it was told may have made it release the lock.
+    // The `lost` handler may have released the lock, so check the token again.
     if (now == 0 || token() != now) return told;
     told_ = now;
     if (granted) {

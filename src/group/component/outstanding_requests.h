@@ -1,6 +1,6 @@
-// A component's requests from their acceptance until their outcome is dispatched: the callbacks,
-// and a copy of each short topic and message. The constructor reserves the memory, so that neither
-// a request nor its outcome calls the allocator. One thread at a time.
+// Tracks a component's requests from their acceptance until their outcome is dispatched. It holds
+// their callbacks and a copy of each short topic and message. The constructor reserves the memory,
+// so that neither a request nor its outcome calls the allocator. The class is not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -19,16 +19,16 @@ public:
         Completion completion;
         /// If set, the entry stays after the outcome, until the vote's result is dispatched.
         VoteCallback on_result;
-        bool answered = false;  ///< the outcome was dispatched or awaited
-        PollId poll;            ///< from that outcome
-        /// The copies, until the request is answered. The worker reads them until it posts the
-        /// outcome.
+        bool answered = false;  ///< true once the outcome was dispatched or awaited
+        PollId poll;            ///< the poll id from the outcome; set once `answered`
+        /// Copies of the request's topic and message, valid until the request is answered. The
+        /// worker reads them until it posts the outcome.
         std::string_view topic;
         std::string_view data;
 
     private:
         friend class OutstandingRequests;
-        Entry* next_ = nullptr;  ///< in its bucket
+        Entry* next_ = nullptr;  ///< the next entry in the same bucket
         char* block_ = nullptr;  ///< holds `topic` and `data`, unless both are empty
     };
 
@@ -37,21 +37,24 @@ public:
     static constexpr std::size_t max_copied_bytes =
         preallocated_message_bytes + max_news_topic_bytes;
 
-    /// Reserves memory for `capacity` requests and as many answered ones, or for the default
-    /// MemberOptions::mailbox_commands if that is less. Further requests allocate as much again.
+    /// Reserves memory for `capacity` unanswered requests and as many answered ones. The
+    /// reservation is capped at the default MemberOptions::mailbox_commands. If it runs out,
+    /// another reservation of the same size is allocated.
     explicit OutstandingRequests(std::size_t capacity);
     ~OutstandingRequests();
     OutstandingRequests(const OutstandingRequests&) = delete;
     OutstandingRequests& operator=(const OutstandingRequests&) = delete;
 
-    /// `request` must be new, and `topic` and `data` at most max_copied_bytes together.
+    /// Adds and returns an entry with copies of `topic` and `data`, which must total at most
+    /// max_copied_bytes. `request` must not be outstanding already.
     Entry& add(RequestId request, std::string_view topic, std::string_view data);
-    /// Returns null if the request is not outstanding.
+    /// Returns the request's entry, or null if the request is not outstanding.
     Entry* find(RequestId request);
     /// Destroys the entry, and with it any callback that it still has.
     void erase(Entry& entry);
 
-    /// Marks an entry that stays for its vote's result as answered, and releases its copies.
+    /// Marks the entry as answered and releases its copies. The entry stays until its vote's result
+    /// is dispatched.
     void keep_for_result(Entry& entry, PollId poll);
 
     std::size_t size() const { return size_; }
@@ -65,11 +68,11 @@ private:
     base::BlockPool& pool_for(std::size_t bytes);
     void release_copies(Entry& entry);
 
-    std::vector<Entry*> buckets_;  ///< a power of two
+    std::vector<Entry*> buckets_;  ///< hash buckets; the size is a power of two
     std::size_t size_ = 0;
     std::size_t answered_ = 0;
     base::BlockPool entries_;
-    // Two sizes, so that short messages share pages.
+    // Copies use two block sizes, so that short messages share memory pages.
     base::BlockPool short_copies_;
     base::BlockPool long_copies_;
 };

@@ -12,16 +12,16 @@ namespace quorate::group {
 
 namespace {
 
-/// Between two tries at what is refused for now.
+/// The delay before a request is retried after a transient error.
 constexpr base::Nanos pause = std::chrono::milliseconds(50);
 
-/// It may be taken at another time.
+/// Returns true if the error is transient, so that the same request may succeed later.
 bool is_for_now(ErrorCode code) {
     return code == ErrorCode::no_leader || code == ErrorCode::no_quorum ||
            code == ErrorCode::would_block || code == ErrorCode::unknown_outcome;
 }
 
-/// It passes by itself, or with this member's next session.
+/// Returns true if the error clears by itself, or when this member starts its next session.
 bool is_passing(ErrorCode code) {
     return is_for_now(code) || code == ErrorCode::too_late || code == ErrorCode::left ||
            code == ErrorCode::lost || code == ErrorCode::session_lost ||
@@ -46,8 +46,8 @@ void PersistentNode::set(std::string data) {
     begin_anew();
 }
 
-/// Whoever asks for something else is told anew why it can't be; in the next dispatch, as the
-/// component's handlers run there alone.
+/// Clears a permanent error, so that the node is tried again and a new failure is reported. The
+/// attempt is deferred to the next dispatch, because user handlers may only run there.
 void PersistentNode::begin_anew() {
     if (std::exchange(hopeless_, false)) reason_.reset();
     if (backend_->usable()) backend_->look(weak_from_this());
@@ -73,8 +73,9 @@ void PersistentNode::look_after() {
     if (stage_ == Stage::there) {
         const registry::Node* node = backend_->tree().find(path_);
         const bool own = node->session == backend_->session().session();
-        // A lock's outlives its session for a while: whose it was may say that it is over. Of
-        // another one the path may be somebody else's by now; the tree that says so is on its way.
+        // A lock's node outlives its session for a while, and its former owner may remove it early.
+        // Any other node of an old session must not be removed: the path may already belong to
+        // another component in a tree that has not been published yet.
         const bool may_remove = own || how_.lifetime == registry::Lifetime::lock;
         if (may_remove && (!wanted_ || leaves_ || !own)) return remove();
         if (own && to_write_) write();
@@ -94,14 +95,14 @@ const registry::Node* PersistentNode::find() const {
 }
 
 bool PersistentNode::can_be_made() {
-    // Another has that path: it is this one's turn when that is gone.
+    // If another component holds the path, wait until its node is removed.
     const bool taken = !how_.numbered && backend_->tree().find(how_.path) != nullptr;
     if (taken) refuse({ErrorCode::node_exists, how_.path + ": another has this path"});
     return !taken;
 }
 
-/// What was made though nobody could tell so: with this session, and by a name that only this one
-/// gives.
+/// Looks for a node that an earlier request with an unknown outcome created. Such a node has this
+/// session and this object's unique name. Takes it over and returns true if it exists.
 bool PersistentNode::adopt() {
     may_be_there_ = false;
     const registry::Node* parent = backend_->tree().find(registry::parent_of(how_.path));
@@ -124,7 +125,8 @@ void PersistentNode::make() {
     stage_ = Stage::being_made;
     to_write_ = false;
     std::vector<registry::Part> parts{how_};
-    // Others have their nodes below the same parents, which stay: the list is not for those.
+    // The parents are persistent and shared with other components, so they are created separately,
+    // without this node's access list.
     const std::string_view parent = registry::parent_of(how_.path);
     if (how_.make_parents && !how_.access.empty() && backend_->tree().find(parent) == nullptr) {
         parts.insert(parts.begin(),
@@ -148,10 +150,11 @@ void PersistentNode::made(const RequestDone& done) {
     }
     if (done.parts.size() > 1 && done.parts.front().error &&
         done.parts.front().error->code == ErrorCode::node_exists) {
-        stage_ = Stage::absent;  // another has made the parents at the same time
+        stage_ = Stage::absent;  // another component created the parent concurrently
         return try_later();
     }
-    // Done before, it may be told without its parts.
+    // A retry of a request that was already applied may succeed without parts, or fail with
+    // too_late. The node may then exist at an unknown path.
     may_be_there_ = !done.error || done.error->code == ErrorCode::too_late;
     stage_ = Stage::absent;
     if (done.error) refuse(*done.error);
@@ -203,14 +206,15 @@ void PersistentNode::stays_as_it_is(const Error& why) {
         to_write_ = true;
         return try_later();
     }
-    backend_->look(weak_from_this());  // it may be wanted no more by now
-    // One that is gone is made anew, with the new data.
+    backend_->look(weak_from_this());  // the node may have been dropped in the meantime
+    // no_node is not reported, because a missing node is recreated with the new data.
     if (wanted_ && why.code != ErrorCode::no_node) tell(why);
 }
 
 bool PersistentNode::is_open(const RequestDone& done) {
     asks_ = false;
-    // Whoever didn't lead may have been sent it twice, and lead when the second copy comes.
+    // no_leader is not final either: the member that refused the request may have been sent a
+    // second copy, and may be the leader when that copy arrives.
     const bool unknown = done.error && (done.error->code == ErrorCode::unknown_outcome ||
                                         done.error->code == ErrorCode::no_leader);
     if (unknown && open_ == 0) open_ = done.request;
@@ -236,7 +240,8 @@ void PersistentNode::try_later() {
     backend_->look_later(weak_from_this(), again_at_);
 }
 
-/// Once for each reason.
+/// Records a failure to create the node. Reports permanent errors and node_exists, but never the
+/// same code twice in a row.
 void PersistentNode::refuse(const Error& why) {
     hopeless_ = !is_passing(why.code);
     if (!wanted_ || reason_ == why.code) return;
@@ -255,7 +260,7 @@ void PersistentNode::tell(const Error& why) const {
 
 namespace quorate {
 
-// ---- Presence: a node that says that a component is there ----
+// ---- Presence ----
 
 Presence::Presence(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Presence::Presence(Presence&&) noexcept = default;

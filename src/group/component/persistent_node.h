@@ -1,15 +1,17 @@
-// A node of this component's in the registry, kept there as long as it is wanted: made anew in each
-// session of its member, and removed when it is wanted no longer. Locks and presences stand on it.
+// PersistentNode maintains a session-bound registry node for this component. It creates the node
+// again in each new session, and removes it when it is no longer wanted. Lock and Presence are
+// built on it.
 //
 //   auto node = std::make_shared<PersistentNode>(backend, how, told);
-//   node->want();        // has the component dispatch
-//   node->follow();      // when the tree or the session has changed: what they say is what counts
+//   node->want();        // schedules the creation for the next dispatch
+//   node->follow();      // call when the tree or the session has changed
 //   if (const registry::Node* own = node->find()) …
 //   node->drop();
 //
-// Where nobody knows what became of a request, it is asked again under its number until somebody
-// does, and nothing else is asked meanwhile: so there is never a second node, and none is taken for
-// this component's that is on its way out. The component's thread.
+// If a request's outcome is unknown, the request is retried with the same id until the outcome is
+// known, and no other request is sent meanwhile. So a duplicate node is never created, and a node
+// that is being removed is never mistaken for a live one. The class is used only on the component's
+// thread.
 #pragma once
 
 #include <cstdint>
@@ -32,8 +34,8 @@ namespace quorate::group {
 class PersistentNode final : public TreeListener,
                              public std::enable_shared_from_this<PersistentNode> {
 public:
-    /// That it is there, and where; or why it is not, once for each reason; or why its data stays
-    /// as it is.
+    /// A callback that receives the node's path once it exists, or the error that prevented its
+    /// creation or a change of its data. A repeated creation error is reported once.
     using Told = std::function<void(const PartDone&)>;
 
     PersistentNode(std::shared_ptr<const RegistryBackend> backend, registry::Create how, Told told)
@@ -42,20 +44,24 @@ public:
     void want();
     void drop();
     void set(std::string data);
+    /// Compares the desired state with the current tree and session, and sends the next request if
+    /// one is needed.
     void follow();
 
-    /// Null: it is not there, on its way out, or of a former session.
+    /// Returns the node, or null if it does not exist, is being removed, or belongs to an earlier
+    /// session.
     const registry::Node* find() const;
     const std::string& path() const { return path_; }
-    /// Where a change of the tree concerns it: its own, or whoever has its path.
+    /// Returns the path whose changes matter: this node's own, even while another component holds
+    /// it.
     std::string_view watched() const override { return how_.numbered ? path_ : how_.path; }
     std::size_t look() override {
         follow();
         return 0;
     }
-    /// It stands on this node, and looks once that is there.
+    /// Registers a dependent listener, such as a Lock, to be run once the node exists.
     void carry(std::weak_ptr<TreeListener> listener) { carried_ = std::move(listener); }
-    /// Nothing is left to do: it is not wanted, and not there for certain.
+    /// Returns true if no work remains: the node is not wanted and certainly does not exist.
     bool is_over() const {
         return !wanted_ && stage_ == Stage::absent && !may_be_there_ && !asks_ && open_ == 0;
     }
@@ -77,7 +83,7 @@ private:
     void refuse(const Error& why);
     void tell(const Error& why) const;
     void ask_again();
-    /// Whether its outcome is still to come.
+    /// Returns true, and schedules a retry, if `done` leaves the request's outcome undetermined.
     bool is_open(const RequestDone& done);
     void try_later();
 
@@ -86,14 +92,15 @@ private:
     const Told told_;
     Stage stage_ = Stage::absent;
     bool wanted_ = false;
-    bool hopeless_ = false;            ///< asking again would be refused for the same reason
-    bool may_be_there_ = false;        ///< nobody will ever tell what became of making it
-    bool to_write_ = false;            ///< the data has changed since it was made
-    bool leaves_ = false;              ///< its removal was asked for, whatever became of that
-    bool asks_ = false;                ///< a request is under way
-    RequestId open_ = 0;               ///< one whose outcome nobody knows yet
-    base::Nanos again_at_{};           ///< CLOCK_MONOTONIC: nothing is asked before
-    std::optional<ErrorCode> reason_;  ///< that was told last
+    bool hopeless_ = false;  ///< true if creation failed with a permanent error
+    /// True if the node may exist though its creation was not confirmed
+    bool may_be_there_ = false;
+    bool to_write_ = false;            ///< true if new data has yet to be written to the node
+    bool leaves_ = false;              ///< true once removal was requested, whatever the outcome
+    bool asks_ = false;                ///< true while a request is in flight
+    RequestId open_ = 0;               ///< the request with an unknown outcome; 0 if none
+    base::Nanos again_at_{};           ///< the earliest time for the next request (CLOCK_MONOTONIC)
+    std::optional<ErrorCode> reason_;  ///< the last creation error, to suppress repeats
     std::string path_;
     std::uint64_t created_at_ = 0;
     std::weak_ptr<TreeListener> carried_;

@@ -1,4 +1,5 @@
-// Registry, Node, View and Transaction: what a component has of the group's data.
+// Implements Registry, Node, View and Transaction, the component's interface to the group's
+// replicated data.
 #include "quorate/registry.h"
 
 #include <algorithm>
@@ -38,7 +39,7 @@ bool Node::ephemeral() const {
     return node_ && node_->session != 0;
 }
 std::uint64_t Node::children_version() const {
-    // Those that were made, and those of them that are gone.
+    // Creations plus removals, where removals are the children ever created minus those left.
     return node_ ? 2 * node_->children_ever - node_->children.size() : 0;
 }
 std::uint64_t Node::children_changed_at() const {
@@ -156,7 +157,8 @@ Transaction& Transaction::remove(std::string path, std::int64_t version) {
 
 namespace {
 
-/// By itself, and not for what else is in the transaction.
+/// Returns an error if this operation has an invalid path or too much data. The other operations of
+/// the transaction are not considered.
 std::optional<Error> problem_of(const registry::Part& part) {
     return std::visit(
         [](const auto& one) -> std::optional<Error> {
@@ -244,13 +246,14 @@ std::string_view to_string(Session session) {
     return "unknown";
 }
 
-// ---- behind it ----
+// ---- Registry::Impl ----
 
 namespace {
 constexpr std::uint64_t not_by_all = ~std::uint64_t{0};
 }
 
-/// Nobody is told any more. What was to be may hold the very view that holds it.
+/// Closes the backend and clears all handlers. A handler may own the view that holds it, which
+/// would otherwise be a reference cycle.
 Registry::Impl::~Impl() {
     backend_->open = false;
     for (const auto* views : {&views_, &session_views_}) {
@@ -284,23 +287,23 @@ View Registry::Impl::watch(std::string path, bool whole_tree,
 }
 
 void Registry::Impl::forget_ended() {
-    // Not in the middle of a round, which counts them.
+    // Erasing during a notification round would invalidate the index next_.
     if (next_ != 0) return;
     std::erase_if(views_, [](const auto& view) { return view.expired(); });
     most_views_ = std::max<std::size_t>(16, 2 * views_.size());
 }
 
-/// The component is woken for changes from now on, and at once.
+/// Asks the worker to wake the component on changes, and triggers a dispatch now.
 void Registry::Impl::is_wanted() {
     published_.set_watched(true);
     backend_->wake();
 }
 
-/// The component is woken for what changes there, and for no other change. False: the worker knows
-/// it already.
+/// Publishes the watched paths to the worker, which wakes the component only for changes at or
+/// below them. Returns false if the paths are unchanged.
 bool Registry::Impl::say_what_is_watched() {
-    // The worker looks at each of them whenever the tree has changed: with more it is quicker to
-    // wake the component.
+    // The worker compares every watched path after each tree change. Beyond this many paths, it is
+    // cheaper to watch "/" and wake the component for every change.
     constexpr std::size_t most = 64;
     watched_.clear();
     const auto add = [this](const std::string_view path) {
@@ -329,7 +332,8 @@ bool Registry::Impl::say_what_is_watched() {
     return true;
 }
 
-/// Whoever holds a lock by the session loses it as soon as nobody has confirmed that for too long.
+/// Returns true if the session's id or its confirmed state has changed since the last call. Locks
+/// must then be rechecked, because a lock is lost as soon as its session's confirmation expires.
 bool Registry::Impl::session_has_changed() {
     const std::uint64_t number = backend_->usable() ? published_.session().session() : 0;
     const std::pair now(number, backend_->elapsed() < published_.session().until(number));
@@ -342,7 +346,7 @@ void Registry::Impl::follow() {
 
 std::size_t Registry::Impl::tell() {
     published_.take_news();
-    struct LookAgain {  // also when a handler throws: others are still to be told
+    struct LookAgain {  // schedules another dispatch, also if a handler throws
         const group::RegistryBackend& backend;
         bool wanted = true;
         ~LookAgain() {
@@ -359,8 +363,9 @@ std::size_t Registry::Impl::tell() {
     std::erase_if(listeners_, [](const auto& listener) { return listener.expired(); });
     told += tell_views();
     const bool others = published_.is_watched() && say_what_is_watched();
-    follow();  // a handler may have waited for an outcome: what it tells of is there
-    // What changed meanwhile was shown to a worker that didn't know yet what is watched now.
+    follow();  // a handler may have awaited a request, whose change must now be visible
+    // The worker checked any newer tree against the old set of watched paths, and may not have
+    // woken the component for it. Dispatch again in that case.
     look_again.wanted = (others || resumes) && trees_read_ != read;
     return told;
 }
@@ -368,7 +373,7 @@ std::size_t Registry::Impl::tell() {
 Session Registry::Impl::session() const {
     if (!backend_->usable() || published_.session().session() == 0) return Session::lost;
     const bool quorum = published_.summary().quorum;
-    if (published_.session().session() == 0) return Session::lost;  // it has ended meanwhile
+    if (published_.session().session() == 0) return Session::lost;  // ended between the reads
     return quorum ? Session::connected : Session::suspended;
 }
 
@@ -385,7 +390,8 @@ std::size_t Registry::Impl::tell_session() {
     const Session now = session();
     const std::uint64_t number = now == Session::lost ? 0 : published_.session().session();
     const std::uint64_t former = std::exchange(seen_session_, number);
-    // What went with the former one is gone, though this component didn't look in between.
+    // If the session was replaced between two dispatches, report `lost` first: the old session's
+    // ephemeral nodes and locks are gone.
     const bool another = former != 0 && number != 0 && number != former;
     const std::size_t told = another ? tell_session(Session::lost) : 0;
     return told + tell_session(now);
@@ -393,10 +399,10 @@ std::size_t Registry::Impl::tell_session() {
 
 std::size_t Registry::Impl::tell_session(Session now) {
     std::size_t told = 0;
-    // Those that a handler adds are told in the next dispatch.
+    // Views that a handler adds are notified in the next dispatch.
     const std::size_t count = session_views_.size();
     for (std::size_t i = 0; i < count; ++i) {
-        const auto view = session_views_[i].lock();  // it may be ended by what it is told
+        const auto view = session_views_[i].lock();  // the handler may destroy its own view
         if (!view || std::exchange(view->told_session, now) == now) continue;
         ++told;
         view->session(now);
@@ -409,12 +415,12 @@ std::size_t Registry::Impl::tell_due() {
 }
 
 std::size_t Registry::Impl::let_all_look() {
-    const std::uint64_t read = trees_read_;  // a handler may wait, and so bring the next one
-    looked_at_ = not_by_all;                 // … or throw, and so leave some out
+    const std::uint64_t read = trees_read_;  // a handler may await() and advance the tree
+    looked_at_ = not_by_all;                 // stays set if a handler throws
     backend_->due.clear();
     backend_->later.clear();
     backend_->later_at = base::never;
-    // By index: a handler may add another one.
+    // Iterate by index, because a handler may append to these vectors.
     for (std::size_t i = 0; i < kept_.size(); ++i) std::shared_ptr(kept_[i])->look();
     std::size_t told = 0;
     for (std::size_t i = 0; i < listeners_.size(); ++i) {
@@ -460,7 +466,7 @@ std::size_t Registry::Impl::tell_views() {
     if (next_ == 0 && !fresh_ && shown.told() == shown.now()) return 0;
     std::size_t told = 0;
     while (next_ < views_.size()) {
-        const auto view = views_[next_++].lock();  // it may be ended by what it is told
+        const auto view = views_[next_++].lock();  // the handler may destroy its own view
         if (view && tell(*view)) ++told;
     }
     next_ = 0;
@@ -480,7 +486,7 @@ bool Registry::Impl::tell(View::Watching& view) const {
     static const registry::Children none;
     const registry::Children& before = was ? was->children : none;
     const registry::Children& after = now ? now->children : none;
-    registry::DifferencesBelow below;  // has the paths that the change names
+    registry::DifferencesBelow below;  // owns the paths that `change` refers to
     Change change{view.path, now ? Node(now, registry::name_in(view.path)) : Node()};
     if (now == nullptr) change.error = problem();
     if (view.whole_tree) {

@@ -1,5 +1,6 @@
-// What a component's registry has of its group: a view of what the worker shows, and requests. What
-// stands on it may outlive the group, and finds it closed then.
+// Defines the interface between a component's Registry and its group: the state that the worker
+// publishes, and functions that submit requests. Locks and presences share the backend and may
+// outlive the group, in which case `open` is false.
 #pragma once
 
 #include <algorithm>
@@ -18,14 +19,15 @@
 
 namespace quorate::group {
 
-/// What stands on the registry, and looks at it when the tree or the session has changed. The
-/// component's thread.
+/// An object, such as a lock, that rechecks the registry when the tree or the session changes. It
+/// is used only on the component's thread.
 class TreeListener {
 public:
     virtual ~TreeListener() = default;
-    /// Returns how many handlers it ran.
+    /// Rechecks the registry. Returns the number of user handlers that ran.
     virtual std::size_t look() = 0;
-    /// The path where a change concerns it, as it was when it looked last; empty: none does.
+    /// Returns the path whose changes matter to this listener, as of the last look(), or an empty
+    /// string if there is none.
     virtual std::string_view watched() const = 0;
 };
 
@@ -33,32 +35,35 @@ struct RegistryBackend {
     Published& published;
     std::function<Request(std::vector<registry::Part>, Completion)> ask;
     std::function<Request(RequestId, Completion)> retry;
-    std::function<void()> wake;  ///< has the component dispatch
-    /// Why this member never holds anything there, if so.
+    std::function<void()> wake;  ///< triggers a dispatch on the component's thread
+    /// Returns an error if this member can never use the registry, and nullopt otherwise.
     std::function<std::optional<Error>()> never;
-    std::function<bool()> in_child;  ///< whether this process was forked from the member's
+    std::function<bool()> in_child;  ///< returns true in a forked child of the member's process
     std::function<base::Nanos()> monotonic = read_monotonic;
     std::function<base::Nanos()> elapsed = read_elapsed;
     bool open = true;
 
-    // Who looks whatever has changed; the others needn't, and may be many.
+    // Listeners that must run even if the tree and the session are unchanged. Tracking them avoids
+    // running all listeners, which may be many.
     using Listeners = std::vector<std::weak_ptr<TreeListener>>;
-    mutable Listeners due = {};    ///< in the next dispatch
-    mutable Listeners later = {};  ///< … from that moment on
+    mutable Listeners due = {};    ///< listeners to run in the next dispatch
+    mutable Listeners later = {};  ///< listeners to run once `later_at` is reached
     mutable base::Nanos later_at = base::never;
 
+    /// Schedules `listener` to run in the next dispatch.
     void look(std::weak_ptr<TreeListener> listener) const {
         due.push_back(std::move(listener));
         wake();
     }
-    /// `at`: by monotonic().
+    /// Schedules `listener` to run at time `at` on the monotonic() clock. It may run earlier,
+    /// together with another delayed listener.
     void look_later(std::weak_ptr<TreeListener> listener, base::Nanos at) const {
         later.push_back(std::move(listener));
         later_at = std::min(later_at, at);
         published.look_later();
     }
     bool usable() const { return open && !in_child(); }
-    /// The one that the component reads.
+    /// Returns the version of the tree that the component currently reads.
     const registry::Tree& tree() const { return published.registry().now(); }
     const PublishedSession& session() const { return published.session(); }
 };

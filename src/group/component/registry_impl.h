@@ -1,7 +1,8 @@
-// What is behind a Registry handle: the newest tree that the worker has shown, and the views of the
-// component.
+// Declares the implementation of Registry. It reads the latest tree that the worker has published,
+// and notifies the component's views, locks and presences of changes.
 //
-// The component's thread, but for ask(), identities() and identify(), which any thread may call.
+// Any thread may call ask(), retry(), identities() and identify(). All other functions must be
+// called on the component's thread.
 #pragma once
 
 #include <cstdint>
@@ -23,17 +24,18 @@
 
 namespace quorate {
 
-/// One view; the component owns it, and what it does when it is told.
+/// The state and handler of one watch. The component owns it through a View.
 struct QUORATE_HIDDEN View::Watching {
     std::string path;
     std::function<void(const Change&)> changed;
-    std::function<void(Session)> session = {};  ///< then it watches nothing else
-    std::uint64_t told_in = 0;                  ///< the last round in which it was looked at
+    /// Set only for session watches, which ignore `path`
+    std::function<void(Session)> session = {};
+    std::uint64_t told_in = 0;  ///< the last round that checked this view; 0 if none
     bool whole_tree = false;
     Session told_session = Session::lost;
 };
 
-/// What a component asks for, as the group has it.
+/// Converts the public arguments of create() to the registry's internal operation.
 registry::Create creation(std::string path, std::string data, const NodeOptions& options);
 
 struct QUORATE_HIDDEN Presence::Impl {
@@ -58,13 +60,17 @@ public:
     View watch(std::string path, bool whole_tree, std::function<void(const Change&)> changed);
     View watch_session(std::function<void(Session)> handler);
 
-    // ---- for what stands on it ----
+    // ---- for locks and presences ----
     std::shared_ptr<const group::RegistryBackend> backend() const { return backend_; }
+    /// Creates a PersistentNode, and keeps it alive until it is no longer in use and its node is
+    /// removed.
     std::shared_ptr<group::PersistentNode> keep(registry::Create how,
                                                 group::PersistentNode::Told told);
+    /// Registers `listener` to run whenever the tree or the session changes.
     void look_with(std::weak_ptr<group::TreeListener> listener);
 
-    /// Whom the component's requests come from. Any thread may ask for something.
+    /// Returns the identities to attach to the component's requests. They are guarded by a mutex,
+    /// because any thread may make requests.
     std::vector<std::string> identities() const {
         const std::scoped_lock lock(identities_mutex_);
         return identities_;
@@ -78,12 +84,15 @@ public:
         session_handler_ = handler ? watch_session(std::move(handler)) : View();
     }
 
-    /// From now on the newest tree is read.
+    /// Switches reads to the latest published tree, unless a round of view notifications is in
+    /// progress.
     void follow();
-    /// The same, and what stands on it follows; views and locks are told. Returns how many were.
+    /// Switches to the latest tree, updates persistent nodes and locks, and notifies views. Returns
+    /// the number of handlers that ran.
     std::size_t tell();
-    /// Only those who have asked for it look, and all if the session has changed: for each of many
-    /// events, which may be far more than there are changes.
+    /// Runs only the scheduled listeners, or all listeners if the session has changed. It is a
+    /// cheap alternative to tell() for use before every event, as events may far outnumber tree
+    /// changes. Returns the number of handlers that ran.
     std::size_t tell_due();
 
 private:
@@ -104,24 +113,25 @@ private:
     mutable io::Mutex identities_mutex_;
     std::vector<std::string> identities_;
     View session_handler_;
-    std::uint64_t seen_session_ = 0;  ///< its number; 0: there was none
+    std::uint64_t seen_session_ = 0;  ///< the session id last reported to watches; 0 if none
     std::vector<std::weak_ptr<View::Watching>> session_views_;
     std::vector<std::shared_ptr<group::PersistentNode>> kept_;
     std::vector<std::weak_ptr<group::TreeListener>> listeners_;
     std::vector<std::weak_ptr<View::Watching>> views_;
-    std::size_t most_views_ = 16;  ///< before those that have ended are looked for
-    std::uint64_t round_ = 1;      ///< of telling all views
-    std::size_t next_ = 0;         ///< in this round; a handler's exception may end it early
-    bool fresh_ = false;           ///< one was never told
+    std::size_t most_views_ = 16;  ///< the size of views_ at which expired views are erased
+    std::uint64_t round_ = 1;      ///< the number of the current round of view notifications
+    std::size_t next_ = 0;  ///< the next view to notify; nonzero between rounds if a handler threw
+    bool fresh_ = false;    ///< true if a view has not had its first notification
     std::uint64_t trees_read_ = 0;
-    std::uint64_t looked_at_ = 0;  ///< the last of them that all have looked at
-    /// As all have looked at it: its number, and whether it was confirmed.
+    std::uint64_t looked_at_ = 0;  ///< the value of trees_read_ when all listeners last ran
+    /// The session id, and whether the session was confirmed, when all listeners last ran.
     std::pair<std::uint64_t, bool> looked_at_session_{};
-    std::vector<std::string_view> watched_;  ///< while it is gathered; its room is used again
-    std::vector<std::string> said_;          ///< what the worker knows to be watched
+    std::vector<std::string_view> watched_;  ///< a reused buffer for collecting the watched paths
+    std::vector<std::string> said_;          ///< the watched paths last published to the worker
 };
 
-/// For who has a registry without a Group: on an ensemble, and in the simulator.
+/// Exposes Registry::Impl to code that has a registry without a Group: the ZooKeeper ensemble
+/// client and the simulator.
 struct RegistryAlone {
     using Impl = Registry::Impl;
 };

@@ -1,6 +1,5 @@
-// What a component serves to others while it dispatches, as its Coordinator sees it, and what that
-// has of its group. Who serves stands in src/zookeeper/serving: so only a program that serves is linked with
-// it.
+// Defines the interfaces between a Coordinator and a server that runs inside dispatch(). The server
+// is implemented in src/zookeeper/serving, so that only programs that serve clients link it.
 #pragma once
 
 #include <functional>
@@ -14,17 +13,18 @@ namespace quorate::group {
 class Served {
 public:
     virtual ~Served() = default;
-    /// In each dispatch.
+    /// Does the server's pending work. Each dispatch calls it.
     virtual void turn() = 0;
-    /// Can be read when there is something to do; -1: the machine had none to give.
+    /// Returns a descriptor that is readable when the server has work to do, or -1 if no descriptor
+    /// could be opened.
     virtual int descriptor() const = 0;
 };
 
-/// What it has of its group.
+/// The server's access to its group.
 struct ServingBackend {
     Published& published;
-    std::function<void(io::ClientRequests)> ask;  ///< the worker
-    std::function<void()> collect;                ///< what it has told
+    std::function<void(io::ClientRequests)> ask;  ///< sends client requests to the worker
+    std::function<void()> collect;                ///< fetches the worker's pending output
     std::function<Request(Completion)> sync;
 };
 

@@ -1,5 +1,5 @@
-// The clocks that actions are timed by, as the component and the action thread read them: without
-// the group's worker.
+// Lets the component and the action thread read the clock for timed actions without involving the
+// group's worker.
 #pragma once
 
 #include <algorithm>
@@ -14,14 +14,16 @@
 
 namespace quorate::group {
 
-/// Group time for any thread: written by a group's worker, read without a lock. Within an
-/// incarnation it is never seen to go back, unless it would have to stand still for long.
+/// Shares the group's clock between threads. The worker writes it, and any thread reads it without
+/// a lock. Within an incarnation, readings never decrease, unless the clock is set back by more
+/// than `longest_standstill`.
 class SharedGroupTime {
 public:
-    /// One thread at a time.
+    /// Publishes a new estimate of group time. Only one thread at a time may call it.
     void set(const base::GroupTime& time) {
         if (time.incarnation != incarnation_) {
-            // Whoever still reads the former one's time must not hold this one's up.
+            // Switch to a new slot, so that a reader of the old incarnation's time cannot stall the
+            // new clock.
             ++timeline_;
             shown_[timeline_ % kept].store(0, std::memory_order_release);
             incarnation_ = time.incarnation;
@@ -29,8 +31,9 @@ public:
         newest_.store({time, timeline_});
     }
 
-    /// Where what is known now is behind what somebody has read already, time stands still. It is
-    /// far behind where a leader had to begin anew, because it didn't know the time.
+    /// Returns the group time at the raw clock reading `raw`. If the estimate is slightly behind an
+    /// earlier result, that result is returned again. If it is far behind, as when a leader that
+    /// did not know the time restarted the clock, the time jumps back.
     base::Nanos read(base::Nanos raw) const {
         const Seen seen = newest_.load();
         const std::int64_t now = seen.time.read(raw).count();
@@ -42,8 +45,9 @@ public:
         return base::Nanos(latest);
     }
 
-    /// The bound on what read() is off by, for moments agreed on when the timeline had strayed by
-    /// `then`.
+    /// Returns the error bound of read(), or nullopt if it is unknown. `then` is the accumulated
+    /// clock error (GroupTime::strayed) when an action was agreed. If it is given, the error
+    /// accumulated since then is added.
     std::optional<base::Nanos> error(const base::Moment& now,
                                      std::optional<base::Nanos> then = {}) const {
         const Seen seen = newest_.load();
@@ -65,17 +69,17 @@ private:
 
     SharedValue<Seen> newest_;
     mutable std::array<std::atomic<std::int64_t>, kept> shown_{};
-    IncarnationId incarnation_;  ///< the writer's
-    std::int64_t timeline_ = 0;  ///< the writer's: counts incarnations
+    IncarnationId incarnation_;  ///< the current incarnation; used only by the writer
+    std::int64_t timeline_ = 0;  ///< counts incarnations; used only by the writer
 };
 
-/// What a member goes by, besides the machine's clocks.
+/// The inputs of ActionTime other than the machine's clocks.
 struct ClockSources {
-    std::optional<base::Nanos> stated_error;  ///< instead of the kernel's word
-    const SharedGroupTime& group_time;        ///< outlives all that reads it
+    std::optional<base::Nanos> stated_error;  ///< a configured bound that overrides the kernel's
+    const SharedGroupTime& group_time;        ///< must outlive all readers
 };
 
-/// The clock that actions are timed by. Any thread; never blocks.
+/// Reads the clock that timed actions use. Any thread may use it, and it never blocks.
 ///
 ///   ActionTime clock(ActionClock::group, {options.clock_error, published.group_time()});
 ///   clock.read();
@@ -88,8 +92,8 @@ public:
         if (clock_ == ActionClock::group) return sources_.group_time.read(read_raw());
         return read_action_clock(clock_);
     }
-    /// The bound on it; nothing where nobody can tell. `strayed`: of the terms that were agreed on,
-    /// if it is for such.
+    /// Returns the clock's error bound, or nullopt if it is unknown. For an agreed action,
+    /// `strayed` is the group clock's accumulated error at the time of the agreement.
     std::optional<base::Nanos> error(std::optional<base::Nanos> strayed = {}) const {
         if (clock_ == ActionClock::group) {
             return sources_.group_time.error(SystemClock().now(), strayed);

@@ -1,12 +1,13 @@
-// What a group's worker tells whoever serves clients from its registry, on the component's thread:
-// news come by the mailbox, and the tree that they lead to is shown.
+// Passes updates from a group's worker to the ZooKeeper server on the component's thread. The
+// updates (io::ClientNews) travel through the mailbox, and the resulting tree is published
+// separately. This class keeps the two in step.
 //
-//   feed.tell(std::move(news), tree, send);              // worker; `send`: up to the component
+//   feed.tell(std::move(news), tree, send);                        // worker
 //
-//   feed.add(std::move(news));                                     // component, as they arrive
-//   feed.follow(collect, [&](const io::ClientNews& news) { … });   // what has led to feed.tree()
+//   feed.add(std::move(news));                                     // component, on arrival
+//   feed.follow(collect, [&](const io::ClientNews& news) { … });   // updates up to feed.tree()
 //
-// One thread on each side; neither waits for the other.
+// There is one thread on each side, and neither blocks the other.
 #pragma once
 
 #include <atomic>
@@ -22,8 +23,8 @@ namespace quorate::group {
 class ClientsFeed {
 public:
     // ---- the worker ----
-    /// Sends the news, and behind them shows the tree. Drops the registry's changes, and says so,
-    /// where too many are on their way already.
+    /// Passes `news` to `send`, and then publishes `tree`. If too many registry changes are in
+    /// flight already, drops the changes from `news` and clears its `lists_all`.
     template <class Send>
     void tell(io::ClientNews news, const registry::Tree& tree, Send&& send) {
         constexpr std::size_t most_changes = 1'000'000;
@@ -39,15 +40,15 @@ public:
 
     // ---- the component ----
     void add(io::ClientNews news) { news_.push_back(std::move(news)); }
-    /// For follow(): news that have arrived wait for their tree.
+    /// Returns true if the worker has published a tree that follow() has not switched to yet.
     bool has_newer_tree() const { return shown_.has_newer(); }
-    /// Moves on to the newest tree, and calls `take` with the news that have led to it. `collect`:
-    /// adds what has arrived.
+    /// Switches to the latest tree, and calls `take` for each update that led to it. `collect` must
+    /// add() the updates that are waiting in the mailbox.
     template <class Collect, class Take>
     void follow(Collect&& collect, Take&& take) {
         shown_.follow();
-        // What was told before this tree was shown is here by then; what came later stays for the
-        // next time.
+        // Updates are sent before their tree is published, so this collects all updates for the
+        // current tree. Later updates stay queued for the next call.
         collect();
         while (!news_.empty() && news_.front().changed_at <= changed_at()) {
             const io::ClientNews next = std::move(news_.front());
@@ -65,8 +66,9 @@ private:
         std::uint64_t changed_at = 0;
     };
     LatestValue<Told> shown_;
-    std::atomic<std::size_t> changes_{0};  ///< on their way up
-    std::deque<io::ClientNews> news_;      ///< the component's: of trees to come, too
+    std::atomic<std::size_t> changes_{0};  ///< registry changes sent but not yet consumed
+    /// Received updates, possibly ahead of tree(); component only
+    std::deque<io::ClientNews> news_;
 };
 
 }  // namespace quorate::group

@@ -73,7 +73,7 @@ std::optional<RequestDone> EventQueue::extract_outcome(RequestId request, EventB
         for (std::size_t i = batch->position; i < batch->events.size(); ++i) {
             auto* done = std::get_if<RequestDone>(&batch->events[i]);
             if (done == nullptr || done->request != request) continue;
-            // A copy, so that the worker's strings go back to the worker.
+            // Copy instead of moving, so that the worker frees the strings that it allocated.
             RequestDone outcome = *done;
             done->request = extracted_request;
             removed_from(*batch, searched);

@@ -1,6 +1,7 @@
-// Events on the component's thread. They stay in the batches that the worker allocated, and a batch
-// goes back to the worker when its last event has been handled. The component's thread therefore
-// neither allocates nor frees, and never waits for the worker's malloc arena.
+// Queues events on the component's thread. The events stay in the batches that the worker
+// allocated, and a batch goes back to the worker when its last event has been handled. The
+// component's thread therefore neither allocates nor frees, and never waits for the worker's malloc
+// arena.
 //
 //   queue.push_back(batch);                                 // component: as they arrive
 //   { const HeldEvent event = queue.pop(); handle(*event); }
@@ -17,7 +18,7 @@
 
 namespace quorate::group {
 
-/// The events of one iteration of the worker's loop; at least one.
+/// The events of one iteration of the worker's loop. A batch is never empty.
 struct EventBatch {
     static EventBatch* make(base::RecyclingVector<Event> events);
 
@@ -25,13 +26,13 @@ struct EventBatch {
     EventBatch* posted_next = nullptr;  ///< written by the worker: see InprocMailbox
 
     // Written by the component's thread.
-    EventBatch* next = nullptr;  ///< in the EventQueue, and then in ReturnedBatches
-    std::size_t position = 0;    ///< of the first queued event
+    EventBatch* next = nullptr;  ///< the next batch in EventQueue or, later, in ReturnedBatches
+    std::size_t position = 0;    ///< the index of the first queued event
     std::size_t queued = 0;      ///< events that were neither popped nor extracted
     std::size_t held = 0;        ///< popped events that are still being handled
 };
 
-/// Handled batches on their way back to the worker. Lock-free. It outlives the worker.
+/// A lock-free stack of handled batches for the worker to free. It outlives the worker.
 class ReturnedBatches {
 public:
     ReturnedBatches() = default;
@@ -72,7 +73,7 @@ private:
     ReturnedBatches& returned_;
 };
 
-/// The component's thread only.
+/// A FIFO queue of events, stored as a list of batches. Only the component's thread may use it.
 class EventQueue {
 public:
     explicit EventQueue(ReturnedBatches& returned) : returned_(returned) {}
@@ -90,13 +91,14 @@ public:
     HeldEvent pop();
     bool ends_with_left() const;
 
-    /// Removes the outcome of `request` and returns a copy of it, or nothing if it is not queued.
-    /// `searched` is the last batch known not to hold it: null at first, and valid until an event
-    /// is removed.
+    /// Removes the outcome of `request` and returns a copy of it, or nullopt if it is not queued.
+    /// `searched` lets repeated calls resume: it is the last batch known not to hold the outcome.
+    /// Pass null at first, and again after any event has been removed.
     std::optional<RequestDone> extract_outcome(RequestId request, EventBatch*& searched);
 
 private:
-    /// Accounts for one event less in `batch`, which follows `previous` (null: it is the first).
+    /// Updates the counts after an event was removed from `batch`, and unlinks the batch if it is
+    /// now empty. `previous` is the preceding batch, or null if `batch` is the first.
     void removed_from(EventBatch& batch, EventBatch* previous);
 
     ReturnedBatches& returned_;

@@ -16,14 +16,15 @@ namespace quorate::group {
 
 namespace {
 
-/// Each takes a descriptor, so that a process runs out of those first, mostly.
+/// The socket limit of the context. Each socket uses a descriptor, so a process usually reaches its
+/// descriptor limit first.
 constexpr int most_sockets = 8192;
-/// What libzmq opens for a context and its first sockets. It ends the process where it can't, so
-/// there have to be some to spare.
+/// The descriptors that libzmq opens for a context and its first sockets. libzmq aborts the process
+/// if it cannot open them, so their availability is checked first.
 constexpr std::size_t own_descriptors = 8;
-constexpr std::size_t own_threads = 2;  // one, and one that may only seem to have ended
+constexpr std::size_t own_threads = 2;  // libzmq's, plus one for a thread that is still exiting
 
-/// Does it again where a signal of the host's came in between.
+/// Calls `attempt` and returns its result, retrying if a signal interrupts it (EINTR).
 template <class Try>
 auto undisturbed(Try attempt) {
     while (true) {
@@ -35,8 +36,8 @@ auto undisturbed(Try attempt) {
     }
 }
 
-/// Returns a context whose thread runs. May change the calling thread's scheduling policy, which
-/// libzmq's thread inherits.
+/// Creates a libzmq context and starts its background thread. May change the calling thread's
+/// scheduling policy, which libzmq's thread inherits.
 Result<std::unique_ptr<zmq::context_t>> start_libzmq(const std::string& user) {
     if (auto allowed = make_scheduling_reapplicable(user); !allowed) return allowed.error();
     if (auto tried = io::try_descriptors(own_descriptors, user); !tried) return tried.error();
@@ -44,7 +45,7 @@ Result<std::unique_ptr<zmq::context_t>> start_libzmq(const std::string& user) {
     io::hold_standard_descriptors();
     try {
         auto context = std::make_unique<zmq::context_t>(0, most_sockets);
-        const zmq::socket_t first(*context, zmq::socket_type::pair);  // it starts the thread
+        const zmq::socket_t first(*context, zmq::socket_type::pair);  // starts libzmq's thread
         return context;
     } catch (const zmq::error_t&) {
         return io::no_descriptors(user);
@@ -83,9 +84,9 @@ InprocContext::InprocContext(std::unique_ptr<zmq::context_t> context)
     : context_(std::move(context)) {}
 
 Result<std::unique_ptr<InprocContext>> InprocContext::open(const std::string& user) {
-    const io::BlockedSignals while_starting;  // libzmq's thread inherits what this one blocks
+    const io::BlockedSignals while_starting;  // libzmq's thread inherits the signal mask
     try {
-        // On a thread of its own, so that the caller's scheduling policy stays as it is.
+        // Use a temporary thread, so that the caller's scheduling policy is not changed.
         auto context = std::async(std::launch::async, start_libzmq, user).get();
         if (!context) return context.error();
         return std::unique_ptr<InprocContext>(new InprocContext(std::move(*context)));
@@ -100,7 +101,7 @@ InprocContext::~InprocContext() {
 }
 
 Result<InprocEnds> InprocContext::connect(const std::string& user) {
-    const io::BlockedSignals undisturbed;  // one would look like a want of descriptors
+    const io::BlockedSignals undisturbed;  // EINTR would be reported as a lack of descriptors
     const std::string name = "inproc://" + std::to_string(++connected_);
     io::hold_standard_descriptors();
     try {
@@ -115,7 +116,7 @@ Result<InprocEnds> InprocContext::connect(const std::string& user) {
         auto worker = open_end();
         component->bind(name);
         worker->connect(name);
-        // Only now does the end that was bound know of the other.
+        // Querying the events makes the bound socket process the pending connection.
         (void)component->get(zmq::sockopt::events);
         InprocEnds ends{InprocSocket(std::move(component)), InprocSocket(std::move(worker))};
         warm_up(ends.component, ends.worker);

@@ -1,15 +1,16 @@
-// What a component and its group's worker talk over: a pair of inproc sockets of libzmq's.
+// Wraps the pair of libzmq inproc sockets that connects a component to its group's worker.
 //
 //   auto context = InprocContext::open("the group feeder.A");
 //   if (!context) return context.error();
 //   auto ends = (*context)->connect("the group feeder.A");
-//   ends->component.send(Asked{&command});            // a few bytes, mostly a pointer
+//   ends->component.send(Asked{&command});            // a few bytes, usually a pointer
 //   const auto asked = ends->worker.receive<Asked>();
 //
-// An end belongs to one thread at a time: a lock between two of them is enough. Whoever receives
-// knows that something is there: both sides count. So a message takes no system call but now and
-// then (libzmq looks for its own news once a millisecond, and with every hundredth), where waiting
-// by libzmq's descriptor would take five for each.
+// Only one thread at a time may use a socket, but threads may share it under a mutex. Both sides
+// count messages, so the receiver calls receive() only when a message is waiting. A message
+// therefore rarely needs a system call: libzmq polls for its internal commands only once per
+// millisecond and on every hundredth message. Waiting on libzmq's descriptor would cost five system
+// calls per message.
 #pragma once
 
 #include <cstddef>
@@ -33,13 +34,14 @@ public:
     InprocSocket& operator=(InprocSocket&&) = delete;
     ~InprocSocket();
 
-    /// Never blocks, and never refuses: its users keep to a bound.
+    /// Sends `value`. Never blocks or fails, because the socket has no high-water mark. Callers
+    /// limit the number of messages in flight.
     template <class Value>
     void send(const Value& value) {
         static_assert(std::is_trivially_copyable_v<Value> && sizeof(Value) <= most_bytes);
         send_bytes(&value, sizeof value);
     }
-    /// The next one, which must have been sent.
+    /// Returns the next value, which must have been sent already. Never blocks.
     template <class Value>
     Value receive() {
         static_assert(std::is_trivially_copyable_v<Value> && sizeof(Value) <= most_bytes);
@@ -49,7 +51,7 @@ public:
     }
 
 private:
-    /// So much stands in libzmq's message itself: it allocates nothing.
+    /// The largest message that libzmq stores inline, without an allocation.
     static constexpr std::size_t most_bytes = 33;
     void send_bytes(const void* data, std::size_t size);
     void receive_bytes(void* data, std::size_t size);
@@ -62,19 +64,21 @@ struct InprocEnds {
     InprocSocket worker;
 };
 
-/// One for all groups of a Coordinator. It has no I/O thread, and one that closes sockets.
+/// The libzmq context that all groups of a Coordinator share. It has no I/O threads, only the
+/// thread that closes sockets.
 class InprocContext {
 public:
-    /// `user` names the group in an error message. Blocks for about a millisecond. Error:
-    /// not_permitted: no descriptors or threads are left, or sched_setscheduler(2) is denied.
-    /// libzmq itself would end the process.
+    /// Creates a context, which blocks for about a millisecond. `user` names the group in error
+    /// messages. Fails with not_permitted if the process is out of descriptors or threads, or if
+    /// sched_setscheduler(2) is denied. libzmq itself would abort the process in those cases.
     static Result<std::unique_ptr<InprocContext>> open(const std::string& user);
-    /// After all sockets.
+    /// All sockets of the context must be destroyed first.
     ~InprocContext();
     InprocContext(const InprocContext&) = delete;
     InprocContext& operator=(const InprocContext&) = delete;
 
-    /// Error: not_permitted: no descriptors are left.
+    /// Returns a connected pair of sockets. Fails with not_permitted if the process is out of
+    /// descriptors.
     Result<InprocEnds> connect(const std::string& user);
 
 private:

@@ -1,14 +1,14 @@
-// The latest of a kind of value, from a group's worker to its component: neither waits for the
-// other, nothing is copied, and what the component lets go of is freed by the worker. The
-// registry's tree comes this way.
+// Passes the latest version of a value, such as the registry's tree, from a group's worker to its
+// component. Neither thread blocks. The component reads the value in place, and the worker frees
+// old versions.
 //
-//   latest.show(tree);                        // worker: whenever it has changed
+//   latest.show(tree);                        // worker: after each change
 //
-//   if (latest.follow()) …                    // component: moves on to the newest
-//   latest.now().find("/config");             // stays as it is until the next follow()
+//   if (latest.follow()) …                    // component: switches to the latest version
+//   latest.now().find("/config");             // unchanged until the next follow()
 //   compare(latest.told(), latest.now()); latest.has_told();
 //
-// One thread on each side.
+// Only one thread may write, and only one may read.
 #pragma once
 
 #include <array>
@@ -20,24 +20,25 @@ template <class Value>
 class LatestValue {
 public:
     // ---- the worker ----
+    /// Publishes `value` in a slot that the reader is not using.
     void show(const Value& value) {
-        // now_ before told_: a value moves from the one to the other.
+        // Load now_ before told_, because the reader moves a slot from now_ to told_.
         unsigned free = 0;
         while (free == newest_.load() || free == now_.load() || free == told_.load()) ++free;
         values_[free] = value;
         newest_.store(free);
     }
-    /// What was shown last: as it is until two more were.
+    /// Returns the last published value. The reference survives one more show(), but not two.
     const Value& newest() const { return values_[newest_.load()]; }
 
     // ---- the component ----
     bool has_newer() const { return newest_.load() != now_.load(); }
-    /// False: there is none newer.
+    /// Switches now() to the latest value. Returns false if there is no newer value.
     bool follow() {
         unsigned newest = newest_.load();
         if (newest == now_.load()) return false;
-        // It is taken only if it was the newest still when the worker could see that it is being
-        // taken.
+        // Claim the slot, then verify that it is still the newest. Otherwise the worker may have
+        // missed the claim and be overwriting the slot.
         do {
             newest = newest_.load();
             now_.store(newest);
@@ -45,15 +46,16 @@ public:
         return true;
     }
     const Value& now() const { return values_[now_.load()]; }
-    /// What the component's views were told of last.
+    /// Returns the value that now() had at the last has_told(), which is the last value reported to
+    /// the component's views.
     const Value& told() const { return values_[told_.load()]; }
     void has_told() { told_.store(now_.load()); }
 
 private:
-    std::array<Value, 4> values_;  ///< three may be in use when another one comes
+    std::array<Value, 4> values_;  ///< up to three slots are in use while show() fills another
     std::atomic<unsigned> newest_{0};
-    std::atomic<unsigned> now_{0};   ///< what the component reads
-    std::atomic<unsigned> told_{0};  ///< likewise
+    std::atomic<unsigned> now_{0};   ///< the slot of now(); written by the component
+    std::atomic<unsigned> told_{0};  ///< the slot of told(); written by the component
 };
 
 }  // namespace quorate::group

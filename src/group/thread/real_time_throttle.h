@@ -1,14 +1,15 @@
-// When a worker with real-time priority that is always busy rests for others: a millisecond for
-// each four of work. Otherwise Linux takes its processor away, for 50 ms at once
+// Decides when a continuously busy real-time worker pauses to let ordinary threads run: 1 ms for
+// every 4 ms of work. Without these pauses, Linux would throttle the worker for 50 ms at a time
 // (docs/concepts/real_time.md).
 //
 //   RealTimeThrottle throttle(now);
-//   if (const auto end = throttle.end(now, slept)) wait_until({}, *end);      // once a turn
+//   if (const auto end = throttle.end(now, slept)) wait_until({}, *end);  // once per iteration
 //
-// What it sleeps by itself counts, as others get the processor then. (Where that is another such
-// worker, ordinary threads get nothing.) All workers of a machine rest up to the same moments of
-// CLOCK_MONOTONIC, unless a long turn makes them miss those: otherwise one of them would work on
-// the processor that another one has left to ordinary threads. Pure value.
+// Time that the worker sleeps anyway counts as a pause, because other threads can run then. (If
+// another real-time worker uses that time, ordinary threads get none of it.) All workers on a
+// machine end their pauses at the same CLOCK_MONOTONIC times, unless a long loop iteration makes a
+// worker miss that time. Otherwise one worker would take the processor that another had just
+// yielded. The class makes no system calls.
 #pragma once
 
 #include <algorithm>
@@ -23,7 +24,8 @@ class RealTimeThrottle {
 public:
     explicit RealTimeThrottle(base::Nanos now) : counted_(now) {}
 
-    /// Of the rest that is due; nothing: none is. `slept`: since the last call, but for that rest.
+    /// Returns the end time of the pause that is due now, or nullopt if none is due. `slept` is the
+    /// time slept since the last call, excluding the pause that the call returned.
     std::optional<base::Nanos> end(base::Nanos now, base::Nanos slept) {
         awake_ += std::max(now - counted_ - slept, base::Nanos(0));
         ++sleeps_;
@@ -55,15 +57,15 @@ public:
 
 private:
     static constexpr base::Nanos period = std::chrono::milliseconds(10);
-    /// Ordinary threads need 5%. The margin is for other real-time threads, which may take half of
-    /// the processor, and with it half of each rest.
+    /// The ratio of work to pause. Ordinary threads need only 5%. The margin is for other real-time
+    /// threads, which may take half of the processor, and so half of each pause.
     static constexpr int work_for_each_rest = 4;
     static constexpr base::Nanos longest = std::chrono::microseconds(2500);
 
-    base::Nanos counted_;  ///< up to then
-    base::Nanos owed_{};   ///< of rest
+    base::Nanos counted_;  ///< the time up to which work and pauses are accounted for
+    base::Nanos owed_{};   ///< the pause time that the worker has accumulated but not taken
     base::Nanos switch_cost_{};
-    // At the last calibration, and since then:
+    // The time and CPU time of the last calibration, and the awake time and sleeps since then.
     base::Nanos calibrated_ = counted_;
     base::Nanos cpu_time_{};
     base::Nanos awake_{};

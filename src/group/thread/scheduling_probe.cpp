@@ -14,8 +14,8 @@
 #include <system_error>
 #include <vector>
 
-/// glibc's clone() under its other name. The thread sanitizer intercepts clone() and treats the
-/// child as one of fork(), which corrupts its state if the two share memory.
+/// An alias for glibc's clone() that bypasses ThreadSanitizer. The sanitizer intercepts clone() and
+/// treats it as fork(), which corrupts its state if parent and child share memory.
 extern "C" int clone_without_interception(int (*)(void*), void*, int, void*,
                                           ...) __asm__("__clone");
 
@@ -29,7 +29,8 @@ struct ProbedCall {
     volatile bool reached = false;
 };
 
-/// Runs in the probe process, on the memory of the suspended caller: system calls only.
+/// Runs in the probe process, which shares the memory of the suspended caller. It may therefore
+/// only make system calls.
 __attribute__((no_sanitize("address", "thread"))) int make_probed_call(void* argument) {
     ProbedCall& call = *static_cast<ProbedCall*>(argument);
     // A limit of one byte also stops a core dump to a pipe, which a limit of zero does not.
@@ -40,7 +41,8 @@ __attribute__((no_sanitize("address", "thread"))) int make_probed_call(void* arg
     return 0;
 }
 
-/// Returns 0, or the error of the last attempt.
+/// Sets the calling thread's current scheduling policy again, falling back to SCHED_OTHER. Returns
+/// 0, or the error number of the last attempt.
 int reapply_scheduling() {
     // New threads inherit the policy that glibc has cached, which this call replaces with the
     // kernel's. After SCHED_RESET_ON_FORK the cached one is a real-time policy that this thread
@@ -55,7 +57,8 @@ int reapply_scheduling() {
     return pthread_setschedparam(pthread_self(), SCHED_OTHER, &parameters);
 }
 
-/// Returns whether a seccomp filter has killed the probe process: false if none could be started.
+/// Runs the probe process and returns true if a seccomp filter killed it. Returns false if the
+/// process survived or could not be started.
 bool probe_is_killed(ProbedCall& call) {
     std::vector<std::max_align_t> stack(4096);
     // With SIGSYS blocked, a filter that traps kills the child and does not run the host's handler.
@@ -63,8 +66,9 @@ bool probe_is_killed(ProbedCall& call) {
     sigset_t before;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    // The flags of vfork(): locked pages stay writable, and Valgrind aborts on other combinations.
-    // Without an exit signal the host gets no SIGCHLD, and its wait() does not see the child.
+    // These are the flags of vfork(). With them, locked pages stay writable; Valgrind aborts on
+    // other combinations. Without an exit signal the host gets no SIGCHLD, and its wait() does not
+    // see the child.
     const pid_t child = clone_without_interception(make_probed_call, stack.data() + stack.size(),
                                                    CLONE_VM | CLONE_VFORK, &call);
     int status = 0;
@@ -75,7 +79,7 @@ bool probe_is_killed(ProbedCall& call) {
 
 }  // namespace
 
-// An unprivileged process cannot read its filter, so a child process makes the call.
+// An unprivileged process cannot read its seccomp filter, so a child process tries the call.
 bool is_fatal_system_call(long number) {
     if (prctl(PR_GET_SECCOMP) <= 0) return false;
     ProbedCall call{number};

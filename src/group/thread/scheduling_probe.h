@@ -1,7 +1,7 @@
-// Probes whether scheduling calls are permitted, without risking the process.
+// Probes whether scheduling system calls are permitted, without the risk of killing the process.
 //
-// Each thread of libzmq's starts with pthread_getschedparam() and pthread_setschedparam(), and
-// asserts that both succeed.
+// The probe is needed because each libzmq thread calls pthread_getschedparam() and
+// pthread_setschedparam() at startup, and asserts that both succeed.
 #pragma once
 
 #include <string>
@@ -16,9 +16,9 @@ namespace quorate::group {
 /// blocks for about a millisecond.
 bool is_fatal_system_call(long number);
 
-/// Ensures that a thread that the calling thread starts can set the scheduling policy that it
-/// inherits. Switches the calling thread to SCHED_OTHER if that is necessary. `user` names the
-/// group in the message. Error: not_permitted if sched_setscheduler(2) is denied.
+/// Ensures that threads started by the calling thread can set the scheduling policy that they
+/// inherit, as libzmq's threads do. Switches the calling thread to SCHED_OTHER if necessary. Fails
+/// with not_permitted if sched_setscheduler(2) is denied; `user` names the group in that message.
 Result<> make_scheduling_reapplicable(const std::string& user);
 
 }  // namespace quorate::group

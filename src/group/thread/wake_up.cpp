@@ -34,14 +34,14 @@ Sleeper::~Sleeper() {
     sem_destroy(&semaphore_);
 }
 
-// Only the sleeper clears asleep_. Otherwise a worker that is preempted before its post would keep
-// the workers of other groups from posting.
+// Only the sleeping thread clears asleep_. If wake() cleared it, a worker preempted before its
+// sem_post() would keep the workers of other groups from posting.
 void Sleeper::wake() {
     if (asleep_) sem_post(&semaphore_);
 }
 
-// Always a timed wait: SA_RESTART would restart an untimed one, and a signal must end the wait. The
-// limit of a day keeps the deadline within a 32-bit time_t.
+// The wait always has a timeout, because SA_RESTART would restart an untimed wait, and a signal
+// must end it. The limit of a day keeps the deadline within a 32-bit time_t.
 Woken Sleeper::sleep(base::Nanos deadline) {
     const base::Nanos end = std::min(deadline, read_monotonic() + std::chrono::hours(24));
     const timespec until = io::to_timespec(std::max(end, base::Nanos::zero()));
@@ -52,9 +52,9 @@ Woken Sleeper::sleep(base::Nanos deadline) {
 
 WakeFlag::WakeFlag() : event_([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); }) {}
 
-// Every change of state_ is a read-modify-write. So the thread that lowers the flag sees what was
-// stored before it was raised, or finds it raised again. The thread that sets the second of the two
-// bits writes to the descriptor.
+// Every change of state_ is a read-modify-write. So the thread that lowers the flag either sees the
+// data stored before raise(), or finds the flag raised again. Whichever thread sets the second of
+// the bits `raised` and `polled` writes to the descriptor.
 void WakeFlag::raise() {
     const unsigned before = state_.fetch_or(raised);
     if ((before & raised) != 0) return;

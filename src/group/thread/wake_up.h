@@ -1,5 +1,5 @@
-// Wake-ups between threads, with deadlines in nanoseconds. If the process has no descriptor left,
-// ready() or add() returns false.
+// Provides primitives with which one thread wakes another, with deadlines in nanoseconds. If the
+// process is out of descriptors, WakeFlag::ready() and WakeSet::add() return false.
 #pragma once
 
 #include <poll.h>
@@ -20,7 +20,8 @@ using io::Descriptor;
 
 enum class Woken { ready, timeout, interrupted };
 
-/// Lets one thread sleep until another wakes it. wake() makes no system call while it is awake.
+/// Lets one thread sleep until another wakes it. wake() makes no system call unless the thread is
+/// asleep.
 class Sleeper {
 public:
     Sleeper();
@@ -38,7 +39,8 @@ public:
         asleep_ = false;
         return woken;
     }
-    /// Any thread, after it has made the condition true. Never blocks.
+    /// Wakes the sleeping thread. Any thread may call it after making the condition true. Never
+    /// blocks.
     void wake();
 
 private:
@@ -48,22 +50,25 @@ private:
     std::atomic<bool> asleep_{false};
 };
 
-/// A flag that a thread can wait for. Any thread raises it, one lowers it; neither blocks.
+/// A flag that a thread can wait for. Any thread may raise it, but only one thread may lower it.
+/// Neither operation blocks.
 ///
-/// Its descriptor costs a write for each raise() and a read for each lower(). It is therefore
-/// maintained only from the first get() on.
+/// Keeping the flag's descriptor up to date costs a write per raise() and a read per lower(), so
+/// this starts only with the first get().
 class WakeFlag {
 public:
     WakeFlag();
     bool ready() const { return event_.get() >= 0; }
-    /// After what it tells of is there to be found.
+    /// Raises the flag. Call it after publishing the work that it signals.
     void raise();
-    /// Before a look for that: what comes after the look raises the flag again. It may stay up for
-    /// what was found already, until the next time.
+    /// Lowers the flag. Call it before checking for work, so that work published after the check
+    /// raises the flag again. During a concurrent raise(), the flag may stay raised until the next
+    /// call.
     void lower();
-    /// Returns a descriptor that is readable while the flag is raised. Any thread.
+    /// Returns a descriptor that is readable while the flag is raised. Any thread may call it.
     int get() const;
-    /// As wait_until() on get(), but leaves the descriptor unused. For the lowering thread.
+    /// Blocks until the flag is raised, like wait_until() on get(), but without activating the
+    /// descriptor. Only the thread that lowers the flag may call it.
     Woken wait(base::Nanos deadline);
 
 private:
@@ -71,19 +76,20 @@ private:
     static constexpr unsigned raised = 1;
     static constexpr unsigned polled = 2;  ///< get() has been called
     bool is_raised() const { return (state_ & raised) != 0; }
-    /// A polled flag is awaited by its descriptor. It cannot be lowered between a raise() and that
-    /// call's write, so a waiter that read only the flag would spin, and could starve the writer.
+    /// Returns true if waiters must use the descriptor. A polled flag cannot be lowered between a
+    /// raise() and that call's write, so a waiter that read only the flag would spin, and could
+    /// starve the writer.
     bool is_polled() const { return (state_ & polled) != 0; }
 
     Descriptor event_;
     mutable std::atomic<unsigned> state_{0};
     Sleeper sleeper_;
-    std::shared_ptr<Sleeper> set_sleeper_;  ///< of the WakeSet that contains this flag, if any
+    std::shared_ptr<Sleeper> set_sleeper_;  ///< the Sleeper of this flag's WakeSet, if any
 };
 
-/// Flags and descriptors that one thread waits for together. Only get() is for any thread.
-/// A child of fork() inherits an empty set, because a program may construct its Coordinator before
-/// it daemonizes. From the first add() on, a child closes it like any Descriptor.
+/// A set of flags and descriptors that one thread waits for together. Other threads may only call
+/// get(). A forked child inherits the set while it is empty, because a program may construct its
+/// Coordinator before it daemonizes. After the first add(), a child closes it like any Descriptor.
 class WakeSet {
 public:
     WakeSet();
@@ -95,10 +101,11 @@ public:
     /// Returns false if the kernel refuses to watch another descriptor.
     bool add(WakeFlag& flag);
     bool add(int fd);
-    /// Returns a descriptor that is readable while a flag is raised or a descriptor is readable;
-    /// -1 if none could be opened, neither at first nor at the last add().
+    /// Returns a descriptor that is readable while a flag is raised or an added descriptor is
+    /// readable. Returns -1 if neither the constructor nor add() could open it.
     int get() const;
-    /// As wait_until() on get(). It uses no descriptor while the set has only unpolled flags.
+    /// Blocks until a flag is raised or a descriptor is readable, like wait_until() on get(). Uses
+    /// no descriptor while the set contains only unpolled flags.
     Woken wait(base::Nanos deadline);
 
 private:
@@ -114,8 +121,8 @@ private:
     std::vector<const WakeFlag*> flags_;
 };
 
-/// Waits until one of `fds` is ready or CLOCK_MONOTONIC reaches `deadline` (base::never: no
-/// deadline; past: a look). Blocks.
+/// Blocks until one of `fds` is ready, a signal arrives, or CLOCK_MONOTONIC reaches `deadline`.
+/// base::never means no deadline. With a deadline in the past, it polls without blocking.
 Woken wait_until(std::span<pollfd> fds, base::Nanos deadline);
 
 }  // namespace quorate::group

@@ -1,12 +1,14 @@
-// Whether a durable member's worker waits a moment for its component. Who is told of many outcomes
-// together mostly asks for as much again, one by one. If the first of that were written alone, all
-// the others would wait for two syncs.
+// Decides whether a durable member's worker briefly delays new requests to batch their disk writes.
+// A component that receives many outcomes at once usually responds with as many new requests, one
+// at a time. If the first request were written alone, the others would wait for two disk syncs.
 //
-//   delay.told(outcomes, now, sync);                    // at the end of a turn
-//   mailbox.may_sleep(delay.enough());                    // until delay.until() at most
-//   if (!delay.goes_on(mailbox.waiting(), now)) take them // … or delay.end(), for one that presses
+//   delay.told(outcomes, now, sync);                       // at the end of a loop iteration
+//   mailbox.may_sleep(delay.enough());                     // sleep until delay.until() at most
+//   if (mailbox.presses()) delay.end();                    // an urgent request ends the delay
+//   if (!delay.goes_on(mailbox.waiting(), now)) take_requests();
 //
-// Where that brings nothing, it rests for a while. Pure value.
+// If a delay collects too few requests, delaying is suspended for a while. The class makes no
+// system calls.
 #pragma once
 
 #include <algorithm>
@@ -18,8 +20,9 @@ namespace quorate::group {
 
 class WriteDelay {
 public:
-    /// `outcomes`: of what went through the log. `sync`: how long the last one took; there is
-    /// nothing to gain where that is short.
+    /// Records that the outcomes of `outcomes` logged requests were delivered, and starts a delay
+    /// if it is likely to help. `sync` is the duration of the last disk sync; if that is short,
+    /// batching gains nothing.
     void told(std::size_t outcomes, base::Nanos now, base::Nanos sync) {
         if (outcomes < 2 || sync < shortest_sync) return;
         if (resting_ > 0) {
@@ -29,15 +32,16 @@ public:
         if (until_ == base::never) until_ = now + std::min(sync, longest);
         enough_ += outcomes;
     }
-    /// So many commands are worth a turn.
+    /// Returns the number of waiting commands that justifies waking the worker; at least 1.
     std::size_t enough() const { return std::max<std::size_t>(enough_, 1); }
-    /// … and fewer from then on. Never: any number is.
+    /// Returns the time at which the delay ends, or base::never if there is no delay.
     base::Nanos until() const { return until_; }
-    /// Whether the commands that wait are to wait on.
+    /// Returns true if the `waiting` commands should be delayed further. Otherwise ends the delay.
     bool goes_on(std::size_t waiting, base::Nanos now) {
         if (until_ == base::never) return false;
         if (waiting < enough_ && now < until_) return true;
-        // Where nothing came, nothing was kept waiting.
+        // Back off if at most half of the expected commands came. If none came, the delay cost
+        // nothing.
         if (waiting > 0 && 2 * waiting <= enough_) resting_ = tellings_without;
         end();
         return false;
