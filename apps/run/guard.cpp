@@ -121,7 +121,7 @@ private:
         while (!hook_->status && may_act() && boot_time() < limit) wait(std::min(limit, stop_at()));
         if (hook_->status == 0) return true;
         if (may_act())
-            trouble("--on-active has failed, or took more than 10 s: the lease is handed on");
+            trouble("the --on-active command failed or ran for over 10 s: giving up the lease");
         return false;
     }
 
@@ -146,7 +146,7 @@ private:
         if (program_->status) return false;
         int unread = 0;
         if (ioctl(lines_->read.get(), FIONREAD, &unread) != 0 || unread > 0) {
-            trouble("the program has not read \"standby\" from QUORATE_FD in time: it is ended");
+            trouble("the program did not read \"standby\" from QUORATE_FD in time: stopping it");
             return false;
         }
         while (!program_->status && boot_time() < end) wait(end);
@@ -168,7 +168,8 @@ private:
     void await_on_standby(Duration limit, bool may_fail) {
         while (!hook_->status && boot_time() < limit) wait(limit);
         if (hook_->status == 0) return;
-        if (!may_fail || !hook_->status) trouble("--on-standby has failed, or took more than 10 s");
+        if (!may_fail || !hook_->status)
+            trouble("the --on-standby command failed or ran for over 10 s");
         hook_.reset();
     }
 
@@ -277,8 +278,8 @@ private:
         }
         if (left)
             trouble(
-                "a process of the program can't be killed: it hangs in the kernel, or is another "
-                "user's");
+                "cannot kill a process of the program: it is stuck in the kernel or belongs to "
+                "another user");
         if (!program_) return;
         report(Report::ended, program_->status.value_or(SIGKILL));
         program_.reset();
@@ -359,8 +360,8 @@ private:
         program_->signal(SIGKILL);
         watchdog_.reset();
         trouble(
-            "the program has not said WATCHDOG=1 in time (--alive-within, --start-within): it is "
-            "killed");
+            "killed the program: it did not send WATCHDOG=1 in time (--alive-within, "
+            "--start-within), or it sent WATCHDOG=trigger");
     }
 
     void report(Report kind, int number = 0) { line_.say(GuardReport{kind, number}); }
@@ -377,9 +378,9 @@ private:
     const int priority_;  ///< the guard's real-time priority; 0 if it has none
     /// A signalfd for SIGCHLD. The guard inherits the member's termination signals blocked, and
     /// leaves them blocked.
-    Descriptor children_{or_throw(take_over_signals({SIGCHLD}), "signals can't be read")};
+    Descriptor children_{or_throw(take_over_signals({SIGCHLD}), "cannot create a signalfd")};
     Descriptor timer_{
-        or_throw(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC), "no timer can be made")};
+        or_throw(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC), "cannot create a timer")};
     Descendants descendants_;
     Connections connections_;
     Fuse fuse_;
@@ -409,10 +410,11 @@ private:
 StartedGuard start_guard(const ProgramPlan& plan, bool quiet) {
     std::array<int, 2> ends{};
     or_throw(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()),
-             "no socket can be made");
+             "cannot create a socket pair for the guard process");
     GuardLine line{Descriptor(ends[0])};
     const Descriptor theirs(ends[1]);
-    or_throw(line.say_plan(plan) ? 0 : -1, "the program's arguments can't be passed on");
+    or_throw(line.say_plan(plan) ? 0 : -1,
+             "cannot send the program's arguments to the guard process");
     posix_spawn_file_actions_t actions;
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_adddup2(&actions, theirs.get(), theirs.get());  // clears FD_CLOEXEC
@@ -423,7 +425,7 @@ StartedGuard start_guard(const ProgramPlan& plan, bool quiet) {
     const int error = posix_spawn(&pid, "/proc/self/exe", &actions, nullptr, argv.data(), environ);
     posix_spawn_file_actions_destroy(&actions);
     if (error != 0)
-        throw std::system_error(error, std::generic_category(), "no guard can be started");
+        throw std::system_error(error, std::generic_category(), "cannot start the guard process");
     return {pid, std::move(line)};
 }
 

@@ -32,15 +32,17 @@ Finding examine_tcp_reset() {
                 "quorate run can reset its program's TCP connections, also after a crash", "", ""};
     }
     if (Connections::are_reachable()) {
-        return {"tcp_reset", Verdict::ok,
-                "quorate run can reset the TCP connections that a program without extra privileges "
-                "has open; after a crash or a close, that needs SOCK_DESTROY (CAP_NET_ADMIN)",
-                "", ""};
+        return {
+            "tcp_reset", Verdict::ok,
+            "quorate run can reset the open TCP connections of an unprivileged program; resetting "
+            "them after the program has crashed or closed them needs CAP_NET_ADMIN (SOCK_DESTROY)",
+            "", ""};
     }
     return {"tcp_reset", Verdict::warning,
             "quorate run cannot reset its program's TCP connections: neither pidfd_getfd nor "
             "SOCK_DESTROY is permitted",
-            "After a partition, the program's last write can arrive when its successor is active.",
+            "After a partition, the program's last write can arrive when another member's program "
+            "is already active.",
             "Grant CAP_NET_ADMIN, or set SO_LINGER {1, 0} on the program's sockets."};
 }
 
@@ -48,18 +50,18 @@ Finding examine_tcp_reset() {
 
 Finding examine_deadline(int guard_priority, int program_priority, const KillTimer& timer) {
     const std::string guard =
-        "the guard of quorate run gets " +
+        "the guard process of quorate run gets " +
         (guard_priority > 0 ? "real-time priority " + std::to_string(guard_priority)
                             : "no real-time priority");
     if (timer.works() && !KillTimer::can_be_starved()) {
         return {"guard", Verdict::ok,
-                guard + ", and a kernel timer kills a program that starves it", "", ""};
+                guard + ", and a kernel timer kills the program even if it starves the guard", "",
+                ""};
     }
     const std::string what =
-        guard +
-        (timer.works()
-             ? ", and a real-time program can delay this kernel's timers"
-             : ", and its kernel timer does not work (it needs Linux 5, and TCP on 127.0.0.1)");
+        guard + (timer.works() ? ", and a real-time program can delay this kernel's timers"
+                               : ", and its kernel timer does not work (it needs Linux 5 or later, "
+                                 "and TCP on 127.0.0.1)");
     const bool is_top = guard_priority == top_priority;
     if (is_top && program_priority < top_priority) {
         return {"guard", Verdict::ok, what + ": keep the program below priority 99", "", ""};

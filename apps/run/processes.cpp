@@ -99,14 +99,14 @@ int or_throw(int result, const char* what) {
 
 PipeEnds::PipeEnds() {
     std::array<int, 2> ends{};
-    or_throw(pipe2(ends.data(), O_CLOEXEC), "no pipe can be made");
+    or_throw(pipe2(ends.data(), O_CLOEXEC), "cannot create a pipe");
     read = Descriptor(ends[0]);
     write = Descriptor(ends[1]);
 }
 
 Job::Job(std::vector<std::string> command, const Variables& variables,
          const Inheritance& inheritance, KillTimer& timer, int lines)
-    : pid_(or_throw(fork(), "no process can be started")) {
+    : pid_(or_throw(fork(), "cannot start a process")) {
     setpgid(pid_, 0);  // called in both parent and child, because either may run first
     timer.aim_at(pid_ != 0 ? pid_ : getpid());
     if (pid_ != 0) return;
@@ -129,7 +129,8 @@ Job::Job(std::vector<std::string> command, const Variables& variables,
     std::transform(command.begin(), command.end(), words.begin(),
                    [](std::string& word) { return word.data(); });
     execvp(command.front().c_str(), words.data());
-    complain("run", command.front() + " can't be run: " + std::generic_category().message(errno));
+    complain("run",
+             "cannot run " + command.front() + ": " + std::generic_category().message(errno));
     _exit(exit_cannot_run);
 }
 
@@ -141,7 +142,7 @@ Fuse::Fuse() {
     sigevent event{};
     event.sigev_notify = SIGEV_SIGNAL;
     event.sigev_signo = SIGKILL;
-    or_throw(timer_create(CLOCK_BOOTTIME, &event, &timer_), "no timer can be made");
+    or_throw(timer_create(CLOCK_BOOTTIME, &event, &timer_), "cannot create a timer");
 }
 
 Fuse::~Fuse() {
@@ -150,11 +151,12 @@ Fuse::~Fuse() {
 
 void Fuse::set(Duration deadline) {
     const itimerspec once{{}, to_timespec(deadline)};
-    or_throw(timer_settime(timer_, TIMER_ABSTIME, &once, nullptr), "a timer can't be set");
+    or_throw(timer_settime(timer_, TIMER_ABSTIME, &once, nullptr), "cannot set a timer");
 }
 
 Descendants::Descendants() : unrelated_(children_of(getpid())) {
-    or_throw(prctl(PR_SET_CHILD_SUBREAPER, 1), "orphans can't be adopted");
+    or_throw(prctl(PR_SET_CHILD_SUBREAPER, 1),
+             "cannot adopt orphaned processes (PR_SET_CHILD_SUBREAPER)");
 }
 
 /// A process can be missed if its parent exits during the scan. This process then adopts it, and

@@ -26,7 +26,8 @@ int run_program(RunCommandOptions options) {
     }
     const std::string& program = options.program.command.front();
     if (!is_runnable(program)) {
-        complain("run", "PROGRAM " + quoted(program) + " is no file that can be run");
+        complain("run", "cannot run PROGRAM " + quoted(program) +
+                            ": not found, or not an executable file");
         return exit_usage;
     }
     return run_session("run", options.member.name, [&](Coordinator& coordinator, int signals) {

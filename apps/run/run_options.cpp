@@ -14,13 +14,13 @@ OptionGroups run_options() {
     const auto none = [] { return po::value<std::string>(); };
     // clang-format off
     all.add("The program").add_options()
-        ("warm", po::bool_switch(), "it runs at every member, and reads \"active EPOCH TERM\" and \"standby\" from $QUORATE_FD")
-        ("alive-within", none(), "ms: it says WATCHDOG=1 that often, by sd_notify(3), or is killed")
-        ("start-within", none(), "ms until it first says so (default: --alive-within)")
-        ("stop-within", none(), "ms before the lease's end that it gets SIGTERM (default: 33 with the profile lan)")
-        ("on-active", none(), "a shell command before it becomes active")
-        ("on-standby", none(), "a shell command at start, and after it has ended or stands by")
-        ("clean-up", po::bool_switch(), "only run --on-standby and exit, without joining; PROGRAM is not needed");
+        ("warm", po::bool_switch(), "keep PROGRAM running on every member; it reads the lines \"active EPOCH TERM\" and \"standby\" from descriptor $QUORATE_FD")
+        ("alive-within", none(), "kill PROGRAM unless it sends WATCHDOG=1 with sd_notify(3) at least this often, in ms, 1 ms to 1 year (default: no watchdog)")
+        ("start-within", none(), "time allowed for PROGRAM's first WATCHDOG=1 or READY=1, in ms, 1 ms to 1 year (default: --alive-within)")
+        ("stop-within", none(), "send SIGTERM to PROGRAM this many ms before the lease expires; at least 1 and less than --election-min-ms, and shortened with a warning if the timing leaves less (default: 33 with --profile lan)")
+        ("on-active", none(), "shell command to run before PROGRAM becomes active; the member gives up the lease if it fails or runs for over 10 s")
+        ("on-standby", none(), "shell command to run at startup, and whenever PROGRAM stops being active; killed after 10 s")
+        ("clean-up", po::bool_switch(), "run only the --on-standby command and exit, without joining the group; PROGRAM is not needed");
     // clang-format on
     return all;
 }
@@ -49,11 +49,12 @@ void take_stop_times(const Values& values, const Timing& timing, RunCommandOptio
     plan.kill_within = times.kill_within;
     plan.exit_within = options.stop_within.value_or(std::chrono::seconds(1));
     if (options.stop_within) {
-        const std::string advice = "this timing leaves " +
+        const std::string advice = "the group's timing allows at most " +
                                    std::to_string(plan.stop_within.count() / 1'000'000) +
-                                   " ms; a greater --election-min-ms leaves more";
+                                   " ms; increase --election-min-ms to allow more";
         if (plan.exit_within >= timing.election_min)
-            refuse("stop-within", "is longer than a lease: " + advice);
+            refuse("stop-within",
+                   values.text("stop-within") + " is longer than a lease: " + advice);
         if (plan.stop_within < plan.exit_within)
             options.warning = "--stop-within is shortened: " + advice;
     }
@@ -66,17 +67,18 @@ void take_program(const Values& values, ProgramPlan& plan) {
     if (values.has("alive-within"))
         plan.start_within = plan.alive_within = milliseconds_in(values, "alive-within");
     if (!values.has("start-within")) return;
-    if (!values.has("alive-within")) refuse("start-within", "is for programs with --alive-within");
+    if (!values.has("alive-within")) refuse("start-within", "requires --alive-within");
     plan.start_within = milliseconds_in(values, "start-within");
 }
 
 void fit_member(const Values& values, GroupOptions& group) {
     if (group.spec.kind != Kind::coordinated)
-        refuse("kind", "must be coordinated: no other group has a lease");
+        refuse("kind", "must be coordinated: other kinds of group have no leader and no lease");
     MemberOptions& member = group.member;
     if (member.role != Role::member) {
         refuse("role",
-               "must be member: no other ever has the lease; start this one by quorate member");
+               "must be member: an observer or witness never holds the lease; start it with "
+               "quorate member instead");
     }
     member.keeps_lease = true;
     if (!values.has("priority")) member.priority = priority_of_run;
@@ -118,7 +120,8 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
         own, run_options().together(), [&](const Values& values, GroupOptions& group) {
             if (values.map["clean-up"].as<bool>() && !options.only_cleans_up)
                 refuse("clean-up",
-                       "is for the command line only: in a file it would prevent every start");
+                       "is allowed only on the command line: in a configuration file it would "
+                       "prevent the program from ever starting");
             fit_member(values, group);
             take_program(values, options.program);
             take_stop_times(values, group.spec.timing, options);
@@ -127,7 +130,9 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
     if (std::holds_alternative<HelpWanted>(usage)) return HelpWanted{};
     options.member = std::get<MemberCommandOptions>(std::move(usage));
     if (options.member.groups.size() > 1)
-        return BadUsage{"--group has to choose one of the file's groups"};
+        return BadUsage{"the configuration file defines " +
+                        std::to_string(options.member.groups.size()) +
+                        " groups: choose one with --group"};
     options.program.group = options.member.groups.front().name();
     if (on_active) options.program.on_active = *on_active;
     if (on_standby) options.program.on_standby = *on_standby;
@@ -135,24 +140,37 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
 }
 
 Manual run_manual() {
-    return {.usage = {"run --group TYPE.INSTANCE [OPTION...] -- PROGRAM [ARGUMENT...]",
-                      "run --config FILE [OPTION...] -- PROGRAM [ARGUMENT...]",
-                      "run --config FILE --clean-up"},
-            .about =
-                "Joins a group, and runs PROGRAM while this member holds the lease. PROGRAM is\n"
-                "gone before another member can hold it; a warm one stays if it has read\n"
-                "\"standby\", so it has to read in the thread that acts. When PROGRAM ends, the\n"
-                "lease is handed on at once. SIGINT, SIGTERM and SIGHUP stop both. Standard\n"
-                "input is PROGRAM's: --component-timeout watches quorate run itself, and 0\n"
-                "stands for --election-max-ms.\n",
-            .options = run_options(),
-            .chapters =
-                {{"The environment of PROGRAM",
-                  "  QUORATE_GROUP, QUORATE_MEMBER  the group, and this member's id\n"
-                  "  QUORATE_ENDPOINT               for quorate registry --connect\n"
-                  "  QUORATE_EPOCH, QUORATE_TERM    the fencing token; without --warm\n"
-                  "  QUORATE_FD                     the descriptor to read from; with --warm\n"}},
-            .ends_with = member_manual().ends_with};
+    return {
+        .usage = {"run --group TYPE.INSTANCE [OPTION...] -- PROGRAM [ARGUMENT...]",
+                  "run --config FILE [OPTION...] -- PROGRAM [ARGUMENT...]",
+                  "run --config FILE --clean-up"},
+        .about =
+            "Joins a group and runs PROGRAM only while this member holds the leader's lease.\n"
+            "PROGRAM is stopped before another member can get the lease. If PROGRAM exits,\n"
+            "the member gives up the lease at once, so that another member can take over.\n"
+            "\n"
+            "With --warm, PROGRAM runs on every member, and is notified when to act. It keeps\n"
+            "running after losing the lease if it reads the line \"standby\" in time, so it\n"
+            "must read these lines in the same thread that acts.\n"
+            "\n"
+            "SIGINT, SIGTERM and SIGHUP stop both PROGRAM and the member. Standard input goes\n"
+            "to PROGRAM, so --component-timeout detects a hang of quorate run itself; its\n"
+            "default, 0, means the value of --election-max-ms here.\n",
+        .options = run_options(),
+        .chapters =
+            {{"The environment of PROGRAM",
+              "  QUORATE_GROUP, QUORATE_MEMBER  the group's name and this member's id\n"
+              "  QUORATE_ENDPOINT               this member's address, for --connect\n"
+              "  QUORATE_EPOCH, QUORATE_TERM    the fencing token (not set with --warm)\n"
+              "  QUORATE_FD                     the descriptor to read from (only with --warm)\n"},
+             {"Examples",
+              "  # Run a program in a group of one member. Ctrl-C stops it.\n"
+              "  quorate run --group solo.A --size 1 -- sleep 3600\n"
+              "\n"
+              "  # Start this in three terminals. Only the leader runs the program; stop the\n"
+              "  # leader with Ctrl-C, and another member takes over.\n"
+              "  quorate run --group plant.A --size 3 -- sh -c 'echo active; sleep 3600'\n"}},
+        .ends_with = member_manual().ends_with};
 }
 
 }  // namespace quorate::apps

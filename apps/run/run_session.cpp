@@ -82,8 +82,9 @@ void RunSession::wait() {
     if (all[from_watchdog].revents != 0) manager_.show_life(groups_.all());
     signalfd_siginfo info{};
     if (all[from_signals].revents == 0 || read(signals_, &info, sizeof info) != sizeof info) return;
-    info.ssi_signo == SIGUSR1 ? output_.complain("options change with the next start only")
-                              : exit();
+    info.ssi_signo == SIGUSR1
+        ? output_.complain("ignoring SIGUSR1: restart quorate run to change its options")
+        : exit();
 }
 
 void RunSession::take_events() {
@@ -136,7 +137,8 @@ bool RunSession::clear_up_after_guard() {
     if (some_are_left && boot_time() < guard_seen_at_ + longest_death) return false;
     guard_.reset();
     if (!exits_)
-        output_.complain("the program's guard was killed, or held up for too long: it starts anew");
+        output_.complain(
+            "the guard process that supervises the program was killed or stalled: restarting it");
     if (program_ != 0) take({GuardReport::Kind::ended, SIGKILL});
     plan_.owes_standby = may_act() || turn_ == Turn::released;
     turn_ = Turn::no_guard;
@@ -273,7 +275,7 @@ void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
     const Duration room = std::max(timing.heartbeat, usual_room / 2);
     if (needs_room && lease_left <= times.stop_within + room) return;
     if (stop_within_ && times.stop_within < std::min(*stop_within_, plan_.stop_within)) {
-        output_.complain("--stop-within is shortened: the group's timing now leaves " +
+        output_.complain("--stop-within is shortened: the group's new timing allows at most " +
                          std::to_string(times.stop_within.count() / 1'000'000) + " ms");
     }
     timing_ = timing;

@@ -64,7 +64,7 @@ std::optional<Duration> microseconds_in(const std::vector<std::string>& lines,
 
 Watchdog::Watchdog(Duration start_within, Duration alive_within)
     : socket_(or_throw(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
-                       "no socket can be made")),
+                       "cannot create the watchdog socket")),
       alive_within_(alive_within),
       deadline_(boot_time() + start_within) {
     const int on = 1;
@@ -72,7 +72,7 @@ Watchdog::Watchdog(Duration start_within, Duration alive_within)
     // Let the kernel pick an abstract socket name, which needs no disk and leaves no file behind.
     sockaddr_un name{AF_UNIX, {}};
     auto* any = reinterpret_cast<sockaddr*>(&name);
-    or_throw(bind(socket_.get(), any, sizeof name.sun_family), "a socket can't be named");
+    or_throw(bind(socket_.get(), any, sizeof name.sun_family), "cannot bind the watchdog socket");
     socklen_t size = sizeof name;
     getsockname(socket_.get(), any, &size);
     address_.assign(name.sun_path, size - offsetof(sockaddr_un, sun_path));
