@@ -27,15 +27,16 @@ struct DemoOptions {
 
 OptionGroups demo_options() {
     OptionGroups all;
-    all.add("Options").add_options()("help,h", "print this")(
-        "members", po::value<std::string>()->default_value("5"), "how many members, 3 to 25")(
+    all.add("Options").add_options()("help,h", "print this help and exit")(
+        "members", po::value<std::string>()->default_value("5"),
+        "number of members to start, 3 to 25")(
         "json", po::bool_switch(),
-        "instead of the story, the events of all members as one JSON object per line");
+        "print the members' events, one JSON object per line, instead of the narration");
     // clang-format off
     all.add("In a browser").add_options()
-        ("page", po::bool_switch(), "tells the story on a live page of the group, too")
-        ("listen", po::value<std::string>()->default_value(page::default_address), "where the page is served, HOST:PORT")
-        ("pause-ms", po::value<std::string>()->default_value("5000"), "how long each sentence stays, 0 to 600000");
+        ("page", po::bool_switch(), "also show the group and the narration on a live web page")
+        ("listen", po::value<std::string>()->default_value(page::default_address), "with --page: serve the page at this HOST:PORT; port 0 picks a free port")
+        ("pause-ms", po::value<std::string>()->default_value("5000"), "with --page: pause after each step, in ms, 0 to 600000");
     // clang-format on
     return all;
 }
@@ -43,7 +44,7 @@ OptionGroups demo_options() {
 DemoOptions take_demo_options(const po::variables_map& map) {
     const bool page = map["page"].as<bool>();
     for (const std::string option : {"listen", "pause-ms"}) {
-        if (!page && !map[option].defaulted()) throw Unusable{"--" + option + " is for --page"};
+        if (!page && !map[option].defaulted()) throw Unusable{"--" + option + " requires --page"};
     }
     const auto members = static_cast<std::size_t>(number_in({map}, "members", 3, 25));
     return {members, map["json"].as<bool>(), page, map["listen"].as<std::string>(),
@@ -72,7 +73,7 @@ int play(const DemoOptions& options) {
     }
     if (const int failure = stage.finish(); failure != 0) {
         complain("demo",
-                 "standard output can't be written: " + std::generic_category().message(failure));
+                 "cannot write to standard output: " + std::generic_category().message(failure));
         return exit_output;
     }
     if (problem.empty()) return exit_ok;
@@ -85,10 +86,15 @@ int play(const DemoOptions& options) {
 Manual demo_manual() {
     return {.usage = {"demo [OPTION...]"},
             .about =
-                "Starts members of a group as processes on this machine, and tells what they "
-                "do, up to\nthe leader's violent end and beyond. Exit status 0 only if every "
-                "step was seen to happen.\n",
+                "Starts a group of members as processes on this machine and narrates what they\n"
+                "do. The members elect a leader, exchange messages, vote and run a timed action.\n"
+                "The demo then kills the leader to show the failover, and restarts it. The exit\n"
+                "status is 0 only if every step had the expected result.\n",
             .options = demo_options(),
+            .chapters = {{"Examples",
+                          "  quorate demo\n"
+                          "  quorate demo --members 3 --json\n"
+                          "  quorate demo --page    # then open http://127.0.0.1:8800/\n"}},
             .ends_with = {exit_ok, exit_not_seen, exit_usage, exit_cannot_bind, exit_output}};
 }
 

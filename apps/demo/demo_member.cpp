@@ -24,7 +24,8 @@ DemoMember::DemoMember(const std::string& name, const std::vector<std::string>& 
     int input[2];
     int output[2];
     if (pipe2(input, O_CLOEXEC) != 0 || pipe2(output, O_CLOEXEC) != 0) {
-        throw std::system_error(errno, std::generic_category(), "no pipe");
+        throw std::system_error(errno, std::generic_category(),
+                                "cannot create a pipe for a member");
     }
     pid_ = fork();
     if (pid_ == 0) {
@@ -35,7 +36,8 @@ DemoMember::DemoMember(const std::string& name, const std::vector<std::string>& 
         execv("/proc/self/exe", argv.data());
         _exit(127);
     }
-    if (pid_ < 0) throw std::system_error(errno, std::generic_category(), "no process");
+    if (pid_ < 0)
+        throw std::system_error(errno, std::generic_category(), "cannot start a member process");
     close(input[0]);
     close(output[1]);
     input_ = input[1];

@@ -42,7 +42,7 @@ std::string last_of(const DemoMember& member) {
     const std::vector<Json>& all = member.events();
     const std::vector<Json> last(all.end() - std::min<std::ptrdiff_t>(all.size(), 3), all.end());
     const std::string end = member.end().empty() ? "" : " ended with " + member.end() + " and";
-    return member.name() + end + " told last " + Json(last).dump();
+    return member.name() + end + " last reported " + Json(last).dump();
 }
 
 }  // namespace
@@ -92,14 +92,14 @@ void DemoStage::await(const Crowd& crowd, const std::string& expected,
             for (DemoMember* member : crowd) {
                 if (!seen(*member)) instead += (instead.empty() ? " " : "; ") + last_of(*member);
             }
-            throw not_seen("expected within 15 s: " + expected + "; seen instead:" + instead);
+            throw not_seen("timed out after 15 s waiting until " + expected + ";" + instead);
         }
         wait();
     }
 }
 
 std::vector<Json> DemoStage::hear(const Crowd& crowd, const Json& fields) {
-    await(crowd, "all tell " + fields.dump(),
+    await(crowd, "each member reports " + fields.dump(),
           [&](const DemoMember& member) { return member.told(fields) != nullptr; });
     std::vector<Json> events;
     for (const DemoMember* member : crowd) events.push_back(*member->told(fields));
@@ -112,7 +112,7 @@ void DemoStage::ask(const Crowd& crowd, const std::string& command) {
 }
 
 void DemoStage::await_replies(const Crowd& crowd) {
-    await(crowd, "commands are done", [&](DemoMember& member) {
+    await(crowd, "the members' commands succeed", [&](DemoMember& member) {
         const Json* reply = member.reply();
         if (reply == nullptr || reply->at("ok") == true) return reply != nullptr;
         if (reply->at("error") != "no_leader" && reply->at("error") != "no_quorum") {
@@ -125,7 +125,7 @@ void DemoStage::await_replies(const Crowd& crowd) {
 }
 
 NotSeen DemoStage::not_seen(const std::string& why) const {
-    return {"the step \"" + step_ + "\" was not seen: " + why};
+    return {"step \"" + step_ + "\" failed: " + why};
 }
 
 void DemoStage::await_audience() {
@@ -134,7 +134,7 @@ void DemoStage::await_audience() {
     // With --json, standard output carries only events, so print the URL to standard error.
     if (raw_) std::cerr << page_->server->url() << '\n';
     write(page_->server->url() + '\n');
-    say("Open this in a browser. The story begins when you do, or in 30 s.");
+    say("Open this URL in a browser. The demo starts when the page loads, or after 30 s.");
     say("");
     wait_for(until_played_anyway, [this] { return page_->board.was_read(); });
     begin_ns_ = demo_now_ns();
@@ -201,7 +201,7 @@ void DemoStage::wait() {
         fds.push_back({heard ? member.output() : -1, POLLIN, 0});
     }
     if (poll(fds.data(), fds.size(), longest_wait_ms) < 0) return;  // EINTR
-    if (fds[0].revents != 0) throw NotSeen{"interrupted before the end of the story"};
+    if (fds[0].revents != 0) throw NotSeen{"interrupted by a signal before the last step"};
     auto fd = fds.begin() + 2;
     for (auto& [name, member] : cast_) {
         if ((fd++)->revents == 0) continue;
@@ -210,7 +210,7 @@ void DemoStage::wait() {
         }
     }
     output_.flush();
-    if (output_.broken()) throw NotSeen{"the story can't be written"};
+    if (output_.broken()) throw NotSeen{"cannot write to standard output"};
 }
 
 }  // namespace quorate::apps

@@ -43,7 +43,7 @@ std::int64_t last(const Events& events, const char* stamp = "t_ns") {
 /// Waits until every member sees all other members in the group.
 void await_company(DemoStage& stage) {
     const Crowd members = stage.members();
-    stage.await(members, "all see each other", [&](const DemoMember& member) {
+    stage.await(members, "all members see each other", [&](const DemoMember& member) {
         std::size_t seen = 0;
         for (const Json& event : member.events()) {
             if (event.contains("members")) seen = event.at("members").size();
@@ -64,7 +64,7 @@ struct Leader {
 Leader await_leader(DemoStage& stage) {
     const Crowd members = stage.members();
     const Json elected = {{"event", "leader_elected"}};
-    stage.await(members, "all know the same leader", [&](const DemoMember& member) {
+    stage.await(members, "all members agree on a leader", [&](const DemoMember& member) {
         const Json* known = member.told(elected);
         const Json* first = members[0]->told(elected);
         return known != nullptr && first != nullptr && known->at("leader") == first->at("leader") &&
@@ -77,9 +77,10 @@ Leader await_leader(DemoStage& stage) {
 void start(DemoStage& stage) {
     const std::string count = std::to_string(stage.size());
     stage.await_audience();
-    stage.say("A group of " + count +
-              " members, each a process of its own, forms on this machine. There is no server.");
-    stage.say("The first column is the time since the start.");
+    stage.say(
+        "This demo runs a group of " + count +
+        " members on this machine. Each member is a separate process; there is no central server.");
+    stage.say("The first column is the time since the demo started.");
     stage.say("");
     stage.step("start");
     // Start one member first, because the others use its endpoint as their seed.
@@ -89,8 +90,8 @@ void start(DemoStage& stage) {
     const Events told = stage.hear(stage.members(), {{"event", "started"}});
     const std::string group = told[0].at("group");
     stage.tell(list_names({member_names.begin(), member_names.begin() + stage.size()}) +
-               " are started. Each knows the name of the group, " + group + ", and that " + count +
-               " belong to it.");
+               " start. Each is configured with the group's name (" + group + ") and size (" +
+               count + ").");
 }
 
 void found_and_elect(DemoStage& stage) {
@@ -100,14 +101,18 @@ void found_and_elect(DemoStage& stage) {
     std::size_t founders = members.size();
     for (const Json& event : joined) founders = std::min(founders, event.at("members").size());
     const std::int64_t took_ns = last(joined) - last(stage.hear(members, {{"event", "started"}}));
-    stage.tell("They find each other; " + std::to_string(founders) + " found the group" +
-               (founders < members.size() ? ", and the rest join it, " : " together, ") +
-               milliseconds(took_ns) + " after the last of them came up.");
+    stage.tell("The members discover each other. " +
+               (founders < members.size()
+                    ? std::to_string(founders) +
+                          " of them create the group and the rest join it. All are in the group "
+                    : "Together they create the group, ") +
+               milliseconds(took_ns) + " after the last process started.");
 
     stage.step("election");
     const Leader leader = await_leader(stage);
-    stage.tell("They elect " + leader.name + " in term " + leader.term + "; " +
-                   milliseconds(leader.known_ns - last(joined)) + " later all know it.",
+    stage.tell(leader.name + " is elected leader in term " + leader.term +
+                   ". All members know the leader " + milliseconds(leader.known_ns - last(joined)) +
+                   " after the last member joined.",
                Colour::green);
 }
 
@@ -115,8 +120,7 @@ void speak_to_all(DemoStage& stage) {
     const Crowd members = stage.step("message");
     stage.ask({members[0]}, "send good morning");
     const Events heard = stage.hear(members, {{"event", "message"}, {"data", "good morning"}});
-    stage.tell(members[0]->name() +
-               " says \"good morning\" to the group; all hear it, the last one after " +
+    stage.tell(members[0]->name() + " broadcasts \"good morning\". All members receive it within " +
                milliseconds(last(heard, "received_ns") - last(heard, "sent_ns")) + ".");
 }
 
@@ -128,16 +132,16 @@ void speak_to_leader(DemoStage& stage) {
     const auto has_heard = [](const DemoMember* member) {
         return member->told({{"event", "message_to_leader"}}) != nullptr;
     };
-    stage.await({&speaker}, "the leader hears it",
+    stage.await({&speaker}, "the leader receives the message",
                 [&](const DemoMember&) { return std::ranges::any_of(members, has_heard); });
     DemoMember& leader = **std::ranges::find_if(members, has_heard);
     stage.ask({&leader}, "send-member " + speaker.name() + " noted");
     stage.hear({&speaker}, {{"event", "message_to_member"}});
-    stage.await(members, "only the leader hears it", [&](const DemoMember& member) {
+    stage.await(members, "only the leader has received the message", [&](const DemoMember& member) {
         return &member == &leader || !has_heard(&member);
     });
-    stage.tell(speaker.name() + " says \"voltage 0.97\" to whoever leads; only " + leader.name() +
-               " hears it, and answers: \"noted\".");
+    stage.tell(speaker.name() + " sends \"voltage 0.97\" to the current leader. Only the leader, " +
+               leader.name() + ", receives it, and replies \"noted\".");
 }
 
 void speak_in_order(DemoStage& stage) {
@@ -151,11 +155,15 @@ void speak_in_order(DemoStage& stage) {
         }
         return speakers;
     };
-    stage.await(members, "all hear all in the same order", [&](const DemoMember& m) {
-        return heard_by(m).size() == members.size() && heard_by(m) == heard_by(*members[0]);
-    });
-    stage.tell("All speak at once, in ordered messages, and all hear them in the same order: " +
-               list_names(heard_by(*members[0])) + ".");
+    stage.await(members, "all members receive all ordered messages in the same order",
+                [&](const DemoMember& m) {
+                    return heard_by(m).size() == members.size() &&
+                           heard_by(m) == heard_by(*members[0]);
+                });
+    stage.tell(
+        "All members send an ordered message at the same time. Every member receives the messages "
+        "in the same order: " +
+        list_names(heard_by(*members[0])) + ".");
 }
 
 /// Writes sample data to the registry. This step runs only with --page, which displays the
@@ -168,8 +176,8 @@ void keep_data(DemoStage& stage) {
     for (DemoMember* member : members) member->command("announce /on-duty/" + member->name());
     stage.await_replies(members);
     stage.tell(members[0]->name() +
-               " writes a setpoint into the registry, and each keeps a node there for as long as "
-               "it is in.");
+               " writes a setpoint to the registry, the group's replicated tree of data. Each "
+               "member adds an ephemeral node, which exists while that member is in the group.");
 }
 
 /// Sends `request` to the first member, then has the members in `no` and in `yes` vote, in that
@@ -186,9 +194,9 @@ std::string decide(DemoStage& stage, const std::string& request, const Crowd& no
     const Json first = stage.hear({members[0]}, result)[0];
     for (const char* same : {"yes", "no", "electorate", "index"}) result[same] = first.at(same);
     const std::int64_t took_ns = last(stage.hear(members, result)) - last({asked[0]});
-    return " The outcome is yes, by " + first.at("yes").dump() + " of " +
-           first.at("electorate").dump() + " votes; all know it " + milliseconds(took_ns) +
-           " after the question.";
+    return " The vote passes with " + first.at("yes").dump() + " of " +
+           first.at("electorate").dump() + " votes. All members know the result " +
+           milliseconds(took_ns) + " after the vote opened.";
 }
 
 /// Returns the smallest majority of `members`. More voters would fail, because a vote cast after
@@ -201,8 +209,8 @@ void vote_by_majority(DemoStage& stage) {
     const Crowd members = stage.step("vote");
     const std::string outcome = decide(stage, "request-vote majority 10000 open breaker 7?",
                                        {members.back()}, majority_of(members));
-    stage.tell(members[0]->name() + " asks \"open breaker 7?\" and wants a majority: " +
-               members.back()->name() + " says no, most say yes." + outcome);
+    stage.tell(members[0]->name() + " requests a majority vote on \"open breaker 7?\". " +
+               members.back()->name() + " votes no, and a majority votes yes." + outcome);
 }
 
 void act_together(DemoStage& stage, int tries = 3) {
@@ -217,9 +225,11 @@ void act_together(DemoStage& stage, int tries = 3) {
     if (tries > 1 && std::ranges::any_of(woken, is_late)) return act_together(stage, tries - 1);
     act["event"] = "action_due";
     const Events acts = stage.hear(members, act);
-    stage.tell(members[0]->name() + " asks all to \"close breaker 7\" together, 1.5 s from now." +
-               outcome + " At the moment all act, the last one " +
-               milliseconds(last(acts, "actual_ns") - last(acts, "scheduled_ns")) + " late.");
+    stage.tell(members[0]->name() +
+               " requests a vote on a timed action: all members \"close breaker 7\" in 1.5 s." +
+               outcome + " All members then act within " +
+               milliseconds(last(acts, "actual_ns") - last(acts, "scheduled_ns")) +
+               " of the scheduled time.");
 }
 
 /// Kills the leader and waits for the failover. Returns the name of the killed member.
@@ -228,19 +238,21 @@ std::string kill_leader(DemoStage& stage) {
     DemoMember& victim = stage.member(await_leader(stage).name);
     const std::int64_t killed_ns = demo_now_ns();
     victim.kill();
-    stage.tell(victim.name() + ", the leader, is killed with SIGKILL.", Colour::red);
-    stage.await({&victim}, "its process ends by signal 9",
+    stage.tell("The demo kills the leader, " + victim.name() + ", with SIGKILL.", Colour::red);
+    stage.await({&victim}, "the leader's process ends with signal 9",
                 [](const DemoMember& member) { return member.end() == "signal 9"; });
 
     const Crowd survivors = stage.step("fail-over");
     const Leader next = await_leader(stage);
-    stage.tell(next.name + " leads in term " + next.term + "; all survivors know it " +
-                   milliseconds(next.known_ns - killed_ns) + " after the kill.",
+    stage.tell(milliseconds(next.known_ns - killed_ns) +
+                   " after the kill, all surviving members know the new leader: " + next.name +
+                   ", elected in term " + next.term + ".",
                Colour::green);
 
     stage.step("eviction");
     stage.hear(survivors, {{"event", "member_left"}, {"name", victim.name()}, {"reason", "lost"}});
-    stage.tell(victim.name() + " is struck off the list of members, as lost.", Colour::yellow);
+    stage.tell("The group declares " + victim.name() + " lost and removes it from the member list.",
+               Colour::yellow);
     return victim.name();
 }
 
@@ -248,8 +260,8 @@ void vote_by_all(DemoStage& stage) {
     const Crowd members = stage.step("vote");
     const std::string outcome =
         decide(stage, "request-vote consensus 10000 close breaker 7?", {}, members);
-    stage.tell("The group goes on deciding: " + members[0]->name() +
-               " asks \"close breaker 7?\" and wants all to agree." + outcome);
+    stage.tell("The group can still make decisions. " + members[0]->name() +
+               " requests a unanimous vote on \"close breaker 7?\"." + outcome);
 }
 
 void bring_back(DemoStage& stage, const std::string& name) {
@@ -259,26 +271,27 @@ void bring_back(DemoStage& stage, const std::string& name) {
     await_company(stage);
     const std::string leader = await_leader(stage).name;
     const std::int64_t joined_ns = last(stage.hear({&back}, {{"event", "joined"}}));
-    stage.tell(name + " is started again: a new process, with a new identity under the old name. " +
-                   milliseconds(joined_ns - again_ns) + " later it is in and follows " + leader +
-                   ".",
+    stage.tell("The demo restarts " + name +
+                   " as a new process, with the same name and a new member id. After " +
+                   milliseconds(joined_ns - again_ns) +
+                   " it has joined the group, whose leader is " + leader + ".",
                Colour::green);
 
     const Crowd members = stage.step("order");
     stage.ask({&back}, "send-ordered back again");
     stage.hear(members, {{"event", "message"}, {"data", "back again"}});
-    stage.tell(name + " says \"back again\" in an ordered message; all hear it.");
+    stage.tell(name + " sends the ordered message \"back again\". All members receive it.");
 }
 
 void leave(DemoStage& stage) {
     const Crowd members = stage.step("leave");
     stage.ask(members, "leave");
     stage.hear(members, {{"event", "left"}});
-    stage.await(members, "every process ends with exit code 0",
+    stage.await(members, "every process exits with status 0",
                 [](const DemoMember& member) { return member.end() == "exit code 0"; });
-    stage.tell("All leave the group; every process ends with exit code 0.");
+    stage.tell("All members leave the group, and their processes exit with status 0.");
     stage.say("");
-    stage.say("Every step was seen to happen.");
+    stage.say("Every step had the expected result.");
 }
 
 }  // namespace
