@@ -27,10 +27,10 @@ EnsembleKeeper::EnsembleKeeper(const ZooConfig& config)
       notes_(read_notes(config.member.data_dir)),
       role_(notes_ ? notes_->role : config.member.role) {
     if (notes_ && config.spec.size == 1 && servers_in(notes_->own_file).participants() > 1) {
-        complain(
-            "serve",
-            "warning: the server.N lines have become one or none. An ensemble that has had two "
-            "participants keeps two: to go on alone, copy its data to a new server");
+        complain("serve",
+                 "warning: the configuration now has at most one participant, but an ensemble "
+                 "cannot shrink below two: to run standalone, copy the data to a new server with "
+                 "quorate registry copy");
     }
 }
 
@@ -158,9 +158,9 @@ std::optional<Error> EnsembleKeeper::take_other_role() {
     if (!set_aside) return set_aside.error();
     notes_->role = role_ == Role::observer ? Role::member : Role::observer;
     const std::string role = role_ == Role::observer ? "a participant" : "an observer";
-    complain("serve", "comes back as " + role +
-                          ", as /zookeeper/config says. Its former data is no longer needed, and "
-                          "you can delete it: " +
+    complain("serve", "rejoining as " + role +
+                          " to match /zookeeper/config; the old data is no longer needed, and you "
+                          "can delete it: " +
                           *set_aside);
     return write_notes(config_.member.data_dir, *notes_);
 }

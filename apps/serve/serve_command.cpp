@@ -28,9 +28,9 @@ OptionGroups serve_options() {
     OptionGroups all;
     // clang-format off
     all.add("Options").add_options()
-        ("help,h", "print this")
-        ("metrics", po::value<std::string>(), "HOST:PORT for Prometheus to ask at, /metrics; port 0 picks one; or off")
-        ("log", po::value<std::string>()->default_value("info"), "to standard error: off, error, warning, info, debug, trace, or MODULE=LEVEL,...");
+        ("help,h", "print this help and exit")
+        ("metrics", po::value<std::string>(), "serve Prometheus metrics at http://HOST:PORT/metrics; takes HOST:PORT (port 0 picks a free port) or off (default: the metricsProvider settings in FILE, or off)")
+        ("log", po::value<std::string>()->default_value("info"), "level of the log on standard error: off, error, warning, info, debug or trace; or per module, as MODULE=LEVEL,...");
     // clang-format on
     return all;
 }
@@ -76,7 +76,9 @@ public:
         });
         group.on_left([this](const Left&) { has_left_ = true; });
         group.on_split([this](const Split&) {
-            complain("serve", "warning: other servers of this file have an ensemble of their own");
+            complain(
+                "serve",
+                "warning: other servers in this configuration have formed a separate ensemble");
             split_ends_at_ = Clock::now() + patience_after_split;
         });
         if (const auto problem = listen(group)) return fail(*problem);
@@ -109,8 +111,8 @@ private:
         }
         const auto port = coordinator_.serve_registry(group, options);
         if (!port) return Error{port.error().code, in_options(port.error().message)};
-        std::cout << "listens for clients on port " << *port << std::endl;
-        if (metrics_) std::cout << "has its metrics at " << metrics_->url() << std::endl;
+        std::cout << "listening for clients on port " << *port << std::endl;
+        if (metrics_) std::cout << "serving metrics at " << metrics_->url() << std::endl;
         return std::nullopt;
     }
     void look_at_ensemble(Group& group) {
@@ -121,9 +123,10 @@ private:
         split_ends_at_ = Clock::time_point::max();
         if (group.status().members.size() > 1) return;
         end(exit_refused,
-            "the other servers have founded an ensemble without this one, and have not given way. "
-            "To keep this server's data, and lose what clients wrote there: stop them, remove "
-            "`quorate` from their dataDir, and start this one first");
+            "the other servers formed a separate ensemble and did not rejoin this server within 10 "
+            "s. To keep this server's data and discard what clients wrote to the others: stop the "
+            "other servers, delete the directory `quorate` in their dataDir, and start this server "
+            "first");
         (void)coordinator_.stop_group(group);
     }
     void wait(Group& group) {
@@ -181,7 +184,7 @@ int serve(const ServeWishes& wishes) {
         return exit_internal;
     }
     for (const std::string& name : config->unknown) {
-        complain("serve", "warning: " + name + " means nothing here, and is ignored");
+        complain("serve", "warning: ignoring the unknown or unsupported setting " + name);
     }
     for (const std::string& name : config->overridden) {
         complain("serve", "warning: " + name + " is set more than once; the last value is used");
@@ -201,10 +204,16 @@ int serve(const ServeWishes& wishes) {
 Manual serve_manual() {
     return {.usage = {"serve FILE [OPTION...]"},
             .about =
-                "Serves ZooKeeper's clients in place of a server whose configuration is FILE, a "
-                "zoo.cfg:\nalone, or with the other servers that it names. What clients write is "
-                "kept in dataDir.\nRuns until SIGTERM or SIGINT.\n",
+                "Runs a ZooKeeper-compatible server. FILE is a ZooKeeper configuration file\n"
+                "(zoo.cfg). The server forms an ensemble with the servers in the file's server.N\n"
+                "lines, or runs standalone if there are none. It stores its data under dataDir,\n"
+                "and runs until it receives SIGTERM, SIGINT or SIGHUP.\n",
             .options = serve_options(),
+            .chapters = {{"Examples",
+                          "  # Run a standalone server for clients on 127.0.0.1:2181.\n"
+                          "  printf '%s\\n' dataDir=zk-data clientPort=2181 \\\n"
+                          "      clientPortAddress=127.0.0.1 > example.cfg\n"
+                          "  quorate serve example.cfg\n"}},
             .ends_with = {exit_ok, exit_usage, exit_cannot_bind, exit_internal, exit_data_dir,
                           exit_output, exit_refused}};
 }
@@ -222,7 +231,7 @@ int serve_command(const Arguments& arguments) {
         }
         const auto levels = parse_log_levels(map["log"].as<std::string>());
         if (!levels) {
-            complain("serve", "--log is unusable: " + levels.error().message);
+            complain("serve", "--log is invalid: " + levels.error().message);
             return exit_usage;
         }
         ServeWishes wishes;
@@ -232,7 +241,8 @@ int serve_command(const Arguments& arguments) {
         if (!wishes.file.empty()) return serve(wishes);
         complain("serve", "the configuration file is missing: quorate serve FILE");
     } catch (const po::too_many_positional_options_error&) {
-        complain("serve", "takes one file; see quorate serve --help");
+        complain("serve",
+                 "too many arguments: expected one configuration file; see quorate serve --help");
     } catch (const po::error& error) {
         complain("serve", error.what());
     }

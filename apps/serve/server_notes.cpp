@@ -59,7 +59,7 @@ std::optional<Error> write_notes(const std::string& data_dir, const ServerNotes&
         sync_path(data_dir, O_RDONLY | O_DIRECTORY)) {
         return std::nullopt;
     }
-    return Error{ErrorCode::unusable_data, path + " can't be written: " + std::strerror(errno)};
+    return Error{ErrorCode::unusable_data, "cannot write " + path + ": " + std::strerror(errno)};
 }
 
 }  // namespace quorate::apps

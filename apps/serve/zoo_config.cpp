@@ -68,7 +68,9 @@ Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     if (file.empty()) return parse_ensemble(own_lines);
     const std::string where = "dynamicConfigFile: ";
     if (!own_lines.empty())
-        return wrong(where + "server.N lines stand beside it: keep one of both");
+        return wrong(where +
+                     "the main file also has server.N lines: remove either those lines or "
+                     "dynamicConfigFile");
     const auto text = read_text_file(file);
     if (!text) return wrong(where + text.error().message);
     ZooSettings dynamic(*text);
@@ -76,10 +78,12 @@ Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     const auto ensemble = parse_ensemble(dynamic.take_lines("server."));
     dynamic.take("version");
     refuse_what_cannot_be_obeyed(dynamic, false);
-    if (!dynamic.rest().empty()) dynamic.refuse(dynamic.rest().begin()->first, "isn't server.N");
+    if (!dynamic.rest().empty())
+        dynamic.refuse(dynamic.rest().begin()->first,
+                       "is not allowed in this file: expected only server.N lines");
     const std::optional<Error> problem = ensemble ? dynamic.problem() : ensemble.error();
     if (problem) return wrong(where + file + ": " + problem->message);
-    if (ensemble->servers.empty()) return wrong(where + file + " names no server");
+    if (ensemble->servers.empty()) return wrong(where + file + " has no server.N lines");
     return ensemble;
 }
 
@@ -111,12 +115,15 @@ std::optional<Error> take_place(const Result<std::string>& my_id, bool listens_a
     config.id = *own_id;
     if (!servers.contains(config.id)) {
         const std::string number = std::to_string(config.id);
-        return wrong("myid says " + number + ", and there is no server." + number);
+        return wrong("myid is " + number + ", but there is no server." + number +
+                     " line: add that line or correct myid");
     }
     const EnsembleServer& own = servers.at(config.id);
     config.component = "server-" + std::to_string(config.id);
     config.spec.size = config.ensemble.participants();
-    if (config.spec.size == 0) return wrong("server.N: all are observers, and none can decide");
+    if (config.spec.size == 0)
+        return wrong(
+            "all server.N lines are observers: an ensemble needs at least one participant");
     for (const auto& [id, each] : servers) {
         if (id != config.id) config.member.seeds.push_back(endpoint_of(each));
     }
@@ -156,8 +163,9 @@ void take_client_port(ZooSettings& settings, ZooConfig& config) {
     serve.tls.alone = !settings.has("clientPort") && own.client_port == 0;
     if (own.client_port != 0) serve.port = own.client_port;
     take_port(settings, "clientPort", serve.port);
-    const std::string other =
-        "differs from server." + std::to_string(config.id) + ": keep one of both";
+    const std::string other = "differs from the client port " + std::to_string(own.client_port) +
+                              " in server." + std::to_string(config.id) +
+                              ": make them equal, or remove one";
     if (own.client_port != 0 && serve.port != own.client_port) settings.refuse("clientPort", other);
     const std::string address = settings.take("clientPortAddress");
     serve.host =
@@ -187,7 +195,7 @@ void take_tls(ZooSettings& settings, ServeTls& tls) {
     if (wanted == "want") tls.certificates = Certificates::asked;
     if (wanted == "none") tls.certificates = Certificates::none;
     if (tls.certificates == Certificates::needed && wanted != "need" && !wanted.empty()) {
-        settings.refuse("ssl.clientAuth", "is none of need, want and none: " + wanted);
+        settings.refuse("ssl.clientAuth", "must be need, want or none, not " + quoted(wanted));
     }
     // The store types are ignored, because the format is derived from the file name.
     settings.take("ssl.keyStore.type");
@@ -204,7 +212,7 @@ void take_logins(ZooSettings& settings, ServeOptions& serve) {
     for (const std::string& scheme : schemes) {
         if (scheme == "digest" || scheme == "x509" || scheme == "ip") continue;
         settings.refuse("enforce.auth.schemes",
-                        "names " + scheme + ", and the schemes here are digest, ip and x509");
+                        "has the unsupported scheme " + scheme + ": expected digest, ip or x509");
     }
     serve.needed_schemes = std::move(schemes);
 }
@@ -219,7 +227,9 @@ void take_bounds(ZooSettings& settings, ZooConfig& config) {
     constexpr std::size_t most_bytes = 16 << 20;
     settings.take("jute.maxbuffer", serve.most_request_bytes);
     if (serve.most_request_bytes < 64 || serve.most_request_bytes > most_bytes) {
-        settings.refuse("jute.maxbuffer", "must be 64 to " + std::to_string(most_bytes));
+        settings.refuse("jute.maxbuffer", "must be 64 to " + std::to_string(most_bytes) +
+                                              " bytes, not " +
+                                              std::to_string(serve.most_request_bytes));
     }
     // A server never replays ordered messages, so the log is needed only for catching up members.
     config.member.kept_bytes = 8 << 20;
@@ -253,15 +263,14 @@ std::optional<Error> find_apaches_data(const std::string& directory) {
          at.increment(error)) {
         const std::string name = at->path().filename();
         if (!name.starts_with("snapshot.") && !name.starts_with("log.")) continue;
-        return Error{
-            ErrorCode::unusable_data,
-            folder +
-                " holds the data of Apache's server, which isn't read here. Give "
-                "this server directories of its own, and bring the data over while Apache's "
-                "runs: quorate registry copy OLD_HOST:PORT NEW_HOST:PORT"};
+        return Error{ErrorCode::unusable_data,
+                     folder +
+                         " holds Apache ZooKeeper's data, which this server cannot read. Give this "
+                         "server its own directories, and copy the data from the running Apache "
+                         "server: quorate registry copy OLD_HOST:PORT NEW_HOST:PORT"};
     }
     if (!error || error == std::errc::no_such_file_or_directory) return std::nullopt;
-    return Error{ErrorCode::unusable_data, folder + " can't be read: " + error.message()};
+    return Error{ErrorCode::unusable_data, "cannot read " + folder + ": " + error.message()};
 }
 
 /// Returns an error if `data_dir` seems to contain quotes or a trailing comment. Java properties
@@ -351,10 +360,10 @@ Result<std::string> read_short_file(const std::string& file) {
     in.read(text.data(), static_cast<std::streamsize>(text.size()));
     text.resize(static_cast<std::size_t>(in.gcount()));
     if (!in.is_open() || in.bad()) {
-        return wrong(file + " can't be read: " + std::generic_category().message(errno));
+        return wrong("cannot read " + file + ": " + std::generic_category().message(errno));
     }
     if (text.empty()) return wrong(file + " is empty");
-    if (text.size() > most_bytes) return wrong(file + " is longer than 1 MiB");
+    if (text.size() > most_bytes) return wrong(file + " is larger than the limit of 1 MiB");
     return text;
 }
 

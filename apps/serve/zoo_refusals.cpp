@@ -49,25 +49,28 @@ struct Unobeyed {
 };
 
 constexpr std::string_view no_sasl =
-    "there is no SASL here. enforce.auth.schemes can demand a login by digest or x509";
+    "this server has no SASL; use enforce.auth.schemes to require digest or x509 authentication";
 constexpr std::string_view no_peer_logins =
-    "servers neither encrypt nor authenticate what they say to each other. Keep their ports on a "
-    "network that you trust";
-constexpr std::string_view plain_majority = "a majority of the participants decides here";
+    "traffic between servers is neither encrypted nor authenticated; remove the setting, and keep "
+    "the server ports on a trusted network";
+constexpr std::string_view plain_majority =
+    "a quorum is always a simple majority of the participants";
 constexpr std::string_view only_digest_is_super =
-    "only DigestAuthenticationProvider.superDigest names a super user here";
-constexpr std::string_view no_revocation = "revoked certificates are not looked up here";
-constexpr std::string_view two_tls_versions = "TLS 1.2 and 1.3 are both accepted here";
+    "a superuser can be set only with DigestAuthenticationProvider.superDigest";
+constexpr std::string_view no_revocation = "this server does not check for revoked certificates";
+constexpr std::string_view two_tls_versions = "this server always accepts both TLS 1.2 and TLS 1.3";
 
 constexpr std::array unobeyed_settings = std::to_array<Unobeyed>({
     {"sessionRequireClientSASLAuth", if_off, no_sasl},
     {"requireClientAuthScheme", never_harmless, no_sasl},
-    {"authProvider.", if_provider_is_here, "the schemes here are digest, ip and x509"},
-    {"enforce.auth.enabled", if_off, "write it and its schemes without `zookeeper.` before them"},
+    {"authProvider.", if_provider_is_here,
+     "the only authentication schemes are digest, ip and x509"},
+    {"enforce.auth.enabled", if_off,
+     "omit the prefix `zookeeper.` from enforce.auth.enabled and enforce.auth.schemes"},
     {"superUser", never_harmless, only_digest_is_super},
     {"X509AuthenticationProvider.superUser", never_harmless, only_digest_is_super},
-    {"DigestAuthenticationProvider.enabled", if_on, "the scheme digest is always there"},
-    {"DigestAuthenticationProvider.digestAlg", if_sha1, "digests are made by SHA1 here"},
+    {"DigestAuthenticationProvider.enabled", if_on, "digest authentication cannot be disabled"},
+    {"DigestAuthenticationProvider.digestAlg", if_sha1, "the only digest algorithm is SHA1"},
     {"sslQuorum", if_off, no_peer_logins},
     {"quorum.auth.enableSasl", if_off, no_peer_logins},
     {"quorum.auth.learnerRequireSasl", if_off, no_peer_logins},
@@ -75,15 +78,17 @@ constexpr std::array unobeyed_settings = std::to_array<Unobeyed>({
     {"group.", never_harmless, plain_majority},
     {"weight.", never_harmless, plain_majority},
     {"oraclePath", never_harmless, plain_majority},
-    {"client.portUnification", if_off, "TLS has a port of its own here: secureClientPort"},
+    {"client.portUnification", if_off, "TLS needs a separate port; set secureClientPort"},
     {"ssl.crl", if_off, no_revocation},
     {"ssl.ocsp", if_off, no_revocation},
-    {"ssl.clientHostnameVerification", if_off, "a certificate isn't compared with its host here"},
-    {"ssl.authProvider", if_x509, "certificates are judged by the trust store alone here"},
-    {"ssl.context.supplier.class", never_harmless, "no class of Java's can be loaded here"},
+    {"ssl.clientHostnameVerification", if_off,
+     "this server does not verify the host names in client certificates"},
+    {"ssl.authProvider", if_x509, "client certificates are verified only against the trust store"},
+    {"ssl.context.supplier.class", never_harmless, "this server cannot load Java classes"},
     {"ssl.protocol", if_tls_1_2_is_allowed, two_tls_versions},
     {"ssl.enabledProtocols", if_tls_1_2_is_allowed, two_tls_versions},
-    {"ssl.ciphersuites", never_harmless, "OpenSSL's own configuration chooses the ciphers here"},
+    {"ssl.ciphersuites", never_harmless,
+     "set the cipher suites in OpenSSL's configuration instead"},
 });
 
 /// The supported settings that define the ensemble, its data or its addresses, or that restrict
@@ -213,7 +218,7 @@ void refuse_what_cannot_be_obeyed(ZooSettings& settings, bool serves_tls) {
         if (found == nullptr || (found->name.starts_with("ssl.") && !serves_tls)) continue;
         settings.take(name);
         if (found->is_harmless(value)) continue;
-        settings.refuse(name + '=' + value, "can't be obeyed: " + std::string(found->why));
+        settings.refuse(name + '=' + value, "is not supported: " + std::string(found->why));
     }
 }
 

@@ -98,7 +98,7 @@ std::vector<std::string> ZooSettings::take_list(std::string_view name) {
 bool ZooSettings::take_switch(std::string_view name) {
     const std::string value = take(name);
     const auto is_on = switch_in(value);
-    if (!is_on && !value.empty()) refuse(name, "is neither true nor false: " + value);
+    if (!is_on && !value.empty()) refuse(name, "must be true or false, not \"" + value + '"');
     return is_on.value_or(false);
 }
 

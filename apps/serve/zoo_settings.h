@@ -8,6 +8,7 @@
 
 #include <charconv>
 #include <functional>
+#include <limits>
 #include <map>
 #include <optional>
 #include <set>
@@ -56,7 +57,11 @@ public:
         const char* const last = text.data() + text.size();
         const auto [end, error] =
             std::from_chars(text.data() + (is_hex ? 2 : 0), last, into, is_hex ? 16 : 10);
-        if (error != std::errc() || end != last) refuse(name, "is no number that fits: " + text);
+        if (error != std::errc() || end != last) {
+            refuse(name, "must be a whole number from 0 to " +
+                             std::to_string(std::numeric_limits<Number>::max()) + ", not \"" +
+                             text + '"');
+        }
     }
     /// Consumes a duration in milliseconds. Leaves `into` unchanged if the setting is missing or
     /// -1.
