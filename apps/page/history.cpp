@@ -22,20 +22,21 @@ std::string why_elected(const ElectionRecord& election) {
     const std::string before =
         election.previous_leader ? name_of(election.previous_leader_name, election.previous_leader)
                                  : "the leader";
-    if (election.outcome == ElectionOutcome::given_up) return "the group was given up";
+    if (election.outcome == ElectionOutcome::given_up)
+        return "the group was reset before a leader was elected";
     switch (election.trigger) {
         case ElectionTrigger::timeout:
-            return before + " was not heard";
+            return before + " timed out";
         case ElectionTrigger::leader_dead:
-            return before + " was gone";
+            return before + " left or failed";
         case ElectionTrigger::transfer:
-            return before + " handed on";
+            return before + " transferred leadership";
         case ElectionTrigger::founding:
             return "the group was founded";
         case ElectionTrigger::unknown:
             break;
     }
-    return "nobody who is here saw why";
+    return "cause unknown";
 }
 
 Json describe_election(const ElectionRecord& election) {
@@ -215,8 +216,9 @@ std::vector<std::string> History::worries(std::int64_t now_ms) const {
                election.began_ns / ns_per_ms > now_ms - worrying_ms;
     });
     if (unheard >= 3) {
-        sentences.push_back("The leader was not heard " + std::to_string(unheard) +
-                            " times in ten minutes: the network or a machine is overloaded.");
+        sentences.push_back(
+            "The leader timed out " + std::to_string(unheard) +
+            " times in the last ten minutes. The network or a machine may be overloaded.");
     }
     // Warn only about the most recent action that has finished.
     for (const Poll* poll : polls_about(Subject::action)) {
@@ -227,15 +229,16 @@ std::vector<std::string> History::worries(std::int64_t now_ms) const {
         for (const auto& [id, part] : poll->parts) {
             if (part.fate == ActionFate::missed) late.push_back(part.name);
         }
-        if (!late.empty()) sentences.push_back(some_of(late) + " missed " + topic + '.');
+        if (!late.empty())
+            sentences.push_back(some_of(late) + " missed the timed action " + topic + '.');
         std::vector<std::string> off;
         for (const PollBallot& ballot : poll->record.ballots) {
             if (ballot.answer != PollAnswer::unsynchronised) continue;
             off.push_back(name_of(ballot.voter_name, ballot.voter));
         }
         if (!off.empty()) {
-            sentences.push_back("The clock is not exact enough for " + topic + " at " +
-                                some_of(off) + '.');
+            sentences.push_back("The clock error of " + some_of(off) +
+                                " exceeds the tolerance of the timed action " + topic + '.');
         }
         break;
     }

@@ -92,15 +92,17 @@ void find_what_stops_it(const View& view, bool was_formed, Findings& findings) {
     const GroupStatus& status = view.status;
     if (!view.is_formed()) {
         return findings.critical(was_formed ? "No quorum" : "No group yet",
-                                 "Nothing can be decided until more of its " +
+                                 "The group cannot make decisions until more of its " +
                                      std::to_string(status.size) +
-                                     " members have found each other.");
+                                     " members have discovered each other.");
     }
     if (!view.is_coordinated()) return;
     if (!status.quorum) {
-        findings.critical("No quorum", "Too few voters hear each other: nothing can be decided.");
+        findings.critical(
+            "No quorum",
+            "Too few voters can reach each other, so the group cannot make decisions.");
     } else if (!status.leader) {
-        findings.critical("No leader", "An election is under way.");
+        findings.critical("No leader", "An election is in progress.");
     }
     std::vector<std::string> apart;
     for (const Sighting& each : view.sightings) {
@@ -109,9 +111,10 @@ void find_what_stops_it(const View& view, bool was_formed, Findings& findings) {
         apart.push_back(as_text(each.told->name));
     }
     if (!apart.empty()) {
-        findings.critical("Split in two", with_verb(apart, "is", "are") +
-                                              " in another group of the same name, which decides "
-                                              "by itself.");
+        findings.critical(
+            "Split brain",
+            with_verb(apart, "is", "are") +
+                " in a separate group of the same name, which makes its own decisions.");
     }
 }
 
@@ -120,7 +123,8 @@ void find_who_is_amiss(const View& view, const std::vector<Present::Gone>& gone,
     std::vector<std::string> names;
     names.reserve(gone.size());
     for (const Present::Gone& each : gone) names.push_back(as_text(each.member.name));
-    if (!names.empty()) findings.warning(with_verb(names, "is gone.", "are gone."));
+    if (!names.empty())
+        findings.warning(with_verb(names, "is", "are") + " no longer in the group.");
     if (view.is_formed() && missing > gone.size()) {
         const std::size_t unnamed = missing - gone.size();
         findings.warning(std::to_string(unnamed) + (gone.empty() ? "" : " more") + " of " +
@@ -139,11 +143,11 @@ void find_who_is_amiss(const View& view, const std::vector<Present::Gone>& gone,
         }
     }
     if (!silent.empty()) {
-        findings.warning(with_verb(silent, "is", "are") + " not heard by the group.");
+        findings.warning(with_verb(silent, "is", "are") + " not responding to the other members.");
     }
     if (!unreachable.empty()) {
-        findings.warning(with_verb(unreachable, "doesn't", "don't") + " answer this page (" + why +
-                         ").");
+        findings.warning(with_verb(unreachable, "is", "are") +
+                         " not responding to this page's server (" + why + ").");
     }
 }
 
@@ -164,15 +168,15 @@ void find_what_members_say(const View& view, Findings& findings) {
         }
     }
     if (!outside.empty()) {
-        findings.warning(with_verb(outside, "runs, but is", "run, but are") + " not in the group.");
+        findings.warning(with_verb(outside, "is running but is", "are running but are") +
+                         " not in the group.");
     }
     if (!full.empty()) {
-        findings.warning(
-            with_verb(full, "has a full disk, and takes", "have full disks, and take") +
-            " no part in decisions.");
+        findings.warning(with_verb(full, "has a full disk", "have full disks") +
+                         " and cannot take part in decisions.");
     }
     for (const auto& [problem, names] : beacons) {
-        findings.warning("The beacon of " + some_of(names) + " doesn't work (" +
+        findings.warning("The discovery beacon of " + some_of(names) + " is not working (" +
                          as_text(problem, longest_sentence) + ").");
     }
 }
@@ -182,9 +186,10 @@ void find_what_is_at_risk(const View& view, Findings& findings) {
     if (!status.quorum || !status.leader) return;
     // A group of one or two members can never tolerate a failure, so a warning would be permanent.
     if (status.may_fail == 0 && status.size > 2) {
-        findings.warning("One more failure can stop the group.");
+        findings.warning("One more failure can cost the group its quorum.");
     }
-    if (view.may_act() == false) findings.warning("The leader has no lease, and may not act.");
+    if (view.may_act() == false)
+        findings.warning("The leader does not hold the lease, so it must not act.");
 }
 
 Json describe_member(const MemberInfo& member, const char* condition, bool leads) {
@@ -247,11 +252,11 @@ Json Present::describe(const std::string& group, const std::vector<Sighting>& si
     Json members = Json::array();
     if (best == nullptr) {
         if (sightings.empty() || (members_.empty() && sightings.front().why_not.empty())) {
-            findings.add("unknown", "Looking for the group", "Nobody has answered yet.");
+            findings.add("unknown", "Looking for the group", "No member has responded yet.");
         } else {
-            findings.critical("Nobody answers",
-                              "The group is down, or can't be reached from here. The page goes on "
-                              "asking, and what it shows is old.");
+            findings.critical("No member responds",
+                              "The group is down or unreachable from this page's server, which "
+                              "keeps retrying. The data below is out of date.");
             const std::string& why = sightings.front().why_not;
             if (!why.empty()) findings.critical("", as_text(why, longest_sentence));
         }

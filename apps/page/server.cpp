@@ -79,12 +79,12 @@ Result<std::unique_ptr<Server>> Server::start(const std::string& address, Board&
     const auto [end, problem] = std::from_chars(port.data(), port.data() + port.size(), number);
     if (colon == std::string::npos || colon == 0 || address.find('/') != std::string::npos ||
         problem != std::errc() || end != port.data() + port.size()) {
-        return Error{ErrorCode::bad_argument, "--listen takes HOST:PORT, as " +
-                                                  std::string(default_address) + ", not " +
-                                                  quoted(address)};
+        return Error{ErrorCode::bad_argument, "invalid --listen " + quoted(address) +
+                                                  ": expected HOST:PORT, such as " +
+                                                  default_address};
     }
     const auto cannot = [&address](const std::string& why) {
-        return Error{ErrorCode::cannot_bind, "can't listen on " + address + " (--listen): " + why};
+        return Error{ErrorCode::cannot_bind, "cannot listen on " + address + " (--listen): " + why};
     };
     std::unique_ptr<Server> server(new Server(board));
     server->host_ = address.starts_with("*:") ? "0.0.0.0" : address.substr(0, colon);
@@ -134,12 +134,14 @@ bool Server::is_meant(const char* host_header) const {
 int Server::answer(mg_connection* connection) {
     const mg_request_info& request = *mg_get_request_info(connection);
     if (!is_meant(mg_get_header(connection, "Host"))) {
-        return respond(connection, 403, "On the loopback this page answers to localhost alone.\n");
+        return respond(connection, 403,
+                       "Invalid Host header: this server listens on loopback, so use localhost or "
+                       "a loopback address.\n");
     }
     if (const std::string_view method = request.request_method;
         method != "GET" && method != "HEAD") {
-        return respond(connection, 405, "This page only reads.\n", "text/plain; charset=utf-8",
-                       "Allow: GET, HEAD\r\n");
+        return respond(connection, 405, "This page is read-only: use GET or HEAD.\n",
+                       "text/plain; charset=utf-8", "Allow: GET, HEAD\r\n");
     }
     std::string_view path = request.local_uri != nullptr ? request.local_uri : "";
     if (path == "/data") {
@@ -154,7 +156,8 @@ int Server::answer(mg_connection* connection) {
             return respond(connection, 200, file.text, type_of(file.name));
         }
     }
-    return respond(connection, 404, "There is the page at /, and its data at /data.\n");
+    return respond(connection, 404,
+                   "Not found. The page is at /, and its JSON data is at /data.\n");
 }
 
 }  // namespace quorate::apps::page

@@ -36,10 +36,11 @@ bool rest(const std::stop_token& stop, Duration time) {
 
 /// Returns the reason why `teller` has no registry to read, or null if it has a registry.
 const char* find_why_no_registry(const Sighting* teller) {
-    if (teller == nullptr) return "Only a witness answers, and it keeps no data.";
+    if (teller == nullptr)
+        return "Only a witness is responding, and a witness does not store the registry.";
     const GroupStatus& status = teller->told->status;
-    if (status.state == State::outside) return "There is none until there is a group.";
-    return status.incarnation ? nullptr : "A group of kind membership has none.";
+    if (status.state == State::outside) return "There is no registry until the group has formed.";
+    return status.incarnation ? nullptr : "A leaderless group (kind membership) has no registry.";
 }
 
 }  // namespace
@@ -48,7 +49,7 @@ Watch::Watch(InspectorOptions first, Board& board)
     : first_(std::move(first)), board_(board), group_(first_.group) {
     {
         const Lock lock(mutex_);
-        show_no_registry("Not read yet.");
+        show_no_registry("Not loaded yet.");
         add_lookout(first_.endpoint);
     }
     compose();
@@ -87,7 +88,7 @@ std::jthread Watch::start(Task task, Lookout& lookout) {
         ++lookout.running;
         return thread;
     } catch (const std::system_error&) {
-        lookout.last.why_not = "this machine has no thread left to ask with";
+        lookout.last.why_not = "cannot start a thread to query this member";
         return {};
     }
 }
@@ -212,7 +213,8 @@ void Watch::keep_registry(const std::stop_token& stop, Lookout& lookout) {
             // Ignore the first failure: the member may have died, and another member will then
             // supply the registry.
             if (!std::exchange(has_failed, true) || !lookout.is_teller) continue;
-            show_no_registry("It can't be read: " + as_text(in_options(read.error().message), 400));
+            show_no_registry("Cannot read the registry: " +
+                             as_text(in_options(read.error().message), 400));
         }
     }
 }
@@ -256,7 +258,7 @@ std::vector<Sighting> Watch::sightings() const {
         if (lookout.is_retired) sighting = {};
         if (sighting.told && sighting.age > overdue + (lookout.is_near ? near_pace : far_pace)) {
             sighting.told.reset();
-            sighting.why_not = "no answer from " + sighting.endpoint + " for a second";
+            sighting.why_not = "no response from " + sighting.endpoint + " for over 1 s";
         }
     }
     return all;
@@ -268,7 +270,7 @@ std::vector<Sighting> Watch::sightings() const {
 void Watch::assign_lookouts(const std::vector<Sighting>& all) {
     const Sighting* teller = best_of(all, true);
     const Sighting* best = best_of(all);
-    if (best == nullptr && !shown_registry_) show_no_registry("Not read yet.");
+    if (best == nullptr && !shown_registry_) show_no_registry("Not loaded yet.");
     if (best == nullptr) return;
     if (const char* why = find_why_no_registry(teller)) show_no_registry(why);
     const GroupStatus& status = best->told->status;

@@ -16,42 +16,42 @@ function figure(id, term, value, note, tone = "plain") {
 }
 
 function leadership({coordinated, leader, term}) {
-  if (!coordinated) return figure("leader", "Leader", "–", "this kind has none");
-  if (!leader) return figure("leader", "Leader", "none", "nobody may act", "critical");
-  const may = leader.may_act === null ? "lease not known" : leader.may_act ? "may act" : "may not act";
+  if (!coordinated) return figure("leader", "Leader", "–", "leaderless group");
+  if (!leader) return figure("leader", "Leader", "none", "no member may act", "critical");
+  const may = leader.may_act === null ? "lease unknown" : leader.may_act ? "holds the lease" : "no lease";
   return figure("leader", "Leader", leader.name, `${may} · term ${term}`, leader.may_act ? "plain" : "warning");
 }
 
 function reserve({coordinated, quorum, may_fail: mayFail, size}) {
-  if (!coordinated) return figure("may-fail", "May fail", "–", "needs no quorum");
+  if (!coordinated) return figure("may-fail", "May fail", "–", "no quorum needed");
   if (!quorum) return figure("may-fail", "May fail", "–", "no quorum", "critical");
-  if (mayFail > 0) return figure("may-fail", "May fail", mayFail, "to spare");
+  if (mayFail > 0) return figure("may-fail", "May fail", mayFail, "without losing quorum");
   return figure("may-fail", "May fail", 0, "none to spare", size > 2 ? "warning" : "plain");
 }
 
 export function figures(now) {
   if (!now.live) {
     return [["leader", "Leader"], ["alive", "Members"], ["may-fail", "May fail"]]
-      .map(([id, term]) => figure(id, term, "?", "not known"));
+      .map(([id, term]) => figure(id, term, "?", "unknown"));
   }
   const short = now.coordinated && now.alive < now.size;
   const observers = now.members.filter((member) => member.role === "observer" && member.condition !== "silent").length;
-  const note = (now.coordinated && now.alive <= now.size ? `of ${now.size}` : "in all") +
+  const note = (now.coordinated && now.alive <= now.size ? `of ${now.size}` : "in total") +
                (observers > 0 ? `, and ${observers} observing` : "");
   return [leadership(now), figure("alive", "Members", now.alive, note, short ? "warning" : "plain"), reserve(now)];
 }
 
 /** Returns a member's colour class, icon name and status text. */
 function standing(member, leader, coordinated) {
-  const part = member.role !== "member" ? member.role : !coordinated ? "member" : member.voter ? "voter" : "no seat";
+  const part = member.role !== "member" ? member.role : !coordinated ? "member" : member.voter ? "voter" : "non-voter";
   switch (member.condition) {
-    case "unknown": return ["unknown", "unknown", "not known"];
-    case "waiting": return ["warning", "none", "waits for others"];
-    case "gone": return ["critical", "critical", `gone at ${moment(member.gone_ms)}`];
-    case "silent": return ["critical", "critical", `${part}, silent`];
-    case "unreachable": return ["warning", "warning", `${member.leader ? "leads" : part}, doesn't answer`];
+    case "unknown": return ["unknown", "unknown", "unknown"];
+    case "waiting": return ["warning", "none", "waiting for others"];
+    case "gone": return ["critical", "critical", `gone since ${moment(member.gone_ms)}`];
+    case "silent": return ["critical", "critical", `${part}, not responding`];
+    case "unreachable": return ["warning", "warning", `${member.leader ? "leader" : part}, unreachable`];
   }
-  if (member.leader) return ["leads", "leader", leader.may_act ? "leads, may act" : "leads"];
+  if (member.leader) return ["leads", "leader", leader.may_act ? "leader, has lease" : "leader"];
   return ["good", "good", part];
 }
 

@@ -1,7 +1,7 @@
 // Renders the recent elections, votes and timed actions, newest first.
 import {bar, el, icon, moment, nothing, span} from "./elements.js";
 
-const leaderless = "A group of kind membership has none.";
+const leaderless = "Not available in a leaderless group (kind membership).";
 
 const table = (caption, headings, rows, headed = true) =>
   el("table", el("caption.unseen", caption),
@@ -16,19 +16,19 @@ function timeline(all, leader, now) {
     const goesOn = i === 0 && election.leader === leader;
     const words = i === 0 && !goesOn ? "–" : lasted < 1000 ? "<\u00a01\u00a0s" : span(lasted * 1000);
     return el(goesOn ? "li.now" : "li", {"data-key": election.key, style: `flex-grow: ${Math.log10(10 + lasted)}`},
-              el("bdi", election.leader_name || "nobody"), el("span", words));
+              el("bdi", election.leader_name || "no leader"), el("span", words));
   });
-  return el("ol.timeline", {"aria-label": "Who has led, and for how long"}, steps.reverse());
+  return el("ol.timeline", {"aria-label": "Recent leaders, and how long each led"}, steps.reverse());
 }
 
 export function elections(all, coordinated, leader, now) {
   if (all.length === 0) return nothing(coordinated === false ? leaderless : "None so far.");
   const longest = Math.max(...all.map((election) => election.took_us), 1);
-  return [timeline(all, leader, now), table("Elections", ["When", "Who, and why", "Took"], all.map((election) =>
+  return [timeline(all, leader, now), table("Elections", ["Time", "Leader, cause", "Duration"], all.map((election) =>
     el("tr", {"data-key": election.key},
        el("td.when", moment(election.began_ms)),
        el("th", {scope: "row"},
-          el("bdi.name", election.leader_name || "nobody"),
+          el("bdi.name", election.leader_name || "no leader"),
           election.leader && el("span.aside", ` term\u00a0${election.term}`),
           el("div.aside", election.why)),
        el("td.number", span(election.took_us), bar(election.took_us / longest)))))];
@@ -37,24 +37,24 @@ export function elections(all, coordinated, leader, now) {
 const outcomes = {yes: ["good", "yes"], no: ["refused", "no"], timeout: ["warning", "timed out"],
                   lost: ["warning", "lost"], open: ["unknown", "open"]};
 const answers = {yes: ["good", "good", "yes"], no: ["refused", "critical", "no"], gone: ["warning", "warning", "gone"],
-                 unsynchronised: ["warning", "warning", "no: clock"]};
+                 unsynchronised: ["warning", "warning", "no (clock error)"]};
 
 function ballots(poll) {
-  const without = {open: "not yet", yes: "not counted", no: "not counted"}[poll.outcome] ?? "no answer";
-  const list = el("ul.ballots", {"aria-label": "Answers"}, poll.ballots.map((ballot) => {
+  const without = {open: "pending", yes: "not counted", no: "not counted"}[poll.outcome] ?? "no vote";
+  const list = el("ul.ballots", {"aria-label": "Ballots"}, poll.ballots.map((ballot) => {
     const [tone, shape, word] = answers[ballot.answer] ?? ["unknown", "none", without];
     return el(`li.${tone}`, icon(shape), el("bdi", ballot.name), " ", el("span", word));
   }));
   const shown = poll.ballots.length < poll.electorate ? `${poll.ballots.length} of the` : "All";
-  return poll.ballots.length <= 12 ? list : el("details", el("summary", `${shown} ${poll.electorate} answers`), list);
+  return poll.ballots.length <= 12 ? list : el("details", el("summary", `${shown} ${poll.electorate} ballots`), list);
 }
 
 function entry(poll, [tone, word], ...rest) {
-  const needed = poll.kind === "consensus" ? ", all needed" : "";
+  const needed = poll.kind === "consensus" ? ", must be unanimous" : "";
   const count = `${poll.yes} yes, ${poll.no} no of ${poll.electorate}${needed}`;
   return el("li.entry", {"data-key": poll.poll},
             el("h3", el("bdi", poll.topic || "(no topic)"), " ", el(`span.badge.${tone}`, word)),
-            el("p.aside", `${moment(poll.opened_ms)} · `, el("bdi", poll.requester), ` asks · ${count}`),
+            el("p.aside", `${moment(poll.opened_ms)} · requested by `, el("bdi", poll.requester), ` · ${count}`),
             rest);
 }
 
@@ -64,7 +64,7 @@ export function votes(all, coordinated) {
 }
 
 const states = {armed: ["unknown", "agreed"], done: ["good", "done"], missed: ["critical", "missed"],
-                cancelled: ["refused", "called off"]};
+                cancelled: ["refused", "cancelled"]};
 
 /** Renders how late each member ran a timed action, worst first. */
 function lateness(action) {
@@ -73,8 +73,8 @@ function lateness(action) {
   const longest = Math.max(...all.map((each) => each.lateness_us ?? 0), 1);
   const rows = all.map((each) => {
     const late = each.lateness_us === null ? "" : `${span(each.lateness_us)} late`;
-    const words = {done: late, missed: late ? `missed: ${span(each.lateness_us)}` : "missed", cancelled: "called off",
-                   armed: action.state === "armed" ? "waits" : "not known"}[each.fate];
+    const words = {done: late, missed: late ? `missed: ${span(each.lateness_us)}` : "missed", cancelled: "cancelled",
+                   armed: action.state === "armed" ? "waiting" : "unknown"}[each.fate];
     return el(each.fate === "missed" ? "tr.critical" : "tr", {"data-key": each.id, title: each.reason || null},
               el("th", {scope: "row"}, el("bdi", each.name)),
               el("td.plot", each.lateness_us !== null && bar(each.lateness_us / longest)),
@@ -83,7 +83,7 @@ function lateness(action) {
   const plot = (some) => table("How late each member was", ["Member", "Plot", "Lateness"], some, false);
   return el("div.lateness", plot(rows.slice(0, 7)),
             rows.length > 7 && el("details", el("summary", `${rows.length - 7} more`), plot(rows.slice(7))),
-            el("p.aside", `Tolerance: ${span(action.tolerance_us)}`));
+            el("p.aside", `Allowed lateness: ${span(action.tolerance_us)}`));
 }
 
 export function actions(all, coordinated) {
@@ -91,5 +91,5 @@ export function actions(all, coordinated) {
   return el("ol", all.map((action) => entry(
     action, states[action.state] ?? outcomes[action.outcome],
     action.members.length === 0 || action.state === "cancelled" ? ballots(action)
-      : [lateness(action), el("details", el("summary", "Answers"), ballots(action))])));
+      : [lateness(action), el("details", el("summary", "Ballots"), ballots(action))])));
 }

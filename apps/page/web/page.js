@@ -34,10 +34,10 @@ async function look() {
 
 /** Returns the data to show while the server does not respond, or after the demo has ended. */
 function notLive() {
-  const since = data.updated_ms ? ` What is shown is from ${moment(data.updated_ms)}, and may be wrong by now.` : "";
+  const since = data.updated_ms ? ` The data below is from ${moment(data.updated_ms)} and may be out of date.` : "";
   const [headline, text] = data.story?.ended
-    ? ["The demo has ended", "Its members have left. What is shown is how it was."]
-    : ["This page is not live", `Its server, quorate page, doesn't answer.${since}`];
+    ? ["The demo has ended", "All members have left. The page shows the last known state."]
+    : ["This page is not live", `The page's server (quorate page) is not responding.${since}`];
   return {...data, live: false, health: "unknown", headline, problems: [{severity: "unknown", text}], leader: null,
           members: data.members?.map((member) => ({...member, leader: false, condition: "unknown"}))};
 }
@@ -53,7 +53,7 @@ function part(id, view, ...facts) {
 let toSpeak = "";
 let speaking;
 function speak(now) {
-  const leads = now.leader ? ` ${now.leader.name} leads.` : "";
+  const leads = now.leader ? ` ${now.leader.name} is the leader.` : "";
   const sentence = `${now.headline}.${leads} ${now.problems[0]?.text ?? ""}`;
   if (sentence === toSpeak) return;
   toSpeak = sentence;

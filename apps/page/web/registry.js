@@ -9,7 +9,7 @@ function label(node) {
   return el("span.node", {title: `${node.path}\nversion ${node.version}`},
             el("bdi.name", node.name),
             node.children > 0 && el("span.aside", ` (${node.children})`), " ",
-            node.data === null ? el("span.aside", "not for everybody") : el("bdi.data", node.data), more,
+            node.data === null ? el("span.aside", "access restricted") : el("bdi.data", node.data), more,
             node.ephemeral && el("span.aside", " ephemeral"));
 }
 
@@ -22,13 +22,13 @@ function branches(parent, open) {
 }
 
 export function registry(read) {
-  if (!read || read.problem) return nothing(read?.problem ?? "Not read yet.");
+  if (!read || read.problem) return nothing(read?.problem ?? "Not loaded yet.");
   // The nodes are in depth-first order, so `line` holds the path from the root to the current node.
   const line = [];
   for (const node of read.nodes) {
     line[node.depth] = {...node, below: []};
     line[node.depth - 1]?.below.push(line[node.depth]);
   }
-  if (!line[0]?.children) return nothing("It is empty.");
+  if (!line[0]?.children) return nothing("The registry is empty.");
   return branches(line[0], read.nodes.length <= few);
 }
