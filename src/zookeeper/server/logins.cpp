@@ -21,14 +21,15 @@ bool Server::see_to_login(Client& client, const Request& request, RecordReader& 
         AnswerWriter answer(client.out, request.xid, store_.changed_at());
         answer.body().no_bytes();
         answer.end_with_body(Code::not_authenticated);
-        refuse_login(client, "it asks for SASL, which this server doesn't have", now);
+        refuse_login(client, "SASL authentication is not supported", now);
         return true;
     }
     const auto& needed = settings_.needed_schemes;
     const auto is_shown = [&](const std::string& scheme) { return client.rights.has(scheme); };
     if (needed.empty() || std::any_of(needed.begin(), needed.end(), is_shown)) return false;
     AnswerWriter(client.out, request.xid, store_.changed_at()).end(Code::login_needed);
-    refuse_login(client, "it sends a request before it has logged in (enforce.auth.schemes)", now);
+    refuse_login(client, "request sent before authentication (required by enforce.auth.schemes)",
+                 now);
     return true;
 }
 
@@ -42,7 +43,7 @@ void Server::authenticate(Client& client, std::int32_t xid, RecordReader& reader
         !reader.broken() && client.rights.authenticate(scheme, credentials, settings_.super_digest);
     AnswerWriter(client.out, xid, store_.changed_at())
         .end(shown ? Code::ok : Code::not_authenticated);
-    shown ? touch(client) : refuse_login(client, "its login has failed", now);
+    shown ? touch(client) : refuse_login(client, "authentication failed", now);
 }
 
 /// Logs the failure and closes the connection. As in ZooKeeper, the session lives until it times

@@ -8,7 +8,7 @@ void Refusals::tell(std::string_view address, std::string_view why, base::Nanos 
     constexpr std::size_t most_a_minute = 10;
     if (!write_) return;
     turn(now);
-    std::string sentence = "refuses a client at " + std::string(address) + ": " + std::string(why);
+    std::string sentence = "rejected client " + std::string(address) + ": " + std::string(why);
     if (told_.size() == most_a_minute ||
         std::find(told_.begin(), told_.end(), sentence) != told_.end()) {
         ++left_out_;
@@ -21,7 +21,9 @@ void Refusals::tell(std::string_view address, std::string_view why, base::Nanos 
 
 void Refusals::turn(base::Nanos now) {
     if (now < minute_ends_) return;
-    if (left_out_ > 0) write_("further refusals in the last minute: " + std::to_string(left_out_));
+    if (left_out_ > 0) {
+        write_("client rejections not logged in the last minute: " + std::to_string(left_out_));
+    }
     minute_ends_ = base::never;
     told_.clear();
     left_out_ = 0;

@@ -62,7 +62,7 @@ void Server::take_frames(Client& client, base::Nanos now) {
         const auto size = static_cast<std::size_t>(length);
         if (size > settings_.most_request_bytes) {
             refusals_.tell(client.address,
-                           "it sends a request of more than " +
+                           "request exceeds the limit of " +
                                std::to_string(settings_.most_request_bytes) +
                                " bytes (jute.maxbuffer)",
                            now);

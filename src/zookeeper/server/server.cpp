@@ -33,7 +33,8 @@ void Server::turned_away(std::string_view address, std::size_t most, base::Nanos
     ++counts_.turned_away;
     refusals_.tell(
         address,
-        "its host has too many connections (maxClientCnxns is " + std::to_string(most) + ')', now);
+        "too many connections from this host (maxClientCnxns is " + std::to_string(most) + ')',
+        now);
 }
 
 void Server::show_certificate(ConnectionId id, std::string_view subject) {

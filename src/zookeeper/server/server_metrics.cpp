@@ -17,28 +17,31 @@ std::vector<ServerMetric> Server::metrics() {
     const auto answered = static_cast<std::int64_t>(std::max<std::uint64_t>(figures_.answered, 1));
     std::vector<ServerMetric> rows;
     MetricTable to(rows);
-    to.gauge("avg_latency", figures_.total / answered, "From a request to its answer, in ms.");
-    to.gauge("max_latency", figures_.most, "The longest of these times.");
-    to.gauge("min_latency", figures_.least, "The shortest of these times.");
-    to.gauge("packets_received", figures_.received, "Requests, pings among them.");
-    to.gauge("packets_sent", figures_.sent, "Answers and events.");
-    to.gauge("num_alive_connections", clients_.size(), "Connections of clients to this server.");
-    to.gauge("outstanding_requests", under_way, "Requests that wait for their answer.");
-    to.gauge("znode_count", seen_.count_below(tree.root(), "/") + 1, "Nodes.");
-    to.gauge("watch_count", watches_.size(), "Watches of this server's clients.");
-    to.gauge("ephemerals_count", ephemerals_.of(tree), "Nodes that go with a session.");
+    to.gauge("avg_latency", figures_.total / answered, "Average request latency, in ms.");
+    to.gauge("max_latency", figures_.most, "Maximum request latency, in ms.");
+    to.gauge("min_latency", figures_.least, "Minimum request latency, in ms.");
+    to.gauge("packets_received", figures_.received, "Requests received, including pings.");
+    to.gauge("packets_sent", figures_.sent, "Responses and watch events sent.");
+    to.gauge("num_alive_connections", clients_.size(), "Open client connections on this server.");
+    to.gauge("outstanding_requests", under_way, "Requests awaiting a response.");
+    to.gauge("znode_count", seen_.count_below(tree.root(), "/") + 1, "Number of znodes.");
+    to.gauge("watch_count", watches_.size(), "Watches set by this server's clients.");
+    to.gauge("ephemerals_count", ephemerals_.of(tree), "Number of ephemeral znodes.");
     to.gauge("approximate_data_size", tree.root().children.totals().bytes,
-             "Bytes of all nodes, as they are written to disk.");
-    to.gauge("local_sessions", only_reading, "Read-only sessions, which only this server knows.");
-    to.counter("connection_request_count", counts_.greetings, "Clients that asked for a session.");
-    to.counter("connection_rejected", counts_.turned_away, "Connections beyond maxClientCnxns.");
+             "Total serialized size of all znodes, in bytes.");
+    to.gauge("local_sessions", only_reading, "Read-only sessions, which are local to this server.");
+    to.counter("connection_request_count", counts_.greetings,
+               "Connect requests received from clients.");
+    to.counter("connection_rejected", counts_.turned_away,
+               "Connections rejected because the host reached maxClientCnxns.");
     to.counter("sessionless_connections_expired", counts_.never_greeted,
-               "Connections that were closed as they got no session in time.");
-    to.counter("auth_failed_count", counts_.failed_logins, "Logins that failed, or were missing.");
-    to.counter("bytes_received_count", counts_.bytes_received, "Bytes from clients.");
-    to.counter("response_bytes", counts_.bytes_sent, "Bytes to clients.");
+               "Connections closed because they did not establish a session in time.");
+    to.counter("auth_failed_count", counts_.failed_logins,
+               "Clients rejected because authentication failed or was missing.");
+    to.counter("bytes_received_count", counts_.bytes_received, "Bytes received from clients.");
+    to.counter("response_bytes", counts_.bytes_sent, "Bytes sent to clients.");
     to.summary("updatelatency", counts_.changes.total, counts_.changes.answered,
-               "From a client's change to its outcome, in ms.");
+               "Time from receiving a write until its outcome is known, in ms.");
     if (settings_.add_metrics) settings_.add_metrics(rows);
     return rows;
 }

@@ -56,7 +56,7 @@ Peer peer_of(const sockaddr_storage& from) {
 }
 
 Error cannot_listen(const std::string& host, std::uint16_t port, const char* why) {
-    return {ErrorCode::cannot_bind, "can't listen for ZooKeeper's clients on " +
+    return {ErrorCode::cannot_bind, "cannot listen for ZooKeeper clients on " +
                                         (host.empty() ? "*" : host) + ':' + std::to_string(port) +
                                         ": " + why};
 }

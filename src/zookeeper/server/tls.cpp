@@ -44,7 +44,7 @@ Error unusable(const std::string& file, const char* what) {
     std::array<char, 256> why{};
     ERR_error_string_n(ERR_peek_last_error(), why.data(), why.size());
     ERR_clear_error();
-    return {ErrorCode::bad_argument, file + " can't be used as " + what + ": " + why.data()};
+    return {ErrorCode::bad_argument, "cannot use " + file + " as " + what + ": " + why.data()};
 }
 
 bool is_pkcs12(std::string_view file) {
@@ -118,7 +118,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls& setti
     auto loaded = std::make_shared<TlsContext>();
     loaded->context_.reset(SSL_CTX_new(TLS_server_method()));
     SSL_CTX* const context = loaded->context_.get();
-    if (context == nullptr) return unusable("OpenSSL", "TLS");
+    if (context == nullptr) return unusable("OpenSSL", "the TLS library");
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
     // Disable renegotiation, which a client could use to waste the server's CPU time.
     SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
@@ -129,7 +129,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls& setti
         return std::shared_ptr<const TlsContext>(loaded);
     }
     if (!take_trusted(context, settings)) {
-        return unusable(settings.trust_file, "what clients' certificates are signed by");
+        return unusable(settings.trust_file, "the trust store for client certificates");
     }
     const bool needed = settings.certificates == Certificates::needed;
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (needed ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
@@ -203,7 +203,8 @@ std::optional<std::string> TlsStream::find_client() const {
 void TlsContext::Free::operator()(ssl_ctx_st*) const {}
 void TlsStream::Free::operator()(ssl_st*) const {}
 Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls&) {
-    return Error{ErrorCode::bad_argument, "this build has no TLS: OpenSSL was missing"};
+    return Error{ErrorCode::bad_argument,
+                 "TLS is not available: Quorate was built without OpenSSL"};
 }
 TlsStream::TlsStream(const TlsContext&) {}
 bool TlsStream::take(std::string_view, std::string&) {

@@ -72,12 +72,16 @@ Result<EnsembleConfig> parse_ensemble(std::string_view text) {
         const auto id = name.starts_with(prefix)
                             ? number_in<std::uint64_t>(std::string_view(name).substr(prefix.size()))
                             : std::nullopt;
-        if (!id) return Error{ErrorCode::bad_argument, name + " isn't server.N, with a number"};
-        const auto server = server_in(value);
-        if (!server) {
+        if (!id) {
             return Error{
                 ErrorCode::bad_argument,
-                name + " isn't HOST:PORT:PORT[:ROLE][;[HOST:]CLIENTPORT]: " + std::string(value)};
+                name + " is not a valid server key: expected server.N, where N is a number"};
+        }
+        const auto server = server_in(value);
+        if (!server) {
+            return Error{ErrorCode::bad_argument,
+                         name + " has the invalid value \"" + std::string(value) +
+                             "\": expected HOST:PORT:PORT[:ROLE][;[HOST:]CLIENTPORT]"};
         }
         if (ensemble.servers.emplace(*id, *server).first->second != *server) {
             return Error{ErrorCode::bad_argument, "server." + std::to_string(*id) +
