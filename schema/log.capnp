@@ -1,16 +1,19 @@
-# What a group writes into its log, and the state that stands for the part of the log that was
-# forgotten.
+# The commands in a group's Raft log, and the snapshot (State) that replaces the compacted part of
+# the log.
 #
-# Every message is a single segment without a segment table; its length is known from where it lies.
+# Every message is a single segment without a segment table. The enclosing frame or record supplies
+# its length.
 #
-# Versions. Command.version and State.version say by which rules the rest is to be read:
+# Command.version and State.version identify the format of the remaining fields:
 #   1  first version; not frozen before the first release.
-# A field may be added at the end of a struct under the same version only if a member that doesn't
-# know it still comes to the same state: all members must apply an entry alike. Anything else, a new
-# kind of command, too, takes a new level (newest_level in src/consensus/commands.h): it is written
-# only once the group has moved on to that (MoveOn). Fields are never renumbered.
+# All members must apply an entry identically. So a field may be appended to a struct under the same
+# version only if a member that ignores the field still reaches the same state. Any other change,
+# including a new kind of command, requires a new protocol level (newest_level in
+# src/consensus/commands.h), and is written only after the group has raised its level
+# (Command.moveOn). Never renumber fields.
 #
-# Times are nanoseconds. Ids are 128 bits as two words; both zero means none.
+# Times are in nanoseconds unless the field's name ends in Ms. An id is 128 bits, stored as two
+# words; all zeros means no id.
 @0xb5599aba5f791b14;
 
 using Cxx = import "/capnp/c++.capnp";
@@ -39,8 +42,8 @@ struct MemberRecord {
   name @3 :Text;
   endpoint @4 :Text;
   properties @5 :List(Property);  # sorted by name
-  run @6 :UInt64;                 # as in a frame
-  level @7 :UInt16 = 1;           # the newest that it understands
+  run @6 :UInt64;                 # start count of a durable member; 0 for a volatile member
+  level @7 :UInt16 = 1;           # newest protocol level that the member supports
 }
 
 struct Property {
@@ -48,7 +51,7 @@ struct Property {
   value @1 :Text;
 }
 
-# All that a member shows from now on.
+# Replaces all properties of a member.
 struct SetProperties {
   member :group {
     high @0 :UInt64;
@@ -79,7 +82,7 @@ struct Timing {
   peerTimeoutNs @3 :Int64;
 }
 
-# What the founders agreed on: the state at index 0.
+# The initial state (at log index 0) that the founding members agreed on.
 struct Founding {
   incarnation :group {
     high @0 :UInt64;
@@ -88,10 +91,10 @@ struct Founding {
   epoch @2 :UInt64;
   spec @3 :GroupSpec;
   roster @4 :List(MemberRecord);
-  retimings @5 :UInt32;     # how often the timing was changed, in former incarnations too; from level 3 on
+  retimings @5 :UInt32;     # number of timing changes, including those of earlier incarnations; level 3 and later
 }
 
-# One log entry of the kind command.
+# The payload of a log entry that carries a command.
 struct Command {
   version @0 :UInt16;
   union {
@@ -106,14 +109,14 @@ struct Command {
     resize @9 :Resize;
     finishResize @10 :FinishResize;
     changeRegistry @11 :ChangeRegistry;
-    endLocks @12 :UInt64;     # the leader's: of a registry's session that is over
+    endLocks @12 :UInt64;     # leader only: removes the locks of this ended registry session
     setProperties @13 :SetProperties;
     expire @14 :Expire;
     openSession @15 :OpenSession;
     closeSession @16 :CloseSession;
-    moveOn @17 :UInt16;       # the leader's: the level by which the group goes from here on
-    retime @18 :Retime;       # from level 3 on
-    finishRetime @19 :UInt64; # the leader's: no lease from before the Retime at this index runs any more
+    moveOn @17 :UInt16;       # leader only: raises the group's protocol level to this value
+    retime @18 :Retime;       # requires protocol level 3
+    finishRetime @19 :UInt64; # leader only: all leases granted before the Retime at this log index have expired
   }
 }
 
@@ -135,10 +138,10 @@ struct OrderedMessage {
   data @4 :Data;
   settledBelow @5 :UInt64;
   again @6 :Bool;
-  asLeader @7 :Bool;        # its sender led in the entry's term
+  asLeader @7 :Bool;        # true if the sender was the leader in the entry's term
 }
 
-# Changes the registry: all parts, in their order, or none.
+# A registry transaction. Either all parts are applied, in order, or none is.
 struct ChangeRegistry {
   from :group {
     high @0 :UInt64;
@@ -147,28 +150,28 @@ struct ChangeRegistry {
   request @2 :UInt64;
   settledBelow @3 :UInt64;
   again @4 :Bool;
-  nowMs @5 :Int64;          # since 1970, by the leader's clock
+  nowMs @5 :Int64;          # Unix time in milliseconds, from the leader's clock
   parts @6 :List(RegistryPart);
-  identities @8 :List(Text);  # SCHEME:ID, which access lists may name
-  visit @7 :UInt64;         # not 0: `from` asks on behalf of somebody outside the group, who gave it that number
-  client @9 :Turn;          # not null: asked for by a client that `from` serves
+  identities @8 :List(Text);  # the requester's identities (SCHEME:ID), checked against ACLs
+  visit @7 :UInt64;         # if nonzero, `from` forwards the request of a non-member, which chose this number
+  client @9 :Turn;          # set if the request comes from a ZooKeeper client that `from` serves
 }
 
-# A client's change among all that it asked for.
+# Identifies a request by its position in a ZooKeeper client's sequence of requests.
 struct Turn {
   session @0 :UInt64;
-  link @1 :UInt64;          # index of the entry with which it came to its server
-  number @2 :UInt64;        # from 1 on by that link; 0: the leader's
+  link @1 :UInt64;          # index of the log entry that attached the client to its current server
+  number @2 :UInt64;        # sequence number, from 1 for each `link`; 0 for a command from the leader
 }
 
-# A session for somebody outside of the group, whom `from` serves: a new one, or one that goes on there.
+# Opens a session for a ZooKeeper client that `from` serves, or moves an existing session to `from`.
 struct OpenSession {
   from :group {
     high @0 :UInt64;
     low @1 :UInt64;
   }
   request @2 :UInt64;
-  session @3 :UInt64;       # 0: a new one
+  session @3 :UInt64;       # the session to resume; 0 opens a new session
   timeoutMs @4 :UInt32;
   password @5 :Data;        # 16 bytes
 }
@@ -181,7 +184,7 @@ struct CloseSession {
   turn @2 :Turn;
 }
 
-# The leader's: the time of a node is over, if it is still the same.
+# Leader only: removes an expired node, unless the node or its list of children has changed since.
 struct Expire {
   path @0 :Text;
   changedAt @1 :UInt64;
@@ -190,16 +193,16 @@ struct Expire {
 
 struct RegistryPart {
   path @0 :Text;
-  version @1 :Int64 = -1;   # -1: whatever it is
+  version @1 :Int64 = -1;   # the node's expected version; -1 matches any version
   union {
     check @2 :Void;
     create @3 :CreateNode;
     set @4 :Data;
     setAccess @5 :List(Access);
     remove @6 :Void;
-    setStat @8 :SetStat;    # from level 2 on
+    setStat @8 :SetStat;    # requires protocol level 2
   }
-  lacksData @7 :Bool;       # create, set: there is none, not even an empty one
+  lacksData @7 :Bool;       # for create and set: the data is null, which ZooKeeper distinguishes from empty
 }
 
 struct SetStat {
@@ -239,16 +242,16 @@ struct OpenPoll {
   timeoutNs @5 :Int64;
   kind @6 :Voting;
   subject @7 :Subject;
-  topic @8 :Data;   # any bytes that the application likes
-  action @9 :ActionTerms;  # if the subject is one
-  stamp @10 :Stamp;        # actions: the leader's, by the action's clock
+  topic @8 :Data;   # arbitrary application data
+  action @9 :ActionTerms;  # set if `subject` is action
+  stamp @10 :Stamp;        # for an action: the leader's timestamp, on the action's clock
 }
 
-# The time by a leader's clock: its reading, less and more the bound on its error.
+# A timestamp from the leader: its clock reading minus and plus the bound on the clock's error.
 struct Stamp {
   earliestNs @0 :Int64;
   latestNs @1 :Int64;
-  strayedNs @2 :Int64;     # the group's own clock: how far its time had strayed by then (Tick)
+  strayedNs @2 :Int64;     # for the group clock: its accumulated error at that time (Tick in wire.capnp)
 }
 
 struct ActionTerms {
@@ -256,10 +259,11 @@ struct ActionTerms {
   toleranceNs @1 :Int64;
   marginNs @2 :Int64;
   clock @3 :ActionClock;
-  strayedNs @4 :Int64;     # of the stamp with which it was agreed on
+  strayedNs @4 :Int64;     # accumulated clock error in the Stamp with which the action was agreed
 }
 
-# The leader's: the poll has its majority, and this is the time.
+# Leader only: closes an action's poll once it has enough yes votes. `stamp` decides whether that
+# was in time.
 struct CloseAction {
   poll :group {
     high @0 :UInt64;
@@ -290,7 +294,8 @@ struct Resize {
   size @3 :UInt32;
 }
 
-# The leader's: all that were in the roster at `judged` have the entry at `since`.
+# Leader only: completes a growth. Every member that was in the roster at log index `judged` has
+# acknowledged the Resize entry at index `since`.
 struct FinishResize {
   since @0 :UInt64;
   judged @1 :UInt64;
@@ -315,29 +320,33 @@ struct CastVote {
     low @3 :UInt64;
   }
   yes @4 :Bool;
-  unsynchronised @5 :Bool;  # a no of the library, for the sake of the voter's clock
+  unsynchronised @5 :Bool;  # the library voted no because the voter's clock error exceeds the action's tolerance
 }
 
-# The state after the entry at index `applied`. It stands behind its own length, which counts these 8 bytes, too (the
-# lowest byte first). Behind it stand the topics of its polls and actions, in their order; the clients
-# (src/consensus/clients.cpp), if there are any; and the registry's tree (src/registry/image.h), unless nothing was ever
-# put into it. Witnesses get neither of the last two.
+# A snapshot of the state machine after the entry at index `applied`. A serialized snapshot
+# contains:
+#   1. the length of items 1 and 2 together (8 bytes, little-endian);
+#   2. this message;
+#   3. the topics of `polls` and `actions`, in list order;
+#   4. the ZooKeeper client sessions (src/consensus/clients.cpp), if there are any;
+#   5. the registry's tree (src/registry/image.h), unless the registry was never written to.
+# A snapshot for a witness omits items 4 and 5.
 struct State {
   version @0 :UInt16;
   applied @1 :UInt64;
   founding @2 :Founding;
-  roster @3 :List(MemberRecord);  # in the order of joining
-  polls @4 :List(Poll);           # open ones, by id
-  results @5 :List(PollResult);   # closed ones, in the order of closing
-  seenRequests @6 :List(SeenRequests);  # by member
-  actions @7 :List(Action);       # agreed ones whose moment may be to come, by id
-  growing @8 :Growing;            # size 0 unless the group is to get larger
-  registrySessions @9 :List(UInt64);  # with which the nodes of each in the roster go
-  sessionsEver @10 :UInt32;       # how many there were
-  clients @11 :UInt32;            # how many stand behind this
-  registryChangedAt @12 :UInt64;  # number of its last change
-  level @13 :UInt16 = 1;          # by which the group goes
-  retiming @14 :Retiming;         # null unless leases of a slower timing may still run
+  roster @3 :List(MemberRecord);  # in join order
+  polls @4 :List(Poll);           # open polls, sorted by id
+  results @5 :List(PollResult);   # results of closed polls, in closing order
+  seenRequests @6 :List(SeenRequests);  # sorted by member id
+  actions @7 :List(Action);       # agreed actions that may not be due yet, sorted by id
+  growing @8 :Growing;            # a pending increase of the group's size; its `size` is 0 if there is none
+  registrySessions @9 :List(UInt64);  # for each roster member, the session that owns its ephemeral nodes
+  sessionsEver @10 :UInt32;       # number of member sessions created so far
+  clients @11 :UInt32;            # number of ZooKeeper client sessions that follow this message
+  registryChangedAt @12 :UInt64;  # change number of the last registry change
+  level @13 :UInt16 = 1;          # the group's current protocol level
+  retiming @14 :Retiming;         # set while leases granted under an earlier, slower timing may be unexpired
 }
 
 struct Retiming {
@@ -346,7 +355,7 @@ struct Retiming {
     low @1 :UInt64;
   }
   request @2 :UInt64;
-  since @3 :UInt64;               # index
+  since @3 :UInt64;               # log index of the Retime entry
   formerLeaseNs @4 :Int64;
 }
 
@@ -357,8 +366,8 @@ struct Growing {
     low @2 :UInt64;
   }
   request @3 :UInt64;
-  since @4 :UInt64;               # index
-  joined @5 :UInt64;              # index of the last that came in since then
+  since @4 :UInt64;               # log index of the Resize entry
+  joined @5 :UInt64;              # log index of the latest join after `since`
 }
 
 struct Action {
@@ -371,15 +380,15 @@ struct Action {
   electorate @4 :List(Id);
 }
 
-# Which ordered messages of a member were applied, and where.
+# Records which requests of a member were applied, and at which log indexes, to detect duplicates.
 struct SeenRequests {
   member :group {
     high @0 :UInt64;
     low @1 :UInt64;
   }
-  base @2 :UInt64;                # number of the first one in `applied`
+  base @2 :UInt64;                # request number that corresponds to applied[0]
   lastIndex @3 :UInt64;
-  applied @4 :List(UInt64);       # indexes; 0: not applied
+  applied @4 :List(UInt64);       # log index of each request; 0 if it was not applied
 }
 
 struct Poll {
@@ -396,7 +405,7 @@ struct Poll {
   kind @6 :Voting;
   subject @7 :Subject;
   topicBytes @8 :UInt32;
-  electorate @9 :List(Ballot);    # by voter
+  electorate @9 :List(Ballot);    # sorted by voter id
   action @10 :ActionTerms;
 }
 
@@ -423,5 +432,5 @@ struct PollResult {
   voters @7 :List(Id);
   unsynchronised @8 :List(Id);
   cancelled @9 :Bool;
-  action @10 :ActionTerms;        # null: no action was agreed on
+  action @10 :ActionTerms;        # null unless the poll agreed on an action
 }

@@ -1,20 +1,23 @@
-# What members send each other.
+# The frames that members exchange over the network.
 #
-# A frame is a prefix of 8 bytes and then one Cap'n Proto segment with a Frame as its root, without a
-# segment table. The prefix: 'Q' 'R' 'T', a zero byte, the protocol version (16 bits, little-endian),
-# two zero bytes. So the version is known before anything of it is parsed.
+# A frame is an 8-byte prefix followed by one Cap'n Proto segment whose root is a Frame, without a
+# segment table. The prefix is 'Q' 'R' 'T', a zero byte, the protocol version (16 bits,
+# little-endian) and two zero bytes. The receiver can therefore check the version before it parses
+# the segment.
 #
-# On the beacon a datagram is one frame, or a bundle of frames: a prefix with a 1 in place of the first of
-# the two zero bytes, then each frame behind its length (64 bits, little-endian).
+# A beacon datagram holds one frame or a bundle of frames. A bundle starts with a prefix in which
+# the first of the two final zero bytes is 1. Each frame follows, preceded by its length (64 bits,
+# little-endian).
 #
 # Protocol versions:
 #   1  first version; not frozen before the first release.
-# A field or a body may be added at the end under the same version if those who don't know it may ignore
-# it, or if it is sent only in groups that have moved on to a level that has it (log.capnp, MoveOn).
-# Members of different versions don't hear each other: so there should never be a second one. Fields are
-# never renumbered.
+# A field or body type may be appended under the same version if older members can safely ignore it,
+# or if it is sent only in groups whose protocol level includes it (Command.moveOn in log.capnp).
+# Avoid ever adding a second version, because members with different versions cannot communicate.
+# Never renumber fields.
 #
-# Times are nanoseconds. Ids are 128 bits as two words; both zero means none.
+# Times are in nanoseconds unless the field's name ends in Ms. An id is 128 bits, stored as two
+# words; all zeros means no id.
 @0xb4e948a79036a69c;
 
 using Cxx = import "/capnp/c++.capnp";
@@ -59,26 +62,28 @@ struct Frame {
     otherDeployment @26 :OtherDeployment;
     sync @27 :Sync;
     syncReply @28 :SyncReply;
-    proposals @29 :List(Proposal);  # several; one alone is a `proposal`
+    proposals @29 :List(Proposal);  # two or more proposals; a single one is sent as `proposal`
     inspect @30 :Inspect;
     inspection @31 :Inspection;
-    keepSession @32 :Int64;         # the asker's clock, which comes back
+    # Asks the leader to confirm the sender's session; holds the sender's clock, which the response
+    # echoes.
+    keepSession @32 :Int64;
     sessionKept @33 :SessionKept;
-    properties @34 :List(Log.Property);  # leaderless groups: all that the sender shows
-    keepClients @37 :Clients;       # heard by the sender, which serves them
-    clientsKept @38 :Clients;       # those of them whose sessions go on
+    properties @34 :List(Log.Property);  # for leaderless groups: all properties of the sender
+    keepClients @37 :Clients;       # ZooKeeper clients of the sender that it has heard from
+    clientsKept @38 :Clients;       # the response to keepClients: the sessions that the leader confirms
   }
-  run @35 :UInt64;              # the how many-th start of a durable member; 0: it is volatile
-  receiverRun @36 :UInt64;      # likewise, as its sender knows it
+  run @35 :UInt64;              # the sender's start count if it is durable; 0 if it is volatile
+  receiverRun @36 :UInt64;      # the receiver's start count, as known to the sender
 }
 
-# ---- introductions ----
+# ---- peer discovery ----
 
 struct Introduction {
   name @0 :Text;
   endpoint @1 :Text;
   role @2 :Log.Role;
-  level @3 :UInt16 = 1;         # the newest that it understands (log.capnp, MoveOn)
+  level @3 :UInt16 = 1;         # newest protocol level that the member supports (Command.moveOn in log.capnp)
 }
 
 struct Standing {
@@ -94,15 +99,17 @@ struct Standing {
   quorum @5 :Bool;
   lease @6 :Bool;
   leaderEndpoint @7 :Text;
-  company @8 :Bool;             # of a leaderless group, which has no incarnation: not alone
-  otherSize @9 :UInt32;         # inside: growing to it; outside: before a growth; 0: none
-  onlyJoins @10 :Bool;          # others have its data: it founds no group
-  unused @11 :Bool;             # durable: nobody has said anything in its incarnation
-  inheritance @12 :LogEnd;      # the sender keeps the registry for the next incarnation
-  retimings @13 :UInt32;        # how often its group had changed the timing when it got the one that the sender goes by
+  company @8 :Bool;             # for a leaderless group, which has no incarnation: the sender has at least one peer
+  # If the sender has joined, the size that the group is growing to; otherwise its size before an
+  # unconfirmed growth; 0 if neither applies.
+  otherSize @9 :UInt32;
+  onlyJoins @10 :Bool;          # the sender never founds a group, because other members hold its data
+  unused @11 :Bool;             # for a durable group: the sender knows of no application entry in its incarnation
+  inheritance @12 :LogEnd;      # set if the sender keeps the registry for the next incarnation: the end of its log
+  retimings @13 :UInt32;        # the group's count of timing changes when the sender's current timing was set
 }
 
-# How far a member's log has come.
+# The position of the last entry in a member's log.
 struct LogEnd {
   epoch @0 :UInt64;
   term @1 :UInt64;
@@ -115,7 +122,7 @@ struct Contact {
     low @1 :UInt64;
   }
   endpoint @2 :Text;
-  key @3 :Data;                 # the member's public key; a hint
+  key @3 :Data;                 # the member's public key; only a hint for connecting
 }
 
 struct Hello {
@@ -129,10 +136,10 @@ struct Hello {
 struct Beacon {
   self @0 :Introduction;
   standing @1 :Standing;
-  key @2 :Data;                 # the sender's public key; a hint
+  key @2 :Data;                 # the sender's public key; only a hint for connecting
 }
 
-# The answer to a Hello whose sender has not proven that it knows the deployment's token.
+# The response to a Hello whose sender did not prove that it knows the deployment's token.
 struct OtherDeployment {
   nonce @0 :UInt64;
 }
@@ -206,8 +213,10 @@ struct VoteReply {
   granted @2 :Bool;
   preVote @3 :Bool;
   refusal @4 :Refusal;
-  owedNs @5 :Int64;             # how long leases of others than the candidate may still run
-  promisedForNs @6 :Int64;      # how long its promise lasts at least; 0: the receiver's election_min
+  owedNs @5 :Int64;             # remaining time of leases that members other than the candidate may still hold
+  # Minimum time for which the voter will support no other leader; 0 means the receiver's
+  # election_min.
+  promisedForNs @6 :Int64;
 
   enum Refusal {
     none @0;
@@ -223,19 +232,19 @@ struct Configuration {
   voters @0 :List(Log.Id);
   outgoing @1 :List(Log.Id);
   learners @2 :List(Log.Id);
-  witnesses @3 :List(Log.Id);   # each also a voter
+  witnesses @3 :List(Log.Id);   # each witness is also listed as a voter
   seats @4 :UInt32;             # at least 1
-  outgoingSeats @5 :UInt32;     # of `outgoing`; 0 if there is none
+  outgoingSeats @5 :UInt32;     # number of seats for `outgoing`; 0 if `outgoing` is empty
 }
 
-# Its index follows from its place: the first one's is prevIndex + 1.
+# A log entry. Its index is implicit: the first entry of an Append has index prevIndex + 1.
 struct Entry {
   term @0 :UInt64;
   union {
     noop @1 :Void;
     configuration @2 :Configuration;
-    command @3 :Data;           # a Log.Command
-    application @4 :Data;       # the same; to a witness, empty
+    command @3 :Data;           # an encoded Log.Command
+    application @4 :Data;       # an encoded Log.Command with application data; empty when sent to a witness
   }
 }
 
@@ -248,17 +257,18 @@ struct Append {
   successorRank @5 :UInt32;
   entries @6 :List(Entry);
   commitOnly @7 :Bool;
-  owedNs @8 :Int64;             # how long leases of former leaders may still run
-  tick @9 :Tick;                # only where actions go by the group's own clock
-  votersHeard @10 :UInt8;       # by the leader, itself among them; 0: it doesn't say
-  mayFail @11 :UInt8;           # how many of them may die without costing the group its quorum
+  owedNs @8 :Int64;             # remaining time of leases that former leaders may still hold
+  tick @9 :Tick;                # set only if actions use the group clock
+  votersHeard @10 :UInt8;       # voters that the leader has heard from recently, including itself; 0 if not reported
+  mayFail @11 :UInt8;           # how many of those voters can fail before the group loses its quorum
 }
 
-# The group's own time, from its leader to one follower. askedNs is rawNs of the follower's last answer,
-# and heardNs the group time at which it came; 0: there is none.
+# A sample of the group clock, sent by the leader to one follower. askedNs echoes rawNs from the
+# follower's last AppendReply, and heardNs is the group time at which that reply arrived (0 if there
+# was none).
 struct Tick {
-  toldNs @0 :Int64;             # group time when the frame left
-  strayedNs @1 :Int64;          # the sum of what leaders may have been off by when they took it over
+  toldNs @0 :Int64;             # group time when this frame was sent
+  strayedNs @1 :Int64;          # accumulated error that new leaders may have introduced when taking over the clock
   askedNs @2 :Int64;
   heardNs @3 :Int64;
 }
@@ -273,9 +283,9 @@ struct AppendReply {
   needsSnapshot @6 :Bool;
   promise @7 :Bool;
   priority @8 :UInt8;
-  rawNs @9 :Int64;              # the sender's CLOCK_MONOTONIC_RAW; 0: not told
-  declines @10 :Bool;           # the sender doesn't want to lead
-  promisedForNs @11 :Int64;     # as in VoteReply
+  rawNs @9 :Int64;              # the sender's CLOCK_MONOTONIC_RAW; 0 if not reported
+  declines @10 :Bool;           # the sender declines to become the leader
+  promisedForNs @11 :Int64;     # see VoteReply.promisedForNs
 }
 
 struct InstallSnapshot {
@@ -284,7 +294,7 @@ struct InstallSnapshot {
   index @2 :UInt64;
   snapshotTerm @3 :UInt64;
   configuration @4 :Configuration;
-  state @5 :Data;               # of a Log.State, what begins at `offset`
+  state @5 :Data;               # the chunk of the serialized Log.State that starts at `offset`
   offset @6 :UInt64;
   done @7 :Bool;                # this is the last chunk
 }
@@ -304,7 +314,7 @@ struct TimeoutNow {
 
 struct Proposal {
   request @0 :UInt64;
-  command @1 :Data;             # a Log.Command
+  command @1 :Data;             # an encoded Log.Command
 }
 
 struct ProposalReply {
@@ -312,24 +322,25 @@ struct ProposalReply {
   error @1 :ErrorCode;
 }
 
-# Asks the leader what is decided: it answers once a quorum has confirmed that it still leads.
+# Requests the leader's commit index (ReadIndex). The leader responds after a quorum has confirmed
+# its leadership.
 struct Sync {
   round @0 :UInt64;
 }
 
 struct SyncReply {
-  round @0 :UInt64;             # as asked
-  index @1 :UInt64;             # up to there it was decided
+  round @0 :UInt64;             # echoed from the Sync
+  index @1 :UInt64;             # the leader's commit index
 }
 
 struct SessionKept {
-  askedNs @0 :Int64;            # as asked
+  askedNs @0 :Int64;            # the requester's clock, echoed from keepSession
   session @1 :UInt64;
-  leftNs @2 :Int64;             # so long from then on no lock of it is given to another
+  leftNs @2 :Int64;             # time after askedNs during which the session's locks are not granted to others
 }
 
 struct Clients {
-  askedNs @0 :Int64;            # the asker's clock, which comes back
+  askedNs @0 :Int64;            # the requester's clock, which the response echoes
   sessions @1 :List(UInt64);
 }
 
@@ -365,10 +376,10 @@ enum ErrorCode {
   rolledBack @28;
 }
 
-# What one member has for another at one moment, in the order in which it was sent. `sequence` grows
-# with each frame of a sender, whoever it is for: one that comes late or twice is not taken.
-# `before` counts the messages that the sender had for this receiver before this frame; without messages,
-# the frame only tells that number.
+# A batch of application messages from one member to another, in send order. `sequence` increases
+# with each such frame of the sender, across all receivers, so that the receiver can discard late
+# and duplicate frames. `before` is the number of messages sent to this receiver before this frame.
+# A frame without messages only reports `before`.
 struct AppMessages {
   sequence @0 :UInt64;
   epoch @1 :UInt64;
@@ -383,36 +394,36 @@ struct AppMessage {
   address @1 :Address;
   data @2 :Data;
 
-  question @3 :UInt32;          # its number, given by who asks
+  question @3 :UInt32;          # for a question or its answer: the number chosen by the requester
   enum Address { group @0; leader @1; member @2; question @3; answer @4; news @5; }
 }
 
 struct Farewell {
   term @0 :UInt64;
-  clean @1 :Bool;               # no fault makes it go: whoever stays keeps the registry
+  clean @1 :Bool;               # the sender leaves voluntarily, so the remaining members keep the registry
 }
 
-# ---- questions from outside (quorate status, members, watch, elections) ----
+# ---- queries from non-members (quorate status, members, watch, elections) ----
 
-# To whoever answers at an endpoint: without a receiver, and without a group, which who asks need not
-# know. The sender is no member.
+# A query from a non-member to the member that listens at an endpoint. The frame has no receiver id
+# and may omit the group's name, which the client need not know.
 struct Inspect {
   nonce @0 :UInt64;
   subject @1 :Subject;
-  replyTo @2 :Text;             # an endpoint
-  path @3 :Text;                # registry: the node to begin with
-  levels @4 :UInt32;            # … how many below it
-  after @5 :Text;               # … the last that was read, if it goes on
-  view @6 :UInt64;              # … goes on in what it read with the same number
-  parts @7 :List(Log.RegistryPart);  # change
-  polls @8 :Bool;               # with `status`: its polls instead. An older member tells its status
+  replyTo @2 :Text;             # the endpoint to send the response to
+  path @3 :Text;                # for `registry`: the root of the subtree to read
+  levels @4 :UInt32;            # for `registry`: the number of levels to read below `path`
+  after @5 :Text;               # for `registry`: the last path of the previous page; empty for the first page
+  view @6 :UInt64;              # for `registry`: pages requested with the same number come from one snapshot
+  parts @7 :List(Log.RegistryPart);  # for `change`: the transaction to apply
+  polls @8 :Bool;               # for `status`: return poll records instead; an older member returns its status
 
   enum Subject { status @0; elections @1; registry @2; change @3; }
 }
 
 struct Inspection {
   nonce @0 :UInt64;
-  name @1 :Text;                # of the member that answers
+  name @1 :Text;                # name of the responding member
   union {
     status @2 :Status;
     elections @3 :List(Election);
@@ -422,11 +433,12 @@ struct Inspection {
   }
 }
 
-# Nodes in the order of their paths, part by part: each behind its parent.
+# One page of registry nodes, sorted by path component by component, so that each node follows its
+# parent.
 struct RegistryPage {
   nodes @0 :List(RegistryNode);
   more @1 :Bool;
-  changedAt @2 :UInt64;         # grows with each change of the whole registry
+  changedAt @2 :UInt64;         # change number of the last change anywhere in the registry
 }
 
 struct RegistryNode {
@@ -439,15 +451,15 @@ struct RegistryNode {
   createdMs @6 :Int64;
   changedMs @7 :Int64;
   children @8 :UInt64;
-  withheld @9 :Bool;            # the data isn't here: not everybody may read it
-  childrenAt @10 :UInt64;       # the last change by which a child came or went
+  withheld @9 :Bool;            # `data` is omitted because the node's ACL restricts reading
+  childrenAt @10 :UInt64;       # change number of the last creation or removal of a child
 }
 
 struct ChangeDone {
   index @0 :UInt64;
   parts @1 :List(PartDone);
   error @2 :ErrorCode;
-  failed @3 :Bool;              # else there was no error
+  failed @3 :Bool;              # true if the change failed; `error` is valid only then
   message @4 :Text;
 }
 
@@ -479,11 +491,11 @@ struct Status {
   beaconProblem @11 :Text;
   members @12 :List(MemberInfo);
   size @13 :UInt32;
-  mayFail @14 :UInt32;          # voters that may die now without the group losing its quorum
-  lastLatenessNs @15 :Int64;    # of the member's worker
+  mayFail @14 :UInt32;          # number of voters that can fail now before the group loses its quorum
+  lastLatenessNs @15 :Int64;    # how late the member's worker thread last woke up
   greatestLatenessNs @16 :Int64;
   diskFull @17 :Bool;
-  timing @18 :Log.Timing;       # null: not told
+  timing @18 :Log.Timing;       # null if the member does not report it
 
   enum State {
     follower @0; candidate @1; leader @2; learner @3; standby @4; observer @5; witness @6; outside @7;
@@ -505,28 +517,28 @@ struct MemberInfo {
 
 struct PollRecord {
   poll @0 :Log.Id;
-  number @1 :UInt64;            # the log entry that opened it
+  number @1 :UInt64;            # index of the log entry that opened the poll
   epoch @2 :UInt64;
   requester @3 :Log.Id;
   requesterName @4 :Text;
-  topic @5 :Data;               # its beginning
+  topic @5 :Data;               # the start of the topic; topicBytes is its full length
   topicBytes @6 :UInt32;
   kind @7 :Log.Voting;
   subject @8 :Log.Subject;
   openedNs @9 :Int64;           # CLOCK_REALTIME
   tookNs @10 :Int64;
   closed @11 :Bool;
-  outcome @12 :Log.Outcome;     # if it is closed
+  outcome @12 :Log.Outcome;     # valid only if `closed` is true
   yesVotes @13 :UInt32;
   noVotes @14 :UInt32;
   electorate @15 :UInt32;
   ballots @16 :List(Ballot);
-  atNs @17 :Int64;              # from here on: of actions
+  atNs @17 :Int64;              # this field and the following ones apply only to actions
   clock @18 :Log.ActionClock;
   toleranceNs @19 :Int64;
   fate @20 :Fate;
   woke @21 :Bool;
-  latenessNs @22 :Int64;        # if it woke
+  latenessNs @22 :Int64;        # valid only if `woke` is true
   reason @23 :Text;
 
   enum Fate { none @0; armed @1; done @2; missed @3; cancelled @4; }
