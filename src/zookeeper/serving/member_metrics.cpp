@@ -42,17 +42,18 @@ std::optional<std::size_t> count_open_descriptors() {
 
 void add_group_metrics(const GroupStatus& status, const GroupMetrics& group,
                        zookeeper::MetricTable& to) {
-    to.gauge("global_sessions", group.client_sessions, "Sessions of clients, at all servers.");
-    to.gauge("quorum_size", status.size, "Servers of the ensemble, without observers.");
-    to.counter("commit_count", group.commit_index, "Entries of the log that are agreed on.");
-    to.counter("proposal_count", group.proposals.count, "Commands proposed while this server led.");
+    to.gauge("global_sessions", group.client_sessions, "Client sessions across all servers.");
+    to.gauge("quorum_size", status.size, "Number of servers in the ensemble, excluding observers.");
+    to.counter("commit_count", group.commit_index, "Committed log entries.");
+    to.counter("proposal_count", group.proposals.count,
+               "Commands proposed while this server was leader.");
     to.summary("election_time", group.election_duration.sum(), group.election_duration.count(),
-               "From missing a leader to knowing the next one, in ms.");
+               "Time from losing a leader until the next leader is known, in ms.");
     to.summary("fsynctime", group.disk_syncs.sum(), group.disk_syncs.count(),
-               "Writing to the log, until it is on the disk, in ms.");
+               "Time to write log entries and sync them to disk, in ms.");
     to.counter("fsync_threshold_exceed_count",
                count_above(group.disk_syncs, std::chrono::seconds(1)),
-               "Of these, the ones that took more than a second.");
+               "Log syncs to disk that took more than one second.");
 }
 
 void add_leader_metrics(const GroupStatus& status, const GroupMetrics& group,
@@ -70,19 +71,23 @@ void add_leader_metrics(const GroupStatus& status, const GroupMetrics& group,
         if (keeps_up)
             ++(member.role == Role::observer ? observers : member.voter ? voters : without_seat);
     }
-    to.gauge("learners", heard, "Other servers that the leader hears, observers among them.");
-    to.gauge("followers", heard, "The same, by the name that it had until ZooKeeper 3.5.");
-    to.gauge("synced_followers", voters, "Of those, the voters that keep up with the log.");
-    to.gauge("synced_non_voting_followers", without_seat, "Likewise, those without a seat.");
-    to.gauge("synced_observers", observers, "Likewise, the observers.");
-    to.gauge("pending_syncs", group.syncs_waiting, "Servers' syncs that wait for a quorum.");
+    to.gauge("learners", heard, "Other servers in contact with the leader, including observers.");
+    to.gauge("followers", heard, "Same as learners, under the name used up to ZooKeeper 3.5.");
+    to.gauge("synced_followers", voters, "Voting followers that are in sync with the leader.");
+    to.gauge("synced_non_voting_followers", without_seat,
+             "Non-voting followers that are in sync with the leader.");
+    to.gauge("synced_observers", observers, "Observers that are in sync with the leader.");
+    to.gauge("pending_syncs", group.syncs_waiting,
+             "Sync requests waiting for confirmation by a quorum.");
     const auto size = [&](std::size_t bytes) {
         return group.proposals.count == 0 ? -1 : static_cast<std::int64_t>(bytes);
     };
     to.gauge("last_proposal_size", size(group.proposals.last),
-             "Bytes of the last command; -1: none.");
-    to.gauge("min_proposal_size", size(group.proposals.least), "Bytes of the shortest command.");
-    to.gauge("max_proposal_size", size(group.proposals.most), "Bytes of the longest command.");
+             "Size of the last proposal in bytes, or -1 if there was none.");
+    to.gauge("min_proposal_size", size(group.proposals.least),
+             "Size of the smallest proposal in bytes, or -1 if there was none.");
+    to.gauge("max_proposal_size", size(group.proposals.most),
+             "Size of the largest proposal in bytes, or -1 if there was none.");
 }
 
 void add_process_metrics(zookeeper::MetricTable& to) {
@@ -92,7 +97,8 @@ void add_process_metrics(zookeeper::MetricTable& to) {
     }
     rlimit limit{};
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
-        to.gauge("max_file_descriptor_count", limit.rlim_cur, "How many it may have.");
+        to.gauge("max_file_descriptor_count", limit.rlim_cur,
+                 "Maximum number of file descriptors that the process may open.");
     }
 }
 

@@ -23,7 +23,7 @@ zookeeper::Password draw_password() {
     zookeeper::Password password{};
     const ssize_t drawn = getrandom(password.data(), password.size(), 0);
     QUORATE_CHECK(drawn == static_cast<ssize_t>(password.size()),
-                  "a machine that gave randomness once does so again");
+                  "getrandom() must return enough bytes for a session password");
     return password;
 }
 
@@ -40,9 +40,9 @@ std::optional<Error> find_problem_in_serving(const ServeOptions& options) {
     const auto& known = zookeeper::ClientRights::schemes;
     for (const std::string& scheme : options.needed_schemes) {
         if (std::find(known.begin(), known.end(), scheme) != known.end()) continue;
-        return Error{
-            ErrorCode::bad_argument,
-            "ServeOptions::needed_schemes takes digest, x509 and ip, not \"" + scheme + '"'};
+        return Error{ErrorCode::bad_argument,
+                     "ServeOptions::needed_schemes has the unsupported scheme \"" + scheme +
+                         "\": expected digest, x509 or ip"};
     }
     return std::nullopt;
 }
@@ -163,12 +163,12 @@ void ServedRegistry::add_metrics(std::vector<ServerMetric>& rows) {
     const std::shared_ptr<const GroupStatus> status = group_.published.status();
     const GroupMetrics metrics = group_.published.metrics();
     zookeeper::MetricTable table(rows);
-    table.gauge("uptime", now - began_, "Since this server began, in ms.");
+    table.gauge("uptime", now - began_, "Time since this server started, in ms.");
     add_process_metrics(table);
     add_group_metrics(*status, metrics, table);
     if (mode() != ServingMode::Mode::leader) return;
     table.gauge("leader_uptime", status->term == led_term_ ? now - leads_since_ : base::Nanos(),
-                "Since it was elected, in ms.");
+                "Time since this server became leader, in ms.");
     add_leader_metrics(*status, metrics, table);
 }
 
@@ -187,7 +187,7 @@ Result<std::uint16_t> Coordinator::serve_registry(Group& group, const ServeOptio
     if (auto problem = group.impl_->find_why_never()) return *problem;
     if (impl_->serves(group)) {
         return Error{ErrorCode::bad_argument,
-                     "the registry of " + group.name() + " is served already"};
+                     "the registry of " + group.name() + " is already being served"};
     }
     if (auto problem = serving::find_problem_in_serving(options)) return *problem;
     auto served = std::make_unique<serving::ServedRegistry>(

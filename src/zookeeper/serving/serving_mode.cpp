@@ -37,16 +37,16 @@ std::string describe_serving(std::optional<ServingMode::Mode> mode, const GroupS
     using Mode = ServingMode::Mode;
     if (!mode) {
         return std::string("doesn't serve clients: ") +
-               (find_member(status, status.id) == nullptr ? "it isn't in an ensemble"
-                : !status.quorum                          ? "it hears no quorum"
-                                                          : "it isn't up to date yet");
+               (find_member(status, status.id) == nullptr ? "this server has not joined an ensemble"
+                : !status.quorum                          ? "no quorum is reachable"
+                                                          : "this server has not caught up yet");
     }
-    if (*mode == Mode::standalone) return "serves clients alone";
+    if (*mode == Mode::standalone) return "serves clients as a standalone server";
     if (*mode == Mode::leader) return "serves clients as leader";
     const MemberInfo* leader = find_member(status, status.leader);
     return std::string("serves clients as ") +
            (*mode == Mode::observer ? "observer; " : "follower; ") +
-           (leader != nullptr ? leader->name : "nobody") + " leads";
+           (leader != nullptr ? leader->name + " leads" : std::string("no leader is known"));
 }
 
 }  // namespace quorate::serving
