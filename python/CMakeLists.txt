@@ -1,4 +1,4 @@
-# The Python package. BUILD/python holds it as it is installed, so PYTHONPATH=BUILD/python is enough to use it.
+# Builds the Python package. BUILD/python has the installed layout, so PYTHONPATH=BUILD/python is enough to use it.
 set(site ${PROJECT_BINARY_DIR}/python)
 set(package ${site}/quorate)
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
@@ -19,7 +19,7 @@ foreach(module IN LISTS modules)
 endforeach()
 list(TRANSFORM modules PREPEND ${site}/)
 
-# By this tooz finds its driver, and pip the version.
+# Package metadata. tooz finds its driver through the entry point, and pip reads the version.
 set(described ${site}/quorate-${PROJECT_VERSION}.dist-info)
 configure_file(METADATA.in ${described}/METADATA @ONLY)
 file(CONFIGURE OUTPUT ${described}/entry_points.txt CONTENT "[tooz.backends]\nquorate = quorate.tooz:Driver\n")
@@ -27,18 +27,18 @@ file(CONFIGURE OUTPUT ${described}/entry_points.txt CONTENT "[tooz.backends]\nqu
 file(GLOB sources CONFIGURE_DEPENDS native/*.cpp)
 Python3_add_library(quorate_python MODULE WITH_SOABI ${sources} ${generated}/generated.cpp ${modules})
 set_target_properties(quorate_python PROPERTIES OUTPUT_NAME _native LIBRARY_OUTPUT_DIRECTORY ${package})
-# It is long, and only passes values on.
+# The generated file is large and only forwards values, so it is compiled separately and with little optimization.
 set_source_files_properties(${generated}/generated.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -O1)
 target_include_directories(quorate_python PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorate_python PRIVATE quorate::observe pybind11::headers quorate_flags)
-# A program may load another copy of the library, of another version.
+# Export only the module's entry point, because the process may also load another version of the library.
 file(CONFIGURE OUTPUT ${generated}/exports.map CONTENT "{ global: PyInit__native; local: *; };\n")
 target_link_options(quorate_python PRIVATE -Wl,--version-script=${generated}/exports.map)
 
-# quorate_install_python(DESTINATION OPTION...): as install() takes them.
+# quorate_install_python(DESTINATION OPTION...) installs the package. The OPTIONs are passed to install().
 function(quorate_install_python destination)
   install(TARGETS quorate_python LIBRARY DESTINATION ${destination}/quorate ${ARGN})
-  # Not the build folder as a whole: it keeps what the sources once had.
+  # Do not install the whole build folder: it may contain stale copies of modules that were removed from the sources.
   set(site ${PROJECT_BINARY_DIR}/python)
   install(FILES ${site}/quorate/__init__.py ${site}/quorate/__init__.pyi DESTINATION ${destination}/quorate ${ARGN})
   install(DIRECTORY ${PROJECT_SOURCE_DIR}/python/quorate ${site}/quorate-${PROJECT_VERSION}.dist-info

@@ -1,6 +1,7 @@
-"""What pip calls to build the package (PEP 517). CMake does the work; this packs what it installs.
+"""The PEP 517 build backend that pip calls. CMake builds and installs the package; this module packs the result.
 
-It needs nothing but Python, so that pip fetches nothing: a plant's machines often can't."""
+The backend uses only the standard library, so pip downloads nothing. Industrial machines are often offline.
+"""
 
 import base64
 import hashlib
@@ -42,7 +43,10 @@ def _recorded(name: str, data: bytes) -> str:
 def build_wheel(
     wheel_directory: str, config_settings: dict[str, str] | None = None, metadata_directory: str | None = None
 ) -> str:
-    """The setting `build-dir` names a folder of CMake's to build in, which may be built already."""
+    """Builds the wheel and returns its file name.
+
+    The config setting `build-dir` selects the CMake build directory. An existing build in it is reused.
+    """
     python = f"cp{sys.version_info.major}{sys.version_info.minor}"
     tag = f"{python}-{python}{sys.abiflags}-{re.sub(r'[-.]', '_', sysconfig.get_platform())}"
     with tempfile.TemporaryDirectory() as room:
@@ -62,7 +66,7 @@ def build_wheel(
 
 
 def build_sdist(sdist_directory: str, config_settings: dict[str, str] | None = None) -> str:
-    """Of what is committed."""
+    """Archives the committed sources (HEAD) and returns the archive's file name."""
     version = re.findall(r"project\(quorate VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
     described = (ROOT / "python/METADATA.in").read_text().replace("@PROJECT_VERSION@", version)
     name = f"quorate-{version}"

@@ -1,5 +1,4 @@
-"""Quorate puts a quorum inside a program: it joins named groups, and knows who is there, who leads, what the group
-decided and when to act.
+"""Quorate embeds Raft-based coordination in a program: group membership, leader election, votes and timed actions.
 
     with quorate.Coordinator(component="relay-7") as me:
         feeder = me.join_group("feeder", "A", size=3)
@@ -7,12 +6,13 @@ decided and when to act.
         while running:
             me.dispatch(0.01)
 
-Names are those of C++. Times are seconds. Data and topics come back as bytes. Errors are raised as Error. The fields
-of options may be given as keywords. Any thread may call anything.
+Names match the C++ API. Times are in seconds. Data and topics are returned as bytes. Failures raise Error. The fields
+of an options object may be passed as keyword arguments. Any thread may make any call.
 """
 
-# This file is not imported. python/generate adds to it all that the headers declare and that is not here, and so makes
-# quorate/__init__.py. A function without a docstring gets the header's comment. `_native.CLASS_FUNCTION` is C++'s own.
+# This file is a template and is never imported. python/generate produces quorate/__init__.py from it by adding every
+# declaration of the public headers that is not defined here. A function without a docstring gets the header's comment.
+# `_native.CLASS_FUNCTION` calls the C++ function CLASS::FUNCTION.
 
 from __future__ import annotations
 
@@ -34,9 +34,9 @@ _T = TypeVar("_T")
 _ObjectT = TypeVar("_ObjectT", bound="_Object")
 _IdT = TypeVar("_IdT", bound="Id")
 
-# No sleep lasts longer: so long may it take to notice that another thread has closed the Coordinator.
+# The longest single sleep, in seconds. It bounds the time to notice that another thread has closed the Coordinator.
 _LONGEST_SLEEP = 0.1
-# Where the descriptor can't tell when to look again.
+# The polling interval, in seconds, for waits that the Coordinator's descriptor cannot signal.
 _SHORT_SLEEP = 0.005
 
 
@@ -47,7 +47,10 @@ def _with(kind: Callable[..., _T], given: _T | None, fields: dict[str, Any]) -> 
 
 
 def _first_that_fits(functions: Sequence[Callable[..., Any]], given: Sequence[Any], named: dict[str, Any]) -> Any:
-    """For C++'s overloads. None of them runs a handler, so a TypeError is always one of the arguments."""
+    """Calls each C++ overload in turn, and returns the result of the first that accepts the arguments.
+
+    No overloaded function runs a handler, so a TypeError always means that the arguments do not match.
+    """
     problems = []
     for function in functions:
         try:
@@ -58,11 +61,12 @@ def _first_that_fits(functions: Sequence[Callable[..., Any]], given: Sequence[An
 
 
 async def _readable(descriptor: int, longest: float) -> None:
-    import asyncio  # it takes longer than all else here, and most programs don't need it
+    import asyncio  # imported lazily: it is the slowest import here, and most programs do not need it
 
     loop = asyncio.get_running_loop()
     woken = asyncio.Event()
-    own = os.dup(descriptor)  # the Coordinator may be closed meanwhile, and another task may wait for it, too
+    # Use a duplicate: the Coordinator may be closed during the wait, and another task may wait on the same descriptor.
+    own = os.dup(descriptor)
     timer = loop.call_later(longest, woken.set)
     try:
         loop.add_reader(own, woken.set)
@@ -74,19 +78,19 @@ async def _readable(descriptor: int, longest: float) -> None:
 
 
 class Error(Exception):
-    """Why something was not done: a stable code for programs, and a sentence for people."""
+    """A failed operation, with a stable `code` for programs and a `message` for people."""
 
     def __init__(self, code: ErrorCode, message: str) -> None:
         super().__init__(code, message)
 
     @property
     def code(self) -> ErrorCode:
-        """It equals its word: "no_leader"."""
+        """The error code. It compares equal to its name as a string, such as "no_leader"."""
         return ErrorCode(self.args[0])
 
     @property
     def message(self) -> str:
-        """One sentence that says what to do."""
+        """A human-readable description of the problem and of what to do about it."""
         return str(self.args[1])
 
     def __str__(self) -> str:
@@ -94,36 +98,36 @@ class Error(Exception):
 
 
 class Request(int):
-    """The number of a request that was taken. It comes back in RequestDone. Group.wait() waits for its outcome."""
+    """The id of an accepted request. RequestDone reports the same id, and Group.wait() waits for the outcome."""
 
     def __reduce__(self) -> tuple[Any, ...]:
         return int, (int(self),)
 
 
 class Id(str):
-    """128 random bits, as 32 hexadecimal digits. The id that names nothing is empty, and so it is false."""
+    """A random 128-bit id, as 32 hexadecimal digits. The null id is the empty string, and so is false."""
 
     __slots__ = ()
 
     def hex(self) -> str:
-        """32 lower-case hexadecimal digits."""
+        """Returns the id as 32 lower-case hexadecimal digits, all zero for the null id."""
         return str(self) or "0" * 32
 
     @classmethod
     def from_hex(cls: type[_IdT], text: str) -> _IdT | None:
-        """The inverse of hex(); None unless `text` is exactly 32 hexadecimal digits."""
+        """Parses the output of hex(). Returns None unless `text` is exactly 32 hexadecimal digits."""
         if len(text) != 32 or text.strip("0123456789abcdefABCDEF"):
             return None
         return cls(text.lower() if text.strip("0") else "")
 
 
 def to_string(value: StrEnum) -> str:
-    """The word for an enumerator, as str() gives it."""
+    """Returns the enumerator's name, the same as str(value)."""
     return str(value)
 
 
 class _Object:
-    """Stands for an object of C++."""
+    """Base class of the Python objects that wrap a C++ object."""
 
     _handle: object
 
@@ -136,7 +140,7 @@ class _Object:
 
 class _Closing(_Object):
     def close(self) -> None:
-        """Ends it, as C++'s destructor does. So do the end of a `with`, and its being collected as garbage."""
+        """Destroys the underlying C++ object. Leaving a `with` block and garbage collection have the same effect."""
         _native.close(self)
 
     def __enter__(self: _ObjectT) -> _ObjectT:
@@ -147,9 +151,11 @@ class _Closing(_Object):
 
 
 class Coordinator(_Closing):
-    """One for each component. It makes each group once, and runs their handlers in dispatch().
+    """A component's entry point. It owns one Group for each joined group, and runs their handlers in dispatch().
 
-    close(), the end of a `with` and the interpreter's exit leave all groups, and end all that stands on them."""
+    Closing the Coordinator leaves all its groups and closes every object that depends on them. It is closed by close(),
+    at the end of a `with` block, and at interpreter exit.
+    """
 
     def __init__(self, options: CoordinatorOptions | None = None, **fields: Any) -> None:
         options = _with(CoordinatorOptions, options, fields)
@@ -167,18 +173,23 @@ class Coordinator(_Closing):
         options: MemberOptions | None = None,
         **fields: Any,
     ) -> Group:
-        """Makes this component a member of TYPE.INSTANCE, or returns the group if it is a member already.
+        """Joins the group TYPE.INSTANCE and returns it. Returns the existing Group if this component has already
+        joined.
 
-        It returns in milliseconds; events tell of all else. Keywords are the fields of GroupSpec (size=3), and those of
-        MemberOptions, which replace the Coordinator's for this group (data_dir="/var/lib/relay").
-        Errors: bad_argument, cannot_bind, left (it is being left), not_permitted, unusable_data."""
+        The call returns within milliseconds, and events report further progress. Keyword arguments set the fields of
+        GroupSpec (size=3) and of MemberOptions (data_dir="/var/lib/relay"). The latter override the Coordinator's
+        options for this group.
+
+        Errors: bad_argument, cannot_bind, left (the component is still leaving this group), not_permitted,
+        unusable_data.
+        """
         agreed = {name: fields.pop(name) for name in list(fields) if name in GroupSpec.__dataclass_fields__}
         options = _with(MemberOptions, options or self._member, fields)
         joined: Group = _native.Coordinator_join_group_2(self, type, instance, _with(GroupSpec, spec, agreed), options)
         joined._coordinator = self
         joined._name = f"{type}.{instance}"
         if options.component_timeout:
-            # Each time that dispatch() wakes up is a sign of life.
+            # Each wake-up of dispatch() resets the component timeout, so wake up well before it expires.
             self._longest_sleep = min(self._longest_sleep, options.component_timeout / 4)
         joined = self._groups.setdefault(joined._name, joined)
         joined._was_told_left = False
@@ -188,21 +199,22 @@ class Coordinator(_Closing):
         return _native.Coordinator_get_group(self, type, instance) and self._groups.get(f"{type}.{instance}")
 
     def dispatch(self, timeout: float = 0.0, max_events: int | None = None) -> int:
-        """Runs the handlers of the events that wait, at most `max_events`. If none wait, it waits up to `timeout`.
+        """Runs the handlers of at most `max_events` pending events. If none are pending, waits up to `timeout` seconds.
 
-        Returns how many events were handled: 0 after the timeout, after a signal, when events of a pulled group wait,
-        and when a handler calls it. A handler's exception is raised here; the other events wait for the next call.
-        It is the component's sign of life (component_timeout)."""
+        Returns the number of events handled. Returns 0 on timeout, after a signal, if a group that uses pull_events()
+        has pending events, or if called from a handler. An exception from a handler propagates to the caller, and the
+        remaining events stay queued for the next call. Each call resets the component_timeout watchdog.
+        """
         return _native.dispatch(self, timeout, max_events, self._longest_sleep, bool(self._pulled))
 
     async def dispatch_forever(self) -> None:
-        """Runs the handlers in asyncio's loop, until the Coordinator is closed."""
+        """Runs the handlers on the asyncio event loop until the Coordinator is closed."""
         import asyncio
 
         while not _native.has_ended(self):
             await _readable(self.descriptor(), self._longest_sleep)
             if not _native.has_ended(self) and not self.dispatch() and self._pulled:
-                await asyncio.sleep(_SHORT_SLEEP)  # the descriptor is readable until those events are pulled
+                await asyncio.sleep(_SHORT_SLEEP)  # the descriptor stays readable until the program pulls the events
 
     def _dispatch_until(self, condition: Callable[[], object], wait: float) -> bool:
         deadline = time.monotonic() + wait
@@ -210,7 +222,7 @@ class Coordinator(_Closing):
             if _native.is_in_handler(self):
                 raise Error(ErrorCode.bad_argument, "a handler can't wait for this: nothing is dispatched meanwhile")
             left = deadline - time.monotonic()
-            # Not for long: another thread may dispatch what this one waits for.
+            # Sleep only briefly, because another thread may dispatch the event that makes the condition true.
             _native.dispatch(self, min(left, _SHORT_SLEEP), None, self._longest_sleep, True)
             if left <= 0:
                 return bool(condition())
@@ -218,11 +230,13 @@ class Coordinator(_Closing):
 
 
 class Group(_Object):
-    """A component's handle on one group. Coordinator.join_group() makes it.
+    """A component's handle to one group, created by Coordinator.join_group().
 
-    A request returns at once, with its number, or raises Error: would_block (too many are outstanding: dispatch, then
-    try again), too_large, bad_argument, left. Its outcome comes within 5 s, as a RequestDone: to `done` and to
-    on_request_done(), or to wait(). Events come to the handlers, or by `async for event in group`."""
+    A request method returns the request's id immediately, or raises Error: would_block (too many requests are
+    outstanding; dispatch and retry), too_large, bad_argument or left. The outcome arrives within 5 s as a RequestDone.
+    It is passed to the `done` callback and the on_request_done() handler, or returned by wait(). Receive events through
+    handlers or with `async for event in group`.
+    """
 
     _coordinator: Coordinator
     _name: str
@@ -243,19 +257,22 @@ class Group(_Object):
         return self._registry
 
     def wait(self, request: int, timeout: float = 6.0) -> RequestDone:
-        """Waits for a request's outcome, and returns it. This is C++'s await().
+        """Blocks until `request` completes, and returns its outcome. This is await() in the C++ API.
 
-        Raises the request's error; unknown_outcome when `timeout` has passed. It runs no handlers: the other events
-        wait for dispatch(). The request's `done` is not called, unless the outcome was dispatched meanwhile."""
+        Raises the request's error if it failed, or unknown_outcome after `timeout` seconds. Runs no handlers: other
+        events stay queued for dispatch(). The request's `done` callback is called only if a dispatch() delivers the
+        outcome first.
+        """
         if getattr(request, "_asked", self) is not self:
             raise Error(ErrorCode.bad_argument, "this request was made in another group")
         return _native.wait(self, request, timeout)
 
     def set_actuator(self, actuator: Callable[[ActionDue], object] | None) -> None:
-        """Sets the function that acts at the moment of an agreed action, whether or not anybody dispatches.
+        """Sets the function that runs at the scheduled time of an agreed action, even if no thread is dispatching.
 
-        It runs on the group's action thread, as soon as that gets the interpreter's lock. It should act and return, and
-        may only send and ask the group's queries. Its exception goes to sys.unraisablehook."""
+        The actuator runs on the group's action thread as soon as that thread acquires the GIL. It should return
+        quickly, and may call only the group's send and query methods. Its exceptions go to sys.unraisablehook.
+        """
         if inspect.iscoroutinefunction(actuator):
             raise TypeError("nobody awaits an actuator: it can't be a coroutine")
         _native.Group_set_actuator(self, actuator)
@@ -265,13 +282,17 @@ class Group(_Object):
         self._coordinator._pulled.add(self._name)
 
     def __aiter__(self) -> AsyncIterator[Event]:
-        """Pulls this group's events, up to Left, or until the Coordinator is closed."""
+        """Iterates over this group's events. Iteration ends after the Left event or when the Coordinator is closed."""
         self.pull_events()
         return _Events(self)
 
 
 class _Events(AsyncIterator["Event"]):
-    """No generator: that would end for good when a wait for it is cancelled, as by a timeout."""
+    """Iterates over a group's events.
+
+    This is not an async generator, because cancelling one wait (on a timeout, for example) would end a generator
+    permanently.
+    """
 
     def __init__(self, group: Group) -> None:
         self._group = group
@@ -283,7 +304,7 @@ class _Events(AsyncIterator["Event"]):
             if self._in_a_row == 0:
                 _native.tell_log(group)
             self._in_a_row += 1
-            # After so many, other tasks have their turn.
+            # Yield to other asyncio tasks after a long run of events.
             if self._in_a_row < 256 and (event := group.next_event()):
                 group._was_told_left = isinstance(event, Left)
                 return event
@@ -296,10 +317,11 @@ class Registry(_Object):
     _group: Group
 
     def find(self, path: str) -> Node:
-        """The node as this member knows it; false if there is none. It asks no other member.
+        """Returns the node at `path` from this member's local copy. The result is false if the node does not exist.
 
-        It shows this member's own changes once their outcome was told, and those of others after the next dispatch(),
-        or after Group.sync()."""
+        The copy includes this member's own changes once their outcome has been reported. It includes other members'
+        changes after the next dispatch(), or after Group.sync().
+        """
         node: Node = _native.Registry_find(self, path)
         return node._at(self, path)
 
@@ -321,17 +343,18 @@ class Registry(_Object):
 
 
 class Node(_Object):
-    """A node of the registry; false if there is none.
+    """A registry node. The object is false if the node does not exist.
 
-    Its data and its numbers stay as they were when it was found. children(), child() and below() read the registry as
-    it is when they are called."""
+    The data and metadata are a snapshot taken when the node was found. children(), child() and below() read the current
+    registry on each call.
+    """
 
     _read: dict[str, Any]
     _registry: Registry | None = None
     _path = ""
 
     def __init__(self) -> None:
-        """A node that is absent."""
+        """Creates a Node that represents a missing node."""
         self._read = _native.absent_node()._read
 
     def _at(self, registry: Registry, path: str) -> Node:
@@ -346,14 +369,14 @@ class Node(_Object):
         return f"<quorate.Node {self._path} {self.data()[:40]!r}>" if self else "<quorate.Node, absent>"
 
     def children(self) -> list[Node]:
-        """Sorted by name."""
+        """Returns the node's children, sorted by name."""
         if self._registry is None:
             return []
         found: list[Node] = _native.children(self._registry, self._path)
         return [each._at(self._registry, f"{self._path.rstrip('/')}/{each.name()}") for each in found]
 
     def child(self, name: str) -> Node:
-        """The child of that name."""
+        """Returns the child called `name`. The result is false if there is no such child."""
         return self.below(name) if name and "/" not in name else Node()
 
     def below(self, path: str) -> Node:
@@ -365,12 +388,12 @@ class Node(_Object):
 class Queue(_Closing):
     def __init__(self, registry: Registry, path: str) -> None:
         _native.Queue_Queue(self, registry, path)
-        self._group = registry._group  # of its requests
+        self._group = registry._group  # lets Group.wait() check that a request of this queue belongs to the group
 
 
 class DurationHistogram(_Object):
     def __iter__(self) -> Iterator[int]:
-        """The count of each range."""
+        """Iterates over the sample count of each bucket."""
         return (self.in_range(index) for index in range(self.ranges))
 
     def __eq__(self, other: object) -> bool:
@@ -387,18 +410,22 @@ class DurationHistogram(_Object):
 
 
 class Lock(_Closing):
-    """Components take turns: they queue for a path of their group's registry, and one holds the lock at a time.
+    """A distributed lock. Components queue at a path in their group's registry, and hold the lock one at a time.
 
-    acquire() returns at once, and on_granted() tells when it is held. `with lock:` dispatches until it is held, and
-    releases it at the end; threads may share one lock so. A holder that is stopped or cut off loses the lock: ask
-    held() just before you act, or change the registry by a Transaction that is held(lock)."""
+    acquire() returns immediately, and the on_granted() handler runs when the lock is granted. `with lock:` dispatches
+    until the lock is held, and releases it at the end of the block. Several threads may share one Lock in this way.
+
+    A holder that is paused or partitioned loses the lock. Check held() just before you act, or guard registry changes
+    with Transaction.held(lock).
+    """
 
     _refused: Callable[[Error], object] | None = None
 
     def __init__(self, registry: Registry, path: str, options: LockOptions | None = None, **fields: Any) -> None:
         _native.Lock_Lock(self, registry, path, _with(LockOptions, options, fields))
         self._group, self._path = registry._group, path
-        self._inside: dict[str, int] = {}  # the thread that is in its `with`; setdefault() is atomic
+        # "thread" maps to the id of the thread inside the `with` block. A dict is used because setdefault() is atomic.
+        self._inside: dict[str, int] = {}
 
     def on_refused(self, handler: Callable[[Error], object] | None) -> None:
         _native.Lock_on_refused(self, handler)
@@ -459,9 +486,13 @@ def lock_within(
     options: LockOptions | None = None,
     **fields: Any,
 ) -> Lock:
-    """Dispatches until the lock is held, but no longer than `wait`. A `with` on the result releases it at its end.
+    """Dispatches until the lock is held, for at most `wait` seconds, and returns the Lock.
 
-    Errors: timeout, left, those of Lock.on_refused(); bad_argument in a handler, or if the events are pulled."""
+    Use the result in a `with` statement to release it at the end of the block.
+
+    Errors: timeout, left, any error reported by Lock.on_refused(), and bad_argument if called from a handler or if the
+    group uses pull_events().
+    """
     if dispatcher is not registry._group._coordinator:
         raise Error(ErrorCode.bad_argument, "the registry is another Coordinator's")
     return Lock(registry, path, options, **fields)._within(wait)
@@ -469,18 +500,20 @@ def lock_within(
 
 @overload
 def discover(group: Group, /, name: str) -> Advert | None:
-    """The advert of that name, if this member knows one."""
+    """Returns the advert called `name`, or None if this member knows of none."""
 
 
 @overload
 def discover(coordinator: Coordinator, group: Group, /, name: str, wait: float) -> Advert | None:
-    """Dispatches until the advert is there. None: it didn't come in time. Not for handlers."""
+    """Dispatches until the advert exists and returns it, or returns None on timeout. Do not call it from a handler."""
 
 
 def discover(*given: Any, **named: Any) -> Advert | None:
-    """discover(group, name): the advert of that name, if this member knows one.
+    """Returns the advert called `name`, or None if this member knows of none.
 
-    discover(coordinator, group, name, wait): dispatches until it is there, but no longer than `wait`."""
+    discover(group, name) returns immediately. discover(coordinator, group, name, wait) first dispatches until the
+    advert exists, for at most `wait` seconds.
+    """
 
     def at_once(group: Group, name: str) -> Advert | None:
         return _native.discover_1(group, name)

@@ -1,4 +1,4 @@
-"""The functions that Python gets: one for each of the headers' that Python can tell from the others."""
+"""Selects the C++ functions to bind. Overloads that would have the same signature in Python become one function."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .headers import Function, Scope, Variable
 class Call:
     scope: Scope
     function: Function
-    number: int  # among those of its name, from 1; 0: it is the only one
+    number: int  # position among the overloads of this name, from 1; 0 if the function is not overloaded
 
     @property
     def full_name(self) -> str:
@@ -20,7 +20,7 @@ class Call:
 
     @property
     def native_name(self) -> str:
-        """Its name in the module _native."""
+        """Returns the function's name in the extension module _native."""
         return self.full_name.replace("::", "_") + (f"_{self.number}" if self.number else "")
 
     @property
@@ -28,7 +28,7 @@ class Call:
         return not self.function.returns
 
     def may_be_none(self, handler: Variable) -> bool:
-        """Whether C++ takes an empty function there: as the default, or to remove the one that was set."""
+        """Returns whether C++ accepts an empty function for `handler`, as its default or to remove a handler."""
         return handler.value is not None or self.function.name.startswith(("on_", "set_"))
 
     @property
@@ -43,13 +43,13 @@ def _merged(short: Function, long: Function) -> Function:
 
 
 def calls_of(scope: Scope) -> dict[str, list[Call]]:
-    """By their names in C++."""
+    """Returns the calls to bind for `scope`, grouped by C++ function name."""
     functions = list(scope.functions)
     if scope.name in table.PLAIN and all(each.returns for each in functions):
         functions.insert(0, Function(scope.name, "", [], ""))
     by_name: dict[str, dict[str, Function]] = {}
     for function in functions:
-        # send(Payload) and send(std::string) are one.
+        # send(Payload) and send(std::string) have the same signature in Python, so only the first is kept.
         shape = repr([each.type.replace("Payload", "std::string") for each in function.parameters])
         forms = by_name.setdefault(function.name, {})
         if len(forms) == 1 and scope.full_name(function.name) in table.EXTENDED:

@@ -1,7 +1,8 @@
-"""Reads the public headers: their classes, structs, enums, functions and constants, each with its comment.
+"""Parses the public headers into classes, structs, enums, functions and constants, each with its doc comment.
 
-It knows the C++ that those headers are written in, and no more. It stops at a declaration that it doesn't understand,
-so that nothing is passed over in silence."""
+The parser supports only the subset of C++ that those headers use. It raises Unknown at any other declaration, so that
+nothing is skipped silently.
+"""
 
 from __future__ import annotations
 
@@ -12,12 +13,12 @@ from pathlib import Path
 
 
 class Unknown(Exception):
-    """Something in a header that the generator can't give to Python."""
+    """Raised for a declaration or type that the generator cannot translate to Python."""
 
 
 @dataclass
 class Variable:
-    """A field, a parameter, a constant or an enumerator. Type and value are as the header spells them."""
+    """A field, parameter, constant or enumerator. `type` and `value` are C++ source text from the header."""
 
     name: str
     type: str = ""
@@ -27,8 +28,8 @@ class Variable:
 
 @dataclass
 class Function:
-    name: str  # of a constructor: that of its class
-    returns: str  # empty: a constructor
+    name: str  # for a constructor, the name of its class
+    returns: str  # the return type; empty for a constructor
     parameters: list[Variable]
     doc: str
     is_static: bool = False
@@ -37,12 +38,12 @@ class Function:
 
 @dataclass
 class Scope:
-    """The namespace, or a class, a struct or an enum in it."""
+    """The namespace `quorate`, or a class, struct or enum inside it."""
 
-    name: str  # in full, as Queue::Held; empty: the namespace
+    name: str  # the qualified name, such as Queue::Held; empty for the namespace
     kind: str
     doc: str = ""
-    fields: list[Variable] = field(default_factory=list)  # of an enum: its enumerators
+    fields: list[Variable] = field(default_factory=list)  # for an enum, its enumerators
     constants: list[Variable] = field(default_factory=list)
     functions: list[Function] = field(default_factory=list)
     aliases: list[Variable] = field(default_factory=list)
@@ -61,7 +62,8 @@ class Scope:
 class _Statement:
     code: str = ""
     doc: str = ""
-    body: str | None = None  # of a namespace, a class or an enum: what stood between the braces, where `code` has {}
+    # The text between the braces of a namespace, class or enum. `code` contains {} in its place.
+    body: str | None = None
 
 
 _TOKEN = re.compile(r'//[^\n]*|"(?:[^"\\]|\\.)*"|[{}();,]|[^/"{}();,]+|/')
@@ -75,7 +77,7 @@ def _tidy(code: str) -> str:
 
 
 def _statements(text: str, end: str = ";") -> list[_Statement]:
-    """Splits `text` at each `end`, and behind the body of each function and namespace."""
+    """Splits `text` into statements at each `end`, and after the body of each function and namespace."""
     done: list[_Statement] = []
     now = _Statement()
     depth = 0
@@ -109,7 +111,7 @@ def _statements(text: str, end: str = ";") -> list[_Statement]:
 
 
 def split(text: str) -> list[str]:
-    """At the commas that stand in no brackets."""
+    """Splits `text` at the commas that are outside all brackets."""
     parts = [""]
     depth = 0
     for letter in text:
@@ -129,7 +131,10 @@ def _variable(code: str, doc: str = "") -> Variable:
 
 
 def _function(scope: Scope, code: str, doc: str) -> Function | None:
-    """None: it belongs to how C++ copies, moves and ends objects."""
+    """Parses a function declaration.
+
+    Returns None for operators, destructors, deleted functions, and copy and move constructors.
+    """
     own = scope.name.rpartition("::")[2]
     if re.search(r"\boperator\b|^~|= delete$", code) or re.match(rf"{own}\((const )?{own}&", code):
         return None
@@ -147,12 +152,12 @@ def _read_scope(scope: Scope, text: str, left_out: set[str]) -> None:
         code, doc = _tidy(statement.code), statement.doc
         if label := re.match(r"(public|private): ", code):
             is_public, code = label[1] == "public", code[label.end() :]
-        if not is_public or code.startswith("template <ByteView"):  # each has an overload for std::string
+        if not is_public or code.startswith("template <ByteView"):  # each of these has a std::string overload
             continue
         if head := _SCOPE.match(code):
             name = scope.full_name(head[2])
             if statement.body is None or head[1] == "namespace" or name in left_out:
-                continue  # other namespaces have what users don't call
+                continue  # skip forward declarations, nested (internal) namespaces and excluded classes
             inner = Scope(name, head[1].split()[0], doc)
             scope.inner.append(inner)
             if inner.kind == "enum":
@@ -176,7 +181,8 @@ def _read_scope(scope: Scope, text: str, left_out: set[str]) -> None:
 
 
 def read(folder: Path, left_out: set[str]) -> Scope:
-    """All that the headers below `folder` declare. `left_out`: names of headers, classes and functions."""
+    """Returns the declarations of all headers under `folder`, except the headers, classes and functions in `left_out`.
+    """
     namespace = Scope("", "namespace")
     for header in sorted(folder.rglob("*.h")):
         if header.relative_to(folder).as_posix() in left_out:
@@ -190,7 +196,7 @@ def read(folder: Path, left_out: set[str]) -> Scope:
                     _read_scope(namespace, statement.body or "", left_out)
         except Unknown as problem:
             raise Unknown(f"{header}: {problem}") from None
-        # The head of a file tells of what the file is named after.
+        # A header's opening comment documents the class or function that the header is named after.
         declared: list[Scope | Function] = [*namespace.inner[classes:], *namespace.functions[functions:]]
         for each in declared:
             if header.stem.replace("_", "") == each.name.replace("_", "").lower():

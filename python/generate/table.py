@@ -1,6 +1,6 @@
-"""What the headers don't tell the generator. All else in them becomes Python by itself."""
+"""Binding rules that cannot be derived from the headers. All other declarations are bound automatically."""
 
-# Headers, classes and functions that have no counterpart, and why.
+# Headers, classes and functions that are not bound, each with the reason.
 LEFT_OUT = {
     "typed.h": "templates for Cap'n Proto's C++ code; pycapnp makes and reads the same bytes",
     "bytes.h": "C++ views of bytes; Python passes bytes or str",
@@ -17,28 +17,28 @@ LEFT_OUT = {
     "Queue::Priority": "is a number",
 }
 
-# Classes that by_hand.py has in Python's own manner: an exception, a number, a string.
+# Classes that by_hand.py defines as subclasses of built-in types: Exception, int and str.
 BY_HAND = {"Error", "Request", "Id"}
 
 # Functions whose second overload only appends parameters. Python has one function with optional ones.
 EXTENDED = {"Group::request_vote", "Group::request_action"}
 
-# Structs that compare field by field, as by <=> in C++.
+# Structs that are ordered field by field, like operator<=> in C++.
 ORDERED = {"FencingToken"}
 
-# Names that Python has taken.
+# C++ names that are keywords in Python, and their replacements.
 RENAMED = {"await": "wait", "from": "from_"}
 
-# Strings that may hold any bytes. They come back as bytes, all others as str.
+# Names of strings that may hold binary data. Python receives these as bytes, and all other strings as str.
 BYTES = {"data", "topic"}
 
-# Strings that repr() leaves out, so that no log has them.
+# Names of string fields that repr() omits, to keep secrets out of logs.
 SECRETS = {"secret_key", "token", "key_password", "trust_password", "super_digest"}
 
-# Classes that stand on no Coordinator, and need no close().
+# Classes that do not depend on a Coordinator and need no close().
 PLAIN = {"Transaction", "Lease", "DurationHistogram", "Node"}
 
-# Functions that may wait. Other threads of Python run meanwhile. They call no handlers.
+# Functions that may block. The binding releases the GIL while they run, so they must not call Python handlers.
 WAITING = {
     "Coordinator::join_group",
     "Coordinator::serve_registry",
@@ -58,7 +58,10 @@ WAITING = {
 
 
 def is_for_any_thread(owner: str, name: str, returns: str, is_const: bool) -> bool:
-    """Whether C++ lets any thread call it. Then it needs no turn (native/component.h)."""
+    """Returns whether the C++ function is thread-safe, so that a call needs no exclusive access to the component.
+
+    See Turn in native/component.h.
+    """
     if owner in ("Group", "Registry") and returns == "Request":
         return True
     return (owner == "Group" and is_const) or (owner, name) == ("Lock", "held")

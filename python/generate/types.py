@@ -1,4 +1,4 @@
-"""What a type or a default of the headers is in Python, and how generated C++ spells it."""
+"""Maps the headers' types and default values to Python, and to their spelling in the generated C++."""
 
 from __future__ import annotations
 
@@ -28,11 +28,11 @@ _SECONDS = {"milliseconds": 0.001, "seconds": 1.0, "hours": 3600.0}
 
 @dataclass(frozen=True)
 class Type:
-    """Without const and &, and with the aliases resolved. A function's arguments begin with what it returns."""
+    """A C++ type without const and &, with aliases resolved. For a function, arguments[0] is the return type."""
 
     name: str
     arguments: tuple[Type, ...] = ()
-    spelled: str = ""  # as generated C++ has it
+    spelled: str = ""  # the type's spelling in the generated C++
 
     def names(self) -> set[str]:
         return {self.name}.union(*(each.names() for each in self.arguments))
@@ -49,7 +49,7 @@ class Types:
         self.ids = {name for name, alias in self.aliases.items() if alias.type.startswith("Id<")}
 
     def kind(self, name: str) -> str:
-        """class, struct or enum; empty for all that the generator doesn't make."""
+        """Returns "class", "struct", "enum" or "namespace", or "" if `name` is not generated from the headers."""
         return self.scopes[name].kind if name in self.scopes and name not in table.BY_HAND else ""
 
     def parse(self, text: str, scope: Scope) -> Type:
@@ -75,7 +75,11 @@ class Types:
         return Type(name, arguments, f"{name}<{', '.join(each.spelled for each in arguments)}>" if rest else name)
 
     def annotation(self, type: Type, *, given: bool = False, of_bytes: bool = False) -> str:
-        """`given`: the program gives it, and may give more kinds of things than it gets."""
+        """Returns the Python annotation for `type`.
+
+        `given` marks a value that the program passes in. Inputs accept more types than outputs have, for example any
+        Sequence instead of a list. `of_bytes` maps C++ strings to bytes instead of str.
+        """
         name = type.name
         if name == "std::function":
             returns, *arguments = type.arguments
@@ -105,7 +109,7 @@ class Types:
         raise Unknown(f"what is {name} in Python? Tell python/generate/types.py and python/native/convert.h")
 
     def default(self, variable: Variable, scope: Scope) -> str:
-        """The value that C++ gives it, as an expression of Python."""
+        """Returns the C++ default value of `variable` as a Python expression."""
         type = self.parse(variable.type, scope)
         value = variable.value or "{}"
         if same := re.fullmatch(r"(\w+)\{\}\.(\w+)", value):

@@ -1,6 +1,7 @@
-"""Writes the C++ of the module _native: a conversion for each struct and enum, and a function for each call.
+"""Generates the C++ of the module _native: a conversion for each struct and enum, and a wrapper for each function.
 
-What it writes has no logic of its own. That is in python/native."""
+The generated code only converts and forwards values. All logic is in python/native.
+"""
 
 from __future__ import annotations
 
@@ -13,13 +14,15 @@ from .types import Type, Types, python_name
 class NativeWriter:
     def __init__(self, types: Types) -> None:
         self.types = types
-        self.given = {"ErrorCode"}  # the types that Python gives, with all that is in them
-        self.made: set[str] = set()  # those that C++ returns by value, or tells a handler
+        self.given = {"ErrorCode"}  # types that Python passes to C++, including the types nested in them
+        self.made: set[str] = set()  # types that C++ returns by value or passes to a handler
         self.declarations: list[str] = []
         self.definitions: list[str] = []
 
     def write(self, headers: list[str], package: str) -> str:
-        """Only what `package`, the text of the Python side, calls."""
+        """Returns the C++ source. It wraps only the functions that are called in `package`, the generated Python
+        source.
+        """
         exports = []
         for scope in self.types.scopes.values():
             for call in (call for calls in calls_of(scope).values() for call in calls):
@@ -50,7 +53,7 @@ class NativeWriter:
         )
 
     def _is_given(self, type: Type) -> None:
-        # Python gives a handler, but not what the handler is told.
+        # Python passes the handler to C++, but the handler's arguments are converted in the other direction.
         for each in () if type.name == "std::function" else type.arguments:
             self._is_given(each)
         self.given.add(type.name)
@@ -140,7 +143,8 @@ class NativeWriter:
             lines.append("const Turn turn(Turn::not_needed, {self});")
         elif handles or makes:
             lines.append(f"const Turn turn(Turn::needed, {{{', '.join(handles)}}});")
-        # Reading a value may run Python, and so another thread. Nothing of Python runs from the objects to the call.
+        # Converting a value may run Python code, which lets another thread close an object. So convert the values
+        # first: no Python code runs between looking up the objects and the call.
         lines += values + objects + self._outcome(call, returns, arguments)
         names = ["self"] * call.is_constructor + [source for source, _, _ in given]
         head = f"static py::object call_{call.native_name}({', '.join(f'py::handle {each}' for each in names)})"

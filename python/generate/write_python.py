@@ -1,4 +1,4 @@
-"""Writes the package's __init__.py and its stub: what by_hand.py has, and all else that the headers declare."""
+"""Generates the package's __init__.py and its stub by adding the headers' declarations to by_hand.py."""
 
 from __future__ import annotations
 
@@ -17,14 +17,18 @@ _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 
 
 def _in_python(comment: str) -> str:
-    """Without the examples in C++, and without what holds for its threads alone."""
+    """Converts a C++ doc comment to a docstring.
+
+    Drops indented lines (C++ examples) and the note "The component's thread.", because any Python thread may make any
+    call. Replaces C++ spellings such as `::` and `null` with Python's.
+    """
     text = re.sub(r"(?m)^  .*\n| ?The component's thread\.", "", comment)
     text = text.replace("::", ".").replace("await()", "wait()")
     return re.sub(r"\bnull\b", "None", re.sub(r"\n{3,}", "\n\n", text)).strip()
 
 
 def _document(definition: Definition, text: str, depth: int) -> None:
-    """What is written by hand goes before the header's comment."""
+    """Sets `text` as the docstring, unless by_hand.py already gives the definition a docstring."""
     if text and ast.get_docstring(definition) is None:
         indented = textwrap.indent(text, "    " * (depth + 1)).lstrip()
         definition.body.insert(0, ast.Expr(ast.Constant(indented)))
@@ -43,7 +47,7 @@ class PythonWriter:
         self.types = types
         self.module = ast.parse(by_hand)
         namespace = types.scopes[""]
-        # Each stands before what is made of it when the package is imported.
+        # Emit definitions in dependency order, so that each name exists before it is used at import time.
         for constant in namespace.constants:
             self.module.body += self._constant(constant, namespace)
         for name in sorted(types.ids):
@@ -76,7 +80,7 @@ class PythonWriter:
         made = _find(into, name) or ast.ClassDef(name, [ast.Name(base[scope.kind])], [], [], [])
         assert isinstance(made, ast.ClassDef)
         if made in into and scope.name not in table.BY_HAND:
-            into.remove(made)  # to its place among the others
+            into.remove(made)  # appended again below, in dependency order
         if made not in into:
             into.append(made)
         told = [f"{python_name(each.name)}: {_in_python(each.doc)}" for each in scope.fields if each.doc]
@@ -125,7 +129,7 @@ class PythonWriter:
                     _document(each, "\n\n".join(docs).strip() or self._of_event(calls[0]), depth)
 
     def _overloads(self, calls: list[Call], name: str) -> list[ast.stmt]:
-        """Each form is a private function. The public one tries them in their order."""
+        """Returns a private function for each overload, and a public function that tries them in order."""
         forms = {f"_{call.native_name}": call for call in calls}
         texts = [self._function(call, own) for own, call in forms.items()]
         texts += [f"@overload\n{self._head(call, name)} ..." for call in calls]
@@ -135,14 +139,16 @@ class PythonWriter:
         return _parsed("\n".join([*texts, f"def {name}({'self, ' * has_self}*given: Any, **named: Any) -> {body}"]))
 
     def _of_event(self, call: Call) -> str:
-        """The comment of an on_…() that has none."""
+        """Returns a docstring for an undocumented on_*() function, based on its event's comment; "" for other
+        functions.
+        """
         event = next((re.fullmatch(r"Handler<(\w+)>", each.type) for each in call.function.parameters), None)
         if not event:
             return ""
         return f"Sets the handler of {event[1]}; None removes it. {_in_python(self.types.scopes[event[1]].doc)}".strip()
 
     def _options_of(self, call: Call) -> Variable | None:
-        """The parameter whose fields may be given as keywords."""
+        """Returns the options parameter whose fields may be passed as keyword arguments, or None if there is none."""
         parameters = call.function.parameters
         for index, each in enumerate(parameters):
             is_last = all(later.value for later in parameters[index + 1 :])
@@ -176,7 +182,7 @@ class PythonWriter:
             type = self.types.parse(each.type, call.scope)
             arguments.append(f"_with({type.name}, {each.name}, fields)" if each is options else python_name(each.name))
         head = self._head(call, name)
-        if call.scope.name == "Node":  # C++'s is void after the next dispatch, so Python has a copy
+        if call.scope.name == "Node":  # The next dispatch invalidates a C++ Node, so Python reads from a copy.
             return f"{head}\n return self._read[{name!r}]"
         returns = "" if head.endswith("-> None:") else "return "
         return f"{head}\n {returns}_native.{call.native_name}({', '.join(arguments)})"
@@ -202,7 +208,7 @@ class PythonWriter:
         return kept
 
     def _spell_out_fields(self, arguments: ast.arguments) -> None:
-        """In place of **fields: each of them, with its type and its default."""
+        """Replaces **fields with one keyword-only parameter for each field, with its type and default."""
         if not arguments.kwarg or arguments.kwarg.arg != "fields":
             return
         arguments.kwarg = None

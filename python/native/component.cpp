@@ -15,10 +15,10 @@ namespace {
 using namespace std::chrono_literals;
 
 thread_local const Turn* innermost = nullptr;
-/// The one that ends the interpreter; none before that.
+/// The thread that is shutting down the interpreter. Unset until shutdown begins.
 std::thread::id exiting_thread;
 
-/// All that are not destroyed yet. It outlives whatever runs at exit.
+/// Returns all live components. The set is leaked, so that it stays valid for exit handlers.
 std::set<Component*>& all_components() {
     static auto* const all = new std::set<Component*>;
     return *all;
@@ -28,7 +28,7 @@ std::set<Component*>& all_components() {
     const bool is_daemon =
         exiting_thread != std::thread::id() && exiting_thread != std::this_thread::get_id();
     if (!is_daemon) raise({ErrorCode::left, sentence});
-    PyErr_SetNone(PyExc_SystemExit);  // ends its thread without a word
+    PyErr_SetNone(PyExc_SystemExit);  // terminates the daemon thread silently
     throw py::error_already_set();
 }
 
@@ -69,7 +69,8 @@ std::shared_ptr<Component> Component::make() {
     auto* const made = new Component;
     all_components().insert(made);
     return {made, [](Component* component) {
-                // An actuator would wait for its own end: close_all() sees to it.
+                // On an actuator thread, destruction would wait for that same thread to exit. Leave
+                // the component to close_all().
                 if (component->forked_ || in_actuator || exiting_thread != std::thread::id())
                     return;
                 all_components().erase(component);
@@ -79,8 +80,10 @@ std::shared_ptr<Component> Component::make() {
 }
 
 void Component::close_all() {
-    exiting_thread = std::this_thread::get_id();  // from now on none is made, and none deleted
-    // A daemon thread may hang in a handler. Then its groups end with the process.
+    // From now on, no component is created or deleted.
+    exiting_thread = std::this_thread::get_id();
+    // The wait is bounded because a daemon thread may be stuck in a handler. That component's
+    // groups then end with the process.
     for (Component* each : all_components()) each->close(1s);
 }
 
@@ -109,7 +112,8 @@ bool Component::enter(Duration patience) {
 }
 
 bool Component::waits_for_this_thread() const {
-    // No circle is without this thread: each is refused when it would close.
+    // The recursion terminates: enter() refuses any wait that would close a cycle, so the other
+    // threads cannot form a cycle among themselves.
     return is_in_turn() || std::ranges::any_of(all_components(), [this](const Component* other) {
                const auto is_holder = [this](const Waiter* each) {
                    return each->thread == holder_;
@@ -122,7 +126,7 @@ bool Component::waits_for_this_thread() const {
 
 void Component::leave() {
     if (forked_) return;
-    // What is destroyed may hold the last reference to more.
+    // Loop, because destroying an object may drop the last reference to further objects.
     while (depth_ == 1 && (!dropped_.empty() || (closed_ && first_))) {
         const py::error_scope raised;
         std::exchange(dropped_, {});
@@ -140,7 +144,7 @@ void Component::leave() {
 
 void Component::close(Duration patience) {
     if (forked_) return;
-    closed_ = true;  // whoever has the turn destroys the objects at its end
+    closed_ = true;  // The turn's holder destroys the objects when it releases the turn.
     if (!in_actuator && enter(patience)) leave();
 }
 
@@ -212,7 +216,7 @@ Handle::~Handle() {
     warn_if_unused();
     component_->handles_.erase(number_);
     component_->dropped_.push_back(std::move(object_));
-    // The garbage collector runs anywhere, so this never waits for the turn.
+    // The garbage collector can run this destructor at any point, so it must not wait for the turn.
     const bool may_enter = !component_->forked_ && !Component::in_actuator;
     if (may_enter && component_->enter(Duration::zero())) component_->leave();
 }
@@ -252,7 +256,8 @@ void Handle::close() {
     component_->dropped_.push_back(std::move(object_));
     const std::shared_ptr<Component> component = component_;
     if (Component::in_actuator || !component->enter()) return;
-    std::exchange(component->dropped_, {});  // at once: a view is told no more in this dispatch
+    // Destroy the object now, so that a closed view gets no more callbacks in the current dispatch.
+    std::exchange(component->dropped_, {});
     component->leave();
 }
 

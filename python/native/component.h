@@ -1,15 +1,16 @@
-// Lets any thread of Python use objects that C++ gives to one thread, and end them in any order.
+// Lets any Python thread use C++ objects that are not thread-safe, and destroy them in any order.
 //
-// A Component is a Coordinator (or an Inspector) with all that stands on it. A thread is "the
-// component's thread" while it has the Turn. Python's objects reach those of C++ through a Handle.
+// A Component is a Coordinator (or an Inspector) together with all objects that depend on it. Its
+// "turn" is a reentrant, first-come-first-served lock: the thread that holds the turn acts as the
+// component's thread. Python objects refer to C++ objects through a Handle.
 //
 // Invariants:
-//   - The interpreter's lock guards everything here.
-//   - Objects of a component are used and destroyed in a Turn. The exception are calls that C++
-//     allows on any thread. They hold the interpreter's lock from looking at `closed` to their end.
-//   - The first object is destroyed last, when no call is under way, and without the interpreter's
-//     lock: it waits for threads, and an actuator may wait for that lock.
-//   - A forked child touches nothing of its parent's components.
+//   - The GIL guards all state here.
+//   - A component's objects are used and destroyed only while the turn is held. Thread-safe C++
+//     calls are the exception: they hold the GIL from the check of `closed_` until they return.
+//   - The component's first object is destroyed last, when no call is in progress, and with the GIL
+//     released: its destructor joins threads, and an actuator may be waiting for the GIL.
+//   - A forked child never touches its parent's components.
 #pragma once
 
 #include <cstdint>
@@ -31,12 +32,14 @@ namespace quorate::python {
 
 class Handle;
 
-/// Lines that workers have logged. A worker never waits for Python, so they wait for dispatch().
+/// Queues log lines until dispatch() passes them to their Python sink, so that a worker thread
+/// never waits for the GIL.
 class LogBook {
 public:
-    /// Any thread. A book that is full drops the line.
+    /// Queues `line` for `sink`, or drops it if the queue is full. Thread-safe.
     void add(const Kept& sink, const LogLine& line);
-    /// False: none waits.
+    /// Moves the oldest queued line and its sink into the arguments. Returns false if the queue is
+    /// empty.
     bool take(Kept& sink, LogLine& line);
 
 private:
@@ -46,14 +49,14 @@ private:
 
 class Component {
 public:
-    /// Of the innermost Turn of this thread; null: there is none.
+    /// Returns the component of this thread's innermost Turn, or null if the thread has no Turn.
     static std::shared_ptr<Component> current();
-    /// At the interpreter's exit.
+    /// Closes all components. Called at interpreter exit.
     static void close_all();
-    /// In the child, after fork().
+    /// Marks all components as belonging to the parent process. Called in the child after fork().
     static void disown_all();
-    /// Whether this thread is in an actuator. It can't have a turn: the holder may be waiting for
-    /// it.
+    /// True on a thread that runs an actuator. Such a thread must not wait for the turn, because
+    /// the holder may be waiting for the actuator to return.
     static thread_local bool in_actuator;
 
     bool has_ended() const { return closed_ || forked_; }
@@ -67,10 +70,12 @@ private:
     struct Waiter;
 
     static std::shared_ptr<Component> make();
-    /// Turns are given in the order of asking. False: it didn't come in time, or never would.
+    /// Acquires the turn; waiting threads get it in FIFO order. Returns false on timeout, or if
+    /// waiting would deadlock.
     bool enter(Duration patience = Duration::max());
     void leave();
-    /// Whether whoever has the turn waits for one that this thread has, perhaps through others.
+    /// Returns whether the turn's holder waits, directly or through other threads, for a turn that
+    /// this thread holds.
     bool waits_for_this_thread() const;
     void close(Duration patience = Duration::max());
     void destroy_objects();
@@ -81,20 +86,23 @@ private:
     std::deque<Waiter*> waiters_;
 
     std::shared_ptr<void> first_;
-    std::map<std::uint64_t, Handle*> handles_;  ///< in the order of their making
+    std::map<std::uint64_t, Handle*> handles_;  ///< open handles, keyed by creation order
     std::uint64_t made_ = 0;
-    std::vector<std::shared_ptr<void>> dropped_;  ///< wait for the end of another thread's turn
+    /// Objects to destroy when the current holder releases the turn.
+    std::vector<std::shared_ptr<void>> dropped_;
     std::uint64_t dispatches_ = 0;
     std::shared_ptr<LogBook> log_ = std::make_shared<LogBook>();
     bool closed_ = false;
     bool forked_ = false;
 };
 
-/// One call of Python into a component. Throws the error `left` if that has ended.
+/// Scope guard for one call from Python into a component. With `needed`, it holds the component's
+/// turn (its lock). The constructor raises the error `left` if the component is closed.
 class Turn {
 public:
     enum Need : std::uint8_t { needed, not_needed };
-    /// Of the first among these objects of Python that has a component. If none has: of a new one.
+    /// Uses the component of the first of `objects` that has a component, or else creates a new
+    /// component.
     Turn(Need need, std::initializer_list<py::handle> objects);
     ~Turn();
     Turn(const Turn&) = delete;
@@ -109,24 +117,25 @@ private:
     Need need_;
 };
 
-/// What an object of Python has in its attribute `_handle`.
+/// Owns the C++ object behind a Python object. It is stored in the attribute `_handle`.
 class Handle {
 public:
-    /// `plain`: it stands on no component. Else it stands on the current one.
+    /// If `plain` is true, the object belongs to no component. Otherwise it belongs to
+    /// Component::current().
     Handle(std::shared_ptr<void> object, const std::type_info& type, bool plain);
     ~Handle();
     Handle(const Handle&) = delete;
     Handle& operator=(const Handle&) = delete;
 
-    /// Null: it has none.
+    /// Returns the handle of `object`, or null if it has none.
     static Handle* of(py::handle object);
 
     const std::type_info& type() const { return type_; }
     const std::shared_ptr<Component>& component() const { return component_; }
     bool has_ended() const { return !object_ || (component_ && component_->has_ended()); }
-    /// Throws if it has ended, or is not of the current component.
+    /// Returns the C++ object. Throws if it is closed or does not belong to the current component.
     std::shared_ptr<void> object() const;
-    /// The component's first object closes the component.
+    /// Destroys the C++ object. Closing a component's first object closes the whole component.
     void close();
 
 private:
@@ -137,7 +146,7 @@ private:
     const std::type_info& type_;
     std::shared_ptr<Component> component_;
     std::uint64_t number_ = 0;
-    std::uint64_t made_after_ = 0;  ///< so many dispatches
+    std::uint64_t made_after_ = 0;  ///< the component's dispatch count when this handle was created
 };
 
 }  // namespace quorate::python

@@ -1,6 +1,7 @@
-// to_python() and read() for what is made of other values: containers, results and handlers.
+// Defines to_python() and read() for compound values: containers, results and handlers.
 //
-// It is included behind the declarations of the generated conversions, which it calls.
+// Include this header after the declarations of the generated conversions, because its templates
+// call them.
 #pragma once
 
 #include <array>
@@ -55,7 +56,8 @@ template <class T>
 py::object to_python(const std::optional<T>& value) {
     return value ? to_python(*value) : py::none();
 }
-/// Only the defaults of options come this way, and those have none.
+/// Returns None. Only default options are converted with this overload, and their functions are
+/// empty.
 template <class Signature>
 py::object to_python(const std::function<Signature>&) {
     return py::none();
@@ -67,7 +69,8 @@ py::object to_python(Result<T>&& result) {
     return to_python(std::move(*result));
 }
 
-/// What a handler is told. Its strings are data, and an error is a value like any other.
+/// Converts an argument for a Python handler. Strings become bytes, and an error is passed as an
+/// Error object instead of being raised.
 template <class T>
 py::object to_handler(T&& value) {
     if constexpr (std::is_same_v<std::remove_cvref_t<T>, std::string>) {
@@ -89,7 +92,8 @@ void read(py::handle from, std::optional<T>& value, const char* what) {
     value = from.is_none() ? std::nullopt : std::optional(read_as<T>(from, what));
 }
 
-/// A copy, which nobody changes while it is read. A string is no list of strings.
+/// Returns the items of an iterable as a tuple, so that they cannot change during conversion.
+/// Rejects str and bytes, which would otherwise be split into characters.
 inline py::tuple items_of(py::handle from, const char* what) {
     const bool is_text = PyUnicode_Check(from.ptr()) || PyBytes_Check(from.ptr());
     if (is_text || !py::isinstance<py::iterable>(from)) wrong_type(from, what, "a list");

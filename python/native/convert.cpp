@@ -19,7 +19,7 @@ std::string name_of(const std::type_info& type) {
     return std::string(full.substr(full.rfind(':') + 1));
 }
 
-/// The component owns it.
+/// Wraps `object` without taking ownership. The component owns it.
 template <class T>
 py::object borrowed(Class& type, T& object) {
     return type.adopt(std::shared_ptr<T>(&object, [](T*) {}), false);
@@ -46,7 +46,7 @@ void wrong_type(py::handle given, const char* what, std::string_view wanted) {
                          Py_TYPE(given.ptr())->tp_name);
 }
 
-// ---- objects of C++'s classes ----
+// ---- wrapped C++ objects ----
 
 void attach_handle(py::handle to, std::shared_ptr<void> object, const std::type_info& type,
                    bool plain) {
@@ -90,7 +90,8 @@ py::handle Class::get() {
 
 py::handle Class::parts() {
     if (parts_ != nullptr) return parts_;
-    // Not by hasattr(): an enum answers that in Python, and a Ctrl-C in there would be swallowed.
+    // Avoid hasattr(): on an enum it runs Python code, and would swallow a KeyboardInterrupt raised
+    // there.
     const bool is_enum =
         PyType_IsSubtype(reinterpret_cast<PyTypeObject*>(get().ptr()), &PyUnicode_Type) != 0;
     const py::object listed = call(reinterpret_cast<PyObject*>(&PyTuple_Type),
@@ -220,7 +221,8 @@ py::object to_python(const LogSink& sink) {
 // ---- from Python ----
 
 void read(py::handle from, bool& value, const char* what) {
-    // Not whatever is true: the vote "no" would count as yes. NumPy's has no common base with bool.
+    // Do not accept any truthy value, or the vote "no" would count as yes. NumPy's bool is matched
+    // by name because it is not a subclass of bool or int.
     const bool is_numpys = std::string_view(Py_TYPE(from.ptr())->tp_name).starts_with("numpy.bool");
     if (!PyLong_Check(from.ptr()) && !is_numpys) wrong_type(from, what, "True or False");
     value = py::bool_(py::reinterpret_borrow<py::object>(from));
@@ -255,7 +257,7 @@ void read(py::handle from, std::string& text, const char* what) {
 }
 
 void read(py::handle from, Payload& data, const char* what) {
-    // A copy: the worker would need the interpreter's lock to let go of Python's bytes.
+    // Copy the data. Otherwise the worker thread would need the GIL to release the Python object.
     std::string text;
     read(from, text, what);
     data = Payload(std::move(text));
@@ -264,7 +266,7 @@ void read(py::handle from, Payload& data, const char* what) {
 void read(py::handle from, Duration& time, const char* what) {
     double seconds = 0;
     read(from, seconds, what);
-    constexpr double most = 4e9;  // 126 years: the sum of two still fits
+    constexpr double most = 4e9;  // 126 years; the sum of two such durations cannot overflow
     time = Duration(std::llround(std::clamp(seconds, -most, most) * 1e9));
 }
 
@@ -314,7 +316,7 @@ std::function<void(const ActionDue&)> read_actuator(py::handle from) {
     const Kept function = read_function(from, "actuator");
     if (!function) return {};
     return [function](const ActionDue& due) {
-        Component::in_actuator = true;  // this thread does nothing else with Python
+        Component::in_actuator = true;  // never reset: the action thread runs no other Python code
         const WithGil locked;
         try {
             run_handler(function, {to_python(due)});
@@ -344,7 +346,7 @@ bool handlers_may_run() {
 }
 
 py::object run_handler(const Kept& handler, std::initializer_list<py::handle> arguments) {
-    const Kept running = handler;  // it may replace itself
+    const Kept running = handler;  // keeps the handler alive if it replaces itself
     py::object result = call(running.get(), arguments);
     if (PyCoro_CheckExact(result.ptr())) {
         result.attr("close")();

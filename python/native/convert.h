@@ -1,8 +1,9 @@
-// Values between C++ and Python: to_python() and read(). These are the plain ones. Those of the
-// headers' structs and enums are generated; containers.h has what is made of others.
+// Converts values from C++ to Python (to_python()) and back (read()). This header covers the basic
+// types. The conversions for the public headers' structs and enums are generated, and containers.h
+// covers compound values.
 //
-// read() throws TypeError or ValueError, with a sentence that begins with `what`. Everything needs
-// the interpreter's lock.
+// read() throws TypeError or ValueError with a message that starts with `what`, the name of the
+// argument. The caller of every function must hold the GIL.
 #pragma once
 
 #include <chrono>
@@ -24,7 +25,7 @@ namespace quorate::python {
 [[noreturn]] void raise(const Error& error);
 [[noreturn]] void wrong_type(py::handle given, const char* what, std::string_view wanted);
 
-// ---- objects of C++'s classes ----
+// ---- wrapped C++ objects ----
 
 void attach_handle(py::handle to, std::shared_ptr<void> object, const std::type_info& type,
                    bool plain);
@@ -33,26 +34,28 @@ void attach(py::handle to, std::shared_ptr<T> object, bool plain) {
     attach_handle(to, std::move(object), typeid(T), plain);
 }
 std::shared_ptr<void> object_of(py::handle from, const std::type_info& type, const char* what);
-/// It lives as long as the result, though Python may close it meanwhile.
+/// Returns the C++ object that `from` wraps. The pointer keeps the object alive even if Python
+/// closes it.
 template <class T>
 std::shared_ptr<T> object_of(py::handle from, const char* what) {
     return std::static_pointer_cast<T>(object_of(from, typeid(T), what));
 }
-/// The one that is at its path now.
+/// Returns the node that is currently at the path of the Python Node `from`.
 template <>
 std::shared_ptr<Node> object_of<Node>(py::handle from, const char* what);
 bool has_ended(py::handle object);
 
-/// A class of the package, by its name. It is looked up at the first use, and kept for ever.
+/// Refers to a Python class of the package by name. The class is looked up on first use and cached
+/// permanently.
 class Class {
 public:
     constexpr explicit Class(const char* name) : name_(name) {}
-    /// Where the names stand.
+    /// Sets the dictionary in which class names are looked up.
     static void look_in(const py::dict& package);
 
     py::handle get();
     void check(py::handle given, const char* what);
-    /// An object of it. No __init__ runs.
+    /// Creates an instance without running __init__.
     py::object allocate();
     template <class T>
     py::object adopt(std::shared_ptr<T> object, bool plain) {
@@ -60,10 +63,10 @@ public:
         attach(made, std::move(object), plain);
         return made;
     }
-    /// Of a dataclass: all fields, in their order.
+    /// Creates a dataclass instance from the values of all its fields, in declaration order.
     py::object make(std::initializer_list<py::object> fields);
     py::object enumerator(std::size_t index);
-    /// Of an enumerator, or of its word.
+    /// Returns the index of `given`, which is an enumerator or an enumerator's name.
     std::size_t index_of(py::handle given, const char* what);
     py::object id(const std::string& digits);
     template <class Id>
@@ -76,7 +79,7 @@ public:
 
 private:
     std::string digits_of(py::handle given, const char* what);
-    /// A tuple of a dataclass's names, or of an enum's enumerators.
+    /// Returns a tuple of the dataclass's field names, or of the enum's enumerators.
     py::handle parts();
 
     const char* name_;
@@ -92,12 +95,13 @@ template <std::integral Number>
 py::object to_python(Number value) {
     return py::int_(value);
 }
-/// Bytes that are no UTF-8 become lone surrogates, as in file names. read() turns them back.
+/// Decodes UTF-8. Invalid bytes become lone surrogates, as in Python file names; read() restores
+/// them.
 py::object to_python(std::string_view text);
 py::object to_bytes(std::string_view data);
 py::object to_bytes(const Payload& data);
 py::object to_python(Duration time);
-/// As time.monotonic() counts.
+/// Returns seconds on the clock of time.monotonic().
 py::object to_python(std::chrono::steady_clock::time_point time);
 py::object to_python(Done);
 py::object to_python(const Error& error);
@@ -105,10 +109,10 @@ py::object to_python(const Request& request);
 py::object to_python(const JoinResult& joined);
 py::object to_python(Group* group);
 py::object to_python(Registry& registry);
-/// A copy of what it says of itself.
+/// Copies the node's data and metadata into a Python Node.
 py::object to_python(const Node& node);
 py::object to_python(const LogSink& sink);
-// Generated.
+// The generator defines the following functions.
 py::object to_python(const ErrorCode& value);
 py::object to_python(const RequestDone& value);
 py::object to_python(const ActionDue& value);
@@ -129,7 +133,7 @@ void read(py::handle from, Number& value, const char* what) {
     using Limits = std::numeric_limits<Number>;
     value = whole_number(from, Limits::min(), Limits::max(), what).template cast<Number>();
 }
-/// Of str, of a path, or of anything that holds bytes.
+/// Accepts a str, a path-like object or a bytes-like object.
 void read(py::handle from, std::string& text, const char* what);
 void read(py::handle from, Payload& data, const char* what);
 void read(py::handle from, Duration& time, const char* what);
@@ -138,23 +142,25 @@ void read(py::handle from, const Group*& group, const char* what);
 void read(py::handle from, LogSink& sink, const char* what);
 void read(py::handle from, std::function<void(Registration&)>& add, const char* what);
 void read(py::handle from, ErrorCode& value, const char* what);  // generated
-/// Null for None.
+/// Returns a reference to the callable `from`, or null if `from` is None.
 Kept read_function(py::handle from, const char* what);
-/// For a function that C++ calls without looking.
+/// Throws TypeError if `from` is None. Used for callbacks that C++ calls without a null check.
 void refuse_none(py::handle from, const char* what);
-/// It runs on the group's action thread.
+/// Wraps a Python actuator in a function that acquires the GIL on the group's action thread.
+/// Returns an empty function for None.
 std::function<void(const ActionDue&)> read_actuator(py::handle from);
 
-/// The outcome of a request, once it was told.
+/// The outcome of a request; empty until the outcome has been reported.
 using KnownOutcome = std::optional<RequestDone>;
 
-/// A request while it is made. Python's Request keeps the outcome, so that wait() finds it even
-/// if another thread has dispatched it.
+/// Connects a request that is being submitted to its Python Request object. That object stores the
+/// outcome, so that wait() finds it even if another thread has dispatched it.
 class Asking {
 public:
     explicit Asking(py::handle done) : done_(read_function(done, "done")) {}
     Completion completion() const;
-    /// `of`: a Group, or what has one as `_group`.
+    /// Returns the Python Request for `request`, or raises its error. `of` is the Group, or an
+    /// object whose `_group` attribute is the Group.
     py::object asked(py::handle of, const Request& request) const;
 
 private:
@@ -162,9 +168,10 @@ private:
     std::shared_ptr<KnownOutcome> outcome_ = std::make_shared<KnownOutcome>();
 };
 
-/// False once the component is closed: a handler may do that in the middle of a dispatch.
+/// Returns false once the current component is closed. A handler may close it in the middle of a
+/// dispatch.
 bool handlers_may_run();
-/// Its exception passes through dispatch().
+/// Calls a Python handler and returns its result. An exception propagates out of dispatch().
 py::object run_handler(const Kept& handler, std::initializer_list<py::handle> arguments);
 
 }  // namespace quorate::python

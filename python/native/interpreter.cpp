@@ -8,7 +8,8 @@ namespace quorate::python {
 
 namespace {
 
-/// `step` is C, and throws nothing. What is caught is the end of this thread.
+/// Runs `step` and returns its result. `step` calls only C code, so the only possible exception is
+/// the unwind with which Python terminates this thread at shutdown. The thread then blocks forever.
 template <class Step>
 auto or_sleep_for_ever(Step step) {
     try {
@@ -22,7 +23,8 @@ void release(PyObject* object) {
     or_sleep_for_ever([object] { Py_DecRef(object); });
 }
 
-/// A list without a mutex, which fork() could leave locked.
+/// A node in the list of references that await release. The list is lock-free because fork() could
+/// leave a mutex locked.
 struct Dropped {
     PyObject* object;
     Dropped* before;

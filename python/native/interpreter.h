@@ -1,8 +1,8 @@
-// The interpreter's lock (the GIL), and functions of Python that C++ keeps.
+// Helpers for the GIL, and for Python objects that C++ holds references to.
 //
-// While the interpreter ends, it ends each other thread that asks for its lock, by unwinding that
-// thread's stack. Frames of C++ don't survive that. So wherever the lock may be asked for, such a
-// thread is caught, and sleeps until the process is gone.
+// During interpreter shutdown, Python terminates any other thread that tries to acquire the GIL, by
+// unwinding its stack. That is not safe for C++ frames. So every call that may acquire the GIL
+// catches the unwind and blocks the thread until the process exits.
 #pragma once
 
 #include <pybind11/pybind11.h>
@@ -14,7 +14,7 @@ namespace quorate::python {
 
 namespace py = pybind11;
 
-/// Other threads of Python run while this lives.
+/// Releases the GIL for the lifetime of this object, so that other Python threads can run.
 class WithoutGil {
 public:
     WithoutGil() : state_(PyEval_SaveThread()) {}
@@ -32,7 +32,7 @@ auto without_gil(Wait wait) {
     return wait();
 }
 
-/// Any thread may use Python while this lives.
+/// Holds the GIL for the lifetime of this object. It works on any thread.
 class WithGil {
 public:
     WithGil();
@@ -44,17 +44,20 @@ private:
     PyGILState_STATE state_ = PyGILState_UNLOCKED;
 };
 
-/// Takes over what a function of Python's C interface has returned, or throws its exception.
+/// Takes ownership of a new reference from the Python C API. Throws the pending Python exception if
+/// `result` is null.
 py::object checked(PyObject* result);
 py::object call(py::handle function, std::initializer_list<py::handle> arguments);
-/// Runs the handlers of signals that have come. Throws what they raise: KeyboardInterrupt.
+/// Runs the Python handlers of pending signals, and throws any exception that they raise, such as
+/// KeyboardInterrupt.
 void check_signals();
 
-/// Any thread may copy and drop it, with the lock or without. Dropping it never waits for the lock:
-/// the library may hold a mutex then, for which the holder of the lock waits.
+/// A reference to a Python object that any thread may copy or destroy, with or without the GIL.
+/// Destruction never waits for the GIL, because the caller may hold a library mutex that the GIL's
+/// holder is waiting for.
 using Kept = std::shared_ptr<PyObject>;
 Kept keep(py::handle object);
-/// Lets go of what was dropped without the lock.
+/// Releases the references that were destroyed on threads that did not hold the GIL.
 void release_dropped();
 
 }  // namespace quorate::python

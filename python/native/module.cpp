@@ -1,5 +1,6 @@
-// The module quorate._native: the generated calls, and those that wait. These sleep without the
-// interpreter's lock and without the turn, and look for signals in between.
+// Defines the extension module quorate._native: the generated bindings, and the hand-written
+// blocking calls. The blocking calls sleep in short intervals with the GIL released. Between
+// intervals they check for signals and let other threads use the component.
 #include <poll.h>
 #include <pthread.h>
 
@@ -25,7 +26,8 @@ void tell_log(Component& component) {
     }
 }
 
-/// As poll(2) returns it: below 0 after a signal.
+/// Waits up to `longest` for `descriptor` to become readable, with the GIL released. Returns the
+/// result of ppoll(), which is negative after a signal.
 int sleep_on(int descriptor, Duration longest) {
     const auto seconds = std::chrono::floor<std::chrono::seconds>(longest);
     const timespec time{static_cast<time_t>(seconds.count()),
@@ -39,8 +41,8 @@ bool is_in_handler(py::handle object) {
     return handle != nullptr && handle->component() && handle->component()->is_in_turn();
 }
 
-/// `until_woken`: returns after the first dispatch that something woke it for, even if that ran no
-/// handler.
+/// Implements Coordinator.dispatch(), and returns the number of events handled. If `until_woken` is
+/// true, it returns after the first wake-up by the descriptor, even if no handler ran.
 std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
                      py::handle longest_sleep, bool until_woken) {
     const Clock::time_point deadline = Clock::now() + read_as<Duration>(timeout, "timeout");
@@ -68,14 +70,16 @@ std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
     }
 }
 
-/// Nothing: it has not come in time.
+/// Waits up to `timeout` for the outcome of `request`. Returns nullopt on timeout.
 KnownOutcome await_outcome(Group& group, RequestId request, Duration timeout) {
     const auto is = [](const Result<RequestDone>& told, ErrorCode code) {
         return !told && told.error().code == code;
     };
     Result<RequestDone> told = without_gil([&] { return group.await(request, timeout); });
     if (is(told, ErrorCode::unknown_outcome)) {
-        // Either the time is over, or this is the outcome: then the request is known no more.
+        // unknown_outcome means either that await() timed out or that this is the request's
+        // outcome. In the second case the request is now forgotten, so another await() fails with
+        // bad_argument.
         Result<RequestDone> again = group.await(request, Duration::zero());
         if (is(again, ErrorCode::unknown_outcome)) return std::nullopt;
         if (!is(again, ErrorCode::bad_argument)) told = std::move(again);
@@ -92,7 +96,8 @@ py::object wait(py::handle self, py::handle request, py::handle timeout) {
     const auto outcome = Handle::of(request) != nullptr
                              ? object_of<KnownOutcome>(request, "request")
                              : std::make_shared<KnownOutcome>();
-    // C++'s await() needs the turn while it sleeps. Other threads get it this often.
+    // Group::await() holds the component's turn while it sleeps. Release the turn at this interval,
+    // so that other threads can use the component.
     constexpr Duration longest = std::chrono::milliseconds(2);
     while (true) {
         {
@@ -118,7 +123,7 @@ py::list children(py::handle registry, py::handle path) {
     return list_of(object_of<Registry>(registry, "registry")->find(parent).children());
 }
 
-/// The package calls it once it has its classes.
+/// Finishes initialization. quorate/__init__.py calls this after it has defined its classes.
 void begin(const py::dict& package) {
     Class::look_in(package);
     pthread_atfork(nullptr, nullptr, Component::disown_all);
