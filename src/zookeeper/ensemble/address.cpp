@@ -13,7 +13,8 @@ constexpr std::string_view scheme = "zookeeper:";
 constexpr std::string_view usual_port = ":2181";
 
 Error unreadable_address(std::string_view where, const std::string& why) {
-    return {ErrorCode::bad_argument, std::string(where) + ": " + why};
+    return {ErrorCode::bad_argument,
+            "invalid ensemble address \"" + std::string(where) + "\": " + why};
 }
 
 bool is_port(std::string_view text) {
@@ -39,7 +40,7 @@ std::string with_port(std::string_view server) {
 
 Result<Address> read_address(std::string_view where) {
     if (!where.starts_with(scheme)) {
-        return unreadable_address(where, "a registry is opened by zookeeper:HOST:PORT,.../PATH");
+        return unreadable_address(where, "expected zookeeper:HOST[:PORT],...[/PATH]");
     }
     const std::string_view rest = where.substr(scheme.size());
     const std::size_t slash = std::min(rest.find('/'), rest.size());
@@ -55,8 +56,8 @@ Result<Address> read_address(std::string_view where) {
         const std::size_t comma = std::min(servers.find(','), servers.size());
         const std::string server = with_port(servers.substr(0, comma));
         if (server.empty()) {
-            return unreadable_address(where,
-                                      "each server is HOST or HOST:PORT, with commas between");
+            return unreadable_address(
+                where, "expected a comma-separated list of servers, each HOST or HOST:PORT");
         }
         address.servers += (address.servers.empty() ? "" : ",") + server;
         if (comma == servers.size()) return address;

@@ -38,23 +38,24 @@ bool stands_alone(const registry::Part& part) {
 std::string sentence_for(ErrorCode code) {
     switch (code) {
         case ErrorCode::no_node:
-            return "there is no such node, or none above it";
+            return "the node or its parent does not exist";
         case ErrorCode::node_exists:
-            return "there is such a node already";
+            return "the node already exists";
         case ErrorCode::not_empty:
             return "the node has children";
         case ErrorCode::bad_version:
-            return "has another version";
+            return "the node's version does not match the expected version";
         case ErrorCode::no_access:
-            return "its access list does not permit that";
+            return "the ACL does not permit this operation";
         case ErrorCode::ephemeral_parent:
-            return "its parent goes with a session, and so has no children";
+            return "the parent is ephemeral and cannot have children";
         case ErrorCode::session_lost:
-            return "the session is over";
+            return "the session has ended";
         case ErrorCode::unknown_outcome:
-            return "the connection broke before the ensemble said what became of it";
+            return "the connection was lost before the ensemble responded: the request may or may "
+                   "not have been applied";
         default:
-            return "the ensemble refuses that";
+            return "the ensemble rejected the request";
     }
 }
 
@@ -67,21 +68,25 @@ std::optional<Error> find_problem_in_part(const registry::Part& part) {
         return wrong;
     }
     if (create != nullptr && path == "/" && !numbered) {
-        return Error{ErrorCode::node_exists, "the root is always there"};
+        return Error{ErrorCode::node_exists, "cannot create the root node: it always exists"};
     }
     if (std::holds_alternative<registry::Remove>(part) && path == "/") {
-        return Error{ErrorCode::bad_argument, "the root can't be removed"};
+        return Error{ErrorCode::bad_argument, "cannot remove the root node"};
     }
     const std::int64_t version = version_in(part);
     if (version < registry::any_version || version > std::numeric_limits<std::int32_t>::max()) {
-        return Error{ErrorCode::bad_version, path + ": no node has such a version"};
+        return Error{ErrorCode::bad_version,
+                     path + ": invalid version " + std::to_string(version) +
+                         ": expected 0 to 2147483647, or -1 for any version"};
     }
     const auto* set = std::get_if<registry::Set>(&part);
     const std::size_t bytes = create ? create->data.size() : set ? set->data.size() : 0;
     // Use a limit that every ensemble accepts: Apache ZooKeeper with default settings, and Quorate
     // at any protocol level.
     if (bytes > registry::max_data_bytes_of_level_1) {
-        return Error{ErrorCode::too_large, path + ": a node has at most 1,000,000 bytes"};
+        return Error{ErrorCode::too_large,
+                     path + ": data of " + std::to_string(bytes) +
+                         " bytes exceeds the limit of 1,000,000 bytes per node"};
     }
     return std::nullopt;
 }
@@ -94,8 +99,8 @@ std::optional<RequestDone> Change::find_refusal() const {
         if (parts_.size() > 1 && stands_alone(parts_[i])) {
             return refused(i, {ErrorCode::bad_argument,
                                path_of_part(parts_[i]) +
-                                   ": an ensemble makes containers, and nodes that expire, by "
-                                   "themselves alone: not in a transaction"});
+                                   ": cannot create a container or expiring (TTL) node in a "
+                                   "transaction on an ensemble: create it in a separate request"});
         }
     }
     return std::nullopt;
@@ -158,7 +163,9 @@ bool Change::is_decided(std::span<const Operation> operations, const Answer& ans
 
 RequestDone Change::refused(std::size_t part, Error why) const {
     RequestDone done{request_, why, 0, {}};
-    done.parts.assign(parts_.size(), {Error{ErrorCode::rolled_back, "another part failed"}});
+    done.parts.assign(parts_.size(),
+                      {Error{ErrorCode::rolled_back,
+                             "rolled back because another operation in the transaction failed"}});
     done.parts[part].error = std::move(why);
     return done;
 }

@@ -16,7 +16,8 @@ namespace {
 constexpr base::Nanos pause_between_tries = std::chrono::seconds(1);
 
 Error has_left_ensemble() {
-    return {ErrorCode::left, "the session was ended: open another registry"};
+    return {ErrorCode::left,
+            "this registry's session was closed by leave(): call open_registry() again"};
 }
 
 }  // namespace
@@ -43,7 +44,7 @@ Result<> Client::start() {
     try {
         thread_ = std::thread([this] { run(); });
     } catch (const std::system_error& refused) {
-        return io::no_threads("a registry on an ensemble", refused.what());
+        return io::no_threads("the ZooKeeper client", refused.what());
     }
     return Done{};
 }

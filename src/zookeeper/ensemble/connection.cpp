@@ -102,7 +102,7 @@ Connection::Connection(Address address, base::Nanos timeout, Inbox& inbox, const
     const auto timeout_ms =
         static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count());
     // The C library asserts that its threads start. Without a handle the client retries later.
-    if (!io::try_threads(library_threads, "a registry on an ensemble")) return;
+    if (!io::try_threads(library_threads, "the ZooKeeper client")) return;
     io::hold_standard_descriptors();
     handle_ = zookeeper_init2(address_.servers.c_str(), &Connection::watch, timeout_ms, nullptr,
                               this, ZOO_NO_LOG_CLIENTENV, &say_nothing);

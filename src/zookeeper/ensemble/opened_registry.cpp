@@ -52,7 +52,7 @@ public:
     }
 
     Result<> start() {
-        if (!events_wait_.ready()) return io::no_descriptors("a registry on an ensemble");
+        if (!events_wait_.ready()) return io::no_descriptors("the ZooKeeper client");
         return client_->start();
     }
     bool in_child() const { return fork_.in_child(); }
@@ -121,16 +121,17 @@ Request OpenedRegistry::Impl::ask(std::vector<registry::Part> parts,
     for (const std::string& each : identities) {
         if (ensemble::is_identity(each) && each.size() <= registry::max_identity_bytes) continue;
         return Error{ErrorCode::bad_argument,
-                     "an ensemble knows users by their passwords: digest:USER:PASSWORD"};
+                     "invalid identity for an ensemble: expected digest:USER:PASSWORD, at most " +
+                         std::to_string(registry::max_identity_bytes) + " bytes"};
     }
     std::size_t bytes = 0;
     for (const registry::Part& part : parts) {
         bytes += registry::bytes_of(part) + bytes_beside_a_part;
     }
     if (bytes > most_bytes) {
-        return Error{ErrorCode::too_large, "a transaction of " + std::to_string(bytes) +
-                                               " bytes is over what an ensemble takes, " +
-                                               std::to_string(most_bytes)};
+        return Error{ErrorCode::too_large, "transaction of " + std::to_string(bytes) +
+                                               " bytes exceeds the ensemble limit of " +
+                                               std::to_string(most_bytes) + " bytes"};
     }
     ensemble::Asked asked;
     asked.change.emplace(RequestId{0}, std::move(parts));
@@ -150,23 +151,27 @@ Request OpenedRegistry::Impl::retry(RequestId request, Completion done) {
     if (!in_child()) {
         const std::scoped_lock lock(mutex_);
         if (outstanding_.contains(request)) {
-            return Error{ErrorCode::bad_argument, "the outcome of this request was not told yet"};
+            return Error{ErrorCode::bad_argument, "cannot retry request " +
+                                                      std::to_string(request) +
+                                                      ": its outcome has not been delivered yet"};
         }
     }
     return look(Error{ErrorCode::too_late,
-                      "an ensemble doesn't know a request again: the registry shows by now what "
-                      "became of it"},
+                      "cannot retry a request on an ensemble: read the registry, which now shows "
+                      "whether the request was applied"},
                 std::move(done));
 }
 
 Request OpenedRegistry::Impl::issue(ensemble::Asked asked, Completion done) {
     if (in_child()) {
         return Error{ErrorCode::left,
-                     "this process was forked from the one that opened the registry: open another"};
+                     "cannot use a registry that was opened before fork(): call open_registry() in "
+                     "the child process"};
     }
     const std::scoped_lock lock(mutex_);
     if (left_) {
-        return Error{ErrorCode::left, "the session was ended: open another registry"};
+        return Error{ErrorCode::left,
+                     "this registry's session was closed by leave(): call open_registry() again"};
     }
     if (outstanding_.size() >= MemberOptions{}.mailbox_commands) {
         return Error{ErrorCode::would_block, std::to_string(outstanding_.size()) +
@@ -260,7 +265,9 @@ Result<RequestDone> OpenedRegistry::Impl::await(const Request& request, Duration
     {
         const std::scoped_lock lock(mutex_);
         if (!outstanding_.contains(*request)) {
-            return Error{ErrorCode::bad_argument, "the outcome of this request was told already"};
+            return Error{ErrorCode::bad_argument, "cannot await request " +
+                                                      std::to_string(*request) +
+                                                      ": its outcome was already delivered"};
         }
     }
     const base::Nanos deadline =
@@ -279,8 +286,9 @@ Result<RequestDone> OpenedRegistry::Impl::await(const Request& request, Duration
         }
         pollfd more{events_wait_.get(), POLLIN, 0};
         if (group::wait_until({&more, 1}, deadline) == group::Woken::timeout) {
-            return Error{ErrorCode::unknown_outcome,
-                         "no outcome within the timeout: it comes as an event later"};
+            return Error{
+                ErrorCode::unknown_outcome,
+                "timed out waiting for the request: dispatch() will deliver its outcome later"};
         }
     }
 }
@@ -315,7 +323,9 @@ Result<OpenedRegistry> open_registry(const std::string& where, const OpenOptions
     constexpr Duration shortest = std::chrono::milliseconds(100);
     constexpr Duration longest = std::chrono::hours(24);
     if (options.session_timeout < shortest || options.session_timeout > longest) {
-        return Error{ErrorCode::bad_argument, "a session's timeout is 100 ms to 24 h"};
+        const auto given_ms = options.session_timeout / std::chrono::milliseconds(1);
+        return Error{ErrorCode::bad_argument, "session_timeout must be from 100 ms to 24 h, not " +
+                                                  std::to_string(given_ms) + " ms"};
     }
     auto impl = std::make_unique<OpenedRegistry::Impl>(*address, options);
     if (auto started = impl->start(); !started) return started.error();

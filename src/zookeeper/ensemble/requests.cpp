@@ -108,7 +108,8 @@ void Requests::forget_session() {
     first_ = 0;
     known_.clear();
     tell_all({ErrorCode::unknown_outcome,
-              "the session ended before the ensemble said what became of it"},
+              "the session ended before the ensemble responded: the request may or may not have "
+              "been applied"},
              true);
 }
 
@@ -126,11 +127,12 @@ void Requests::expire(base::Nanos now) {
             done = *open.outcome;
         } else if (open.sent) {
             done.error = Error{ErrorCode::unknown_outcome,
-                               "the ensemble has not said in time what became of it"};
+                               "timed out waiting for the ensemble's response: the request may or "
+                               "may not have been applied"};
         } else {
-            done.error =
-                Error{ErrorCode::no_quorum,
-                      "no server of the ensemble was reached in time, or its tree is not read yet"};
+            done.error = Error{ErrorCode::no_quorum,
+                               "request timed out: no server of the ensemble is reachable, or the "
+                               "initial read of its tree has not finished"};
         }
         std::erase_if(waiting_, [&](const Asked& each) { return each.request == done.request; });
         tell(done);
