@@ -1,7 +1,7 @@
-"""The Python component of `quorate bench python`, which starts it.
+"""The Python member process that `quorate bench python` starts.
 
-It takes the arguments of the C++ component, and its commands status, echo, events and ordered: see
-bench/member/member_worker.h. It has handlers for the same events, so that both do the same work.
+It takes the same arguments as the C++ member process, and supports its commands status, echo, events and ordered (see
+bench/member/member_worker.h). It handles the same events, so that both do the same work.
 """
 
 import select
@@ -52,7 +52,7 @@ class Component:
         return ["samples", *samples]
 
     def events(self, count: int, size: int) -> list[object]:
-        for _ in range(count):  # wait() takes each outcome, and leaves the messages waiting
+        for _ in range(count):  # wait() consumes only the outcomes, so the messages stay queued
             self.group.wait(self.group.send_to_member(self.group.id(), bytes(size)))
         self.echoes = 0
         begin = monotonic_ns()
@@ -93,14 +93,14 @@ def main(arguments: list[str]) -> None:
     )
     seeds = [f"tcp://127.0.0.1:{port}" for port in arguments[7:]]
     listen = seeds.pop(index)
-    # Without a buffer, select() knows of every line that wasn't read yet.
+    # Unbuffered, so that select() reports every unread line.
     commands = open(sys.stdin.fileno(), "rb", buffering=0, closefd=False)
     with quorate.Coordinator(component=f"bench-{index}", listen=listen, seeds=seeds, beacon="") as coordinator:
         group = coordinator.join_group("bench", instance, size=len(seeds) + 1, timing=timing)
         component = Component(coordinator, group)
         look_again_at = 0
         while True:
-            # Looking costs a system call: not each time while messages flow.
+            # Polling stdin costs a system call, so poll at most every 2 ms while events keep arriving.
             if coordinator.dispatch(0.01) and monotonic_ns() < look_again_at:
                 continue
             while select.select([commands], [], [], 0)[0]:

@@ -1,4 +1,4 @@
-# What python/native and the generated calls offer. The package gives each of them its types.
+# Untyped stub for the extension module. The wrappers in quorate/__init__.py supply the types.
 from typing import Any
 
 def __getattr__(name: str) -> Any: ...

@@ -1,4 +1,4 @@
-"""networkzero's calls on a Quorate group. A program changes its import, and nothing else (docs/how-to/networkzero.md).
+"""The networkzero API on top of a Quorate group. A program changes only its import (docs/how-to/networkzero.md).
 
     import quorate.networkzero as nw0
 
@@ -8,8 +8,8 @@
 
     print(nw0.send_message_to(nw0.discover("doubler"), 21))     # another one
 
-Unlike the rest of Quorate, this module talks to the local network by default, and trusts everybody there.
-QUORATE_BEACON=127.255.255.255:17670 in the environment keeps a program on its machine.
+Unlike the rest of Quorate, this module uses the local network by default, and trusts every host on it.
+Set QUORATE_BEACON=127.255.255.255:17670 in the environment to confine a program to its own machine.
 """
 
 from .core import (

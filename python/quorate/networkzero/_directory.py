@@ -1,8 +1,8 @@
-"""What each program has told of itself: its adverts, where it waits for messages, and which news it reads.
+"""Tracks the facts that each program has announced: its adverts, listening addresses and news subscriptions.
 
-These facts travel as letters and not as a member's properties, so their number and length have no bound. A program
-tells each new fact to all, and all its facts with a hello and in answer to one. No fact is taken back: they go with
-their program. Everything here runs under the post's lock.
+Facts are sent as letters (see _post.py) instead of member properties, so their number and size are unlimited. A program
+broadcasts each new fact, and sends all its facts whenever it sends or receives a hello. Facts are never retracted; they
+are dropped when their program leaves. The caller of every method must hold Post.lock.
 """
 
 import time
@@ -11,16 +11,15 @@ from typing import Any
 
 from ._post import Post
 
-# How long the programs that run already may take to answer a newcomer's beacon; and one that has, to tell its facts.
-_MEETING = 0.5
-_TELLING = 2.0
+_MEETING = 0.5  # seconds to wait for running programs to respond to a new program's beacon
+_TELLING = 2.0  # seconds after start-up to wait for those programs to send their facts
 
 
 @dataclass
 class Facts:
-    adverts: dict[str, tuple[float, str]] = field(default_factory=dict)  # by name: since when, and the address
-    listens: set[str] = field(default_factory=set)  # places
-    reads: dict[str, set[str]] = field(default_factory=dict)  # by place: beginnings of topics
+    adverts: dict[str, tuple[float, str]] = field(default_factory=dict)  # name -> (creation time, address)
+    listens: set[str] = field(default_factory=set)  # addresses that receive messages, as returned by place_of()
+    reads: dict[str, set[str]] = field(default_factory=dict)  # publisher's address -> subscribed topic prefixes
 
 
 class Directory:
@@ -29,7 +28,7 @@ class Directory:
         self._began = time.monotonic()
         self.own = Facts()
         self.programs = {post.me: self.own}
-        # Adverts that outlive their program, by name: until when, and the address. Newcomers are told of them, too.
+        # Adverts that outlive their program: name -> (expiry time, address). They are passed on to new programs too.
         self._bequests: dict[str, tuple[float, str]] = {}
         post.readers["facts"] = lambda sender, body, *facts: self._learn(sender, facts)
         post.on_left.append(self.forget)
@@ -53,12 +52,13 @@ class Directory:
             self.programs.pop(member, None)
 
     def settle(self) -> None:
-        """Waits until a program that has just begun knows the others. Later calls return at once."""
+        """Waits until a newly started program has received the other programs' facts. Later calls return at once."""
         self._post.wait(lambda: False, self._began + _MEETING - time.monotonic())
         self._post.wait(lambda: self._post.others <= self.programs.keys(), self._began + _TELLING - time.monotonic())
 
     def advertise(self, name: str, address: str) -> None:
-        # The newest advert of a name counts, also where this machine's clock is behind.
+        # The newest advert of a name wins. Use a later time than any existing advert, in case this machine's clock is
+        # behind.
         self.tell("advert", name, max([time.time(), *(since + 0.001 for since, _ in self.living(name))]), address)
 
     def living(self, name: str) -> list[tuple[float, str]]:
@@ -73,7 +73,7 @@ class Directory:
         return [(name, address) for name in sorted(names) if (address := self.find(name))]
 
     def advertiser(self, address: str) -> str | None:
-        """A running program that advertises the address; this one before others."""
+        """Returns the member id of a running program that advertises `address`, preferring this one; else None."""
         for member, facts in self.programs.items():
             if any(address == each for _, each in facts.adverts.values()):
                 return member

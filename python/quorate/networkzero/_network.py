@@ -1,4 +1,4 @@
-"""This machine's addresses, and how its programs reach the others: by the environment, or else the local network."""
+"""Finds this machine's addresses, and reads the network options from the environment (default: the local network)."""
 
 import array
 import fcntl
@@ -20,7 +20,7 @@ _SIOCGIFCONF = 0x8912
 
 
 def _interfaces() -> dict[str, str]:
-    """Each IPv4 address of this machine, with the name of its interface."""
+    """Returns a map from each IPv4 address of this machine to the name of its interface."""
     ifreq = struct.calcsize("16sLLHBBB0L")
     table = array.array("B", bytes(1024 * ifreq))
     with socket.socket(type=socket.SOCK_DGRAM) as probe:
@@ -31,7 +31,7 @@ def _interfaces() -> dict[str, str]:
 
 @functools.cache
 def _machine() -> str:
-    """The same in all processes that share a loopback interface."""
+    """Returns an id that is equal in all processes that share a loopback interface."""
     try:
         return Path("/proc/sys/kernel/random/boot_id").read_text().strip() + os.readlink("/proc/self/ns/net")
     except OSError:
@@ -39,14 +39,14 @@ def _machine() -> str:
 
 
 def place_of(address: str) -> str:
-    """What IP:PORT is called in the group. Each machine has a 127.0.0.1 of its own."""
+    """Returns the group-wide name (the "place") of IP:PORT. A loopback address is qualified with the machine's id."""
     if address.startswith("0.0.0.0:"):
         address = address.replace("0.0.0.0", "127.0.0.1")
     return f"{address}@{_machine()}" if address.startswith("127.") else address
 
 
 def places_served_at(address: str) -> list[str]:
-    """The places that a socket would have, if it were bound to IP:PORT."""
+    """Returns the group-wide names of all addresses on which a socket bound to IP:PORT would be reachable."""
     host, _, port = address.partition(":")
     if host == "0.0.0.0":
         return [place_of(f"{each}:{port}") for each in _interfaces()]
@@ -56,7 +56,7 @@ def places_served_at(address: str) -> list[str]:
 
 
 def _interface_of(host: str) -> str:
-    """Of the host in a listening address. For a wildcard: the one by which this machine leaves its network."""
+    """Returns the interface name for the host of a listen address. A wildcard selects the outgoing interface."""
     interfaces = _interfaces()
     if host in interfaces.values():
         return host
@@ -67,16 +67,16 @@ def _interface_of(host: str) -> str:
 
 
 def options() -> quorate.CoordinatorOptions:
-    """Raises quorate.Error if a key or the token can't be read."""
+    """Returns the options set by the QUORATE_* variables. Raises quorate.Error if the key or token is unreadable."""
 
     def setting(name: str) -> str:
         return os.environ.get(f"QUORATE_{name}", "")
 
     beacon, interface, listen = setting("BEACON"), setting("BEACON_INTERFACE"), setting("LISTEN")
-    # Whoever keeps one of the two on the loopback means both.
+    # If the beacon is confined to the loopback interface, listen only there by default, and vice versa.
     listen = listen or ("tcp://127.0.0.1:0" if beacon.startswith("127.") or interface == "lo" else "tcp://0.0.0.0:0")
     if beacon in ("", _BROADCAST):
-        # Without a default route, a broadcast leaves only by an interface that is named.
+        # Without a default route, a broadcast is sent only if its interface is specified.
         interface = interface or _interface_of(listen.removeprefix("tcp://").rpartition(":")[0])
         beacon = _LOOPBACK_BROADCAST if interface == "lo" else _BROADCAST
     return quorate.CoordinatorOptions(

@@ -1,9 +1,10 @@
-"""Letters between the programs: a member of the group `networkzero.1`, and the thread that dispatches it.
+"""The transport between programs: a member of the group `networkzero.1`, and the thread that dispatches its events.
 
-A letter is a line of JSON, [kind, argument, ...], and a body of any length. It travels in pieces, as messages to one
-member, so letters arrive in order. A `hello` tells the receiver that earlier letters may be lost, in both directions.
+The unit of transport is a "letter": one line of JSON, [kind, argument, ...], followed by a body of any length. A letter
+is sent in chunks as direct messages to one member, so letters arrive in order. A `hello` letter notifies the receiver
+that earlier letters may have been lost, in either direction.
 
-One lock guards the post and all that stands on it. Readers of letters run under it, and never wait.
+Post.lock guards the transport and all state built on it. Letter handlers run under that lock and must not block.
 """
 
 import json
@@ -22,10 +23,10 @@ from .core import NetworkZeroError
 
 T = TypeVar("T")
 
-# For a classroom: tens of programs, on a wireless network that drops out for seconds.
+# Tuned for a classroom: tens of programs on a wireless network that may drop out for several seconds.
 _TIMING = quorate.Timing(heartbeat=0.1, election_min=0.5, election_max=1.0, peer_timeout=10.0)
 _PIECE = 512 << 10
-_PIECE_HEAD = struct.Struct("!QQ")  # where in its letter the piece begins; the letter's length
+_PIECE_HEAD = struct.Struct("!QQ")  # chunk header: the chunk's offset in its letter, and the letter's total length
 _TICK = 0.5
 _ENDING = "this program is ending"
 
@@ -35,14 +36,14 @@ _log = logging.getLogger("quorate.networkzero")
 class Post:
     def __init__(self) -> None:
         self.lock = threading.Condition()
-        # By kind. Each is called with the sender, the body and the arguments.
+        # Letter handlers, keyed by the letter's kind. Each is called with the sender, the body and the arguments.
         self.readers: dict[str, Callable[..., None]] = {}
-        # Called with a member that is new, or with which letters may have been lost; and with one that is gone.
+        # Callbacks for a member that is new, or whose letters to or from this program may have been lost.
         self.on_met: list[Callable[[str], None]] = []
-        self.on_left: list[Callable[[str], None]] = []
+        self.on_left: list[Callable[[str], None]] = []  # callbacks for a member that has left
         self._outbox: deque[tuple[str, bytes, bool]] = deque()
         self._arriving: dict[str, bytearray] = {}
-        self._unsure: set[str] = set()  # members that are due another hello; only the dispatching thread touches it
+        self._unsure: set[str] = set()  # members to send another hello to; used only by the dispatch thread
         self._failure = ""
         try:
             options = _network.options()
@@ -55,7 +56,7 @@ class Post:
         self.others: set[str] = set()
 
     def start(self) -> None:
-        """Call it when the readers are set."""
+        """Starts the dispatch thread. Register all letter handlers in `readers` first."""
         self._group.on_member_joined(lambda event: self._locked(self._met, event.id))
         self._group.on_member_left(lambda event: self._locked(self._left, event.id))
         self._group.on_message_to_member(lambda event: self._locked(self._arrived, event))
@@ -71,7 +72,7 @@ class Post:
         self._coordinator.close()
 
     def send(self, to: str, head: list[Any], body: bytes = b"", may_be_lost: bool = False) -> None:
-        """Under the lock. Never waits."""
+        """Queues a letter for the member `to`, without blocking. The caller must hold the lock."""
         if len(body) > _network.LONGEST_MESSAGE:
             raise NetworkZeroError(f"a message has at most {_network.LONGEST_MESSAGE} bytes: send it in parts")
         letter = json.dumps(head).encode() + b"\n" + body
@@ -85,11 +86,14 @@ class Post:
         return not self._outbox
 
     def wait(self, find: Callable[[], T | None], seconds: float) -> T | None:
-        """Under the lock. Waits until `find` returns something true, and returns that; None when the time is over."""
+        """Waits until `find` returns a true value, and returns that value, or None after `seconds`.
+
+        The caller must hold the lock.
+        """
         deadline = time.monotonic() + seconds
         while not (found := find()):
             if self._failure == _ENDING and threading.current_thread().daemon:
-                raise SystemExit  # ends the thread without a word
+                raise SystemExit  # terminates the daemon thread silently
             if self._failure:
                 raise NetworkZeroError(self._failure)
             left = deadline - time.monotonic()
@@ -106,7 +110,7 @@ class Post:
             except quorate.Error as error:
                 if error.code != "would_block":
                     return self._fail(error.message)
-                return self._outbox.appendleft(next_out)  # until the next dispatch() has made room
+                return self._outbox.appendleft(next_out)  # retry after the next dispatch() has freed capacity
 
     def _doubt_if_failed(self, to: str) -> Callable[[quorate.RequestDone], None]:
         return lambda done: self._unsure.add(to) if done.error else None
@@ -121,7 +125,8 @@ class Post:
             while not self._failure:
                 self._coordinator.dispatch(_TICK)
                 with self.lock:
-                    # By the clock, or a hello that fails on a full link would be repeated without a pause.
+                    # Retry only once per tick. Otherwise a hello that fails on a full link would be resent in a busy
+                    # loop.
                     if time.monotonic() >= next_tick:
                         next_tick = time.monotonic() + _TICK
                         while self._unsure:
@@ -165,7 +170,7 @@ class Post:
             if at == 0:
                 letter.clear()
             if at != len(letter):
-                return  # an earlier piece was lost
+                return  # an earlier chunk was lost
             letter += memoryview(message.data)[_PIECE_HEAD.size :]
             if len(letter) < length:
                 self._arriving[message.from_] = letter

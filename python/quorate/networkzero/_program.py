@@ -1,6 +1,7 @@
-"""This process as one of networkzero's programs: the addresses that it serves, its messages and news, and its end.
+"""The networkzero state of this process: the addresses it serves, its messages and news, and its shutdown.
 
-The first call that needs it makes it, and a forked child makes its own. Its methods run under the post's lock.
+The Program object is created on first use, and a forked child creates its own. The caller of its methods must hold
+Post.lock.
 """
 
 import atexit
@@ -23,39 +24,40 @@ from ._network import place_of, places_served_at
 from ._post import Post
 from .core import NetworkZeroError, SocketAlreadyExistsError, SocketInterruptedError, SocketTimedOutError
 
-_KEPT_NEWS = 100_000  # for each subscription; the oldest go first
-_FIRST_NEWS = 0.5  # for readers that start together with their publisher
-_SHORTEST_ADVERT = 2.0  # for programs that start together with one that advertises and ends
+_KEPT_NEWS = 100_000  # maximum queued news items per subscription; the oldest are dropped first
+_FIRST_NEWS = 0.5  # seconds to delay the first news item, for subscribers that start at the same time
+# Minimum seconds between advertising and exiting, so that programs started at the same time see the advert
+_SHORTEST_ADVERT = 2.0
 _LONGEST_END = 30.0
 
-# returned: the message was never taken, so it can be sent anew. lost: it may have been.
+# "returned": the receiver never consumed the message, so it is safe to resend. "lost": it may have been consumed.
 _Outcome = Literal["replied", "returned", "lost"]
 
 
 @dataclass
 class _Got:
-    """A message. It is remembered while its sender may ask what became of it."""
+    """A received message. It is kept for as long as its sender may query its outcome."""
 
     sender: str
     number: int
-    body: bytes  # the message while it is queued, the reply once there is one
+    body: bytes  # the message while it is queued, and the reply once it has been replied to
     state: Literal["queued", "taken", "replied", "forgotten"] = "queued"
 
 
 @dataclass
 class _Served:
-    """An address of this program. Only its thread serves it."""
+    """An address that this program serves. Only `thread` may use it."""
 
     thread: threading.Thread
     places: list[str]
     messages: deque[_Got] = field(default_factory=deque)
-    owed: _Got | None = None  # it waits for its reply
+    owed: _Got | None = None  # the consumed message that still needs a reply
     has_published: bool = False
 
 
 @dataclass
 class _Sent:
-    """A letter that waits for its reply."""
+    """A sent message or ping that is waiting for its reply."""
 
     to: str
     outcome: _Outcome | None = None
@@ -64,14 +66,17 @@ class _Sent:
 
 @dataclass(order=True)
 class _News:
-    number: int  # in the order of arrival
+    number: int  # increases in order of arrival
     topic: str
     data: bytes
     read: bool = False
 
 
 class _Reader:
-    """One thread's subscriptions, by place and prefix. News that fits several is in each, and is read once."""
+    """One thread's subscriptions, keyed by address and topic prefix.
+
+    A news item that matches several subscriptions is queued in each, but is delivered only once.
+    """
 
     def __init__(self) -> None:
         self.queues: dict[tuple[str, str], deque[_News]] = {}
@@ -85,11 +90,11 @@ class Program:
         self.claims: list[socket.socket] = []
         self._ttls: dict[str, float] = {}
         self._advertised_at = -math.inf
-        self._served: dict[str, _Served] = {}  # by address
-        self._inboxes: dict[str, _Served] = {}  # by place
-        self._followed: set[str] = set()  # see _stand_in()
+        self._served: dict[str, _Served] = {}  # keyed by address
+        self._inboxes: dict[str, _Served] = {}  # keyed by the address's group-wide name (see place_of())
+        self._followed: set[str] = set()  # own addresses that are cluster masters; see _stand_in()
         self._sent: dict[int, _Sent] = {}
-        self._got: dict[str, dict[int, _Got]] = {}  # by sender and number
+        self._got: dict[str, dict[int, _Got]] = {}  # keyed by sender, then by message number
         self._numbers = itertools.count()
         self._written_to: set[str] = set()
         self._of_thread = threading.local()
@@ -168,7 +173,8 @@ class Program:
     def _serve(self, address: str) -> _Served:
         if address not in self._served:
             places = places_served_at(address)
-            # No port is bound, so a name in the kernel keeps others of this machine off. It goes with the process.
+            # No TCP port is bound, so an abstract Unix socket name reserves the address on this machine. The kernel
+            # releases the name when the process exits.
             with contextlib.ExitStack() as undo:
                 claims = [undo.enter_context(socket.socket(socket.AF_UNIX)) for _ in places]
                 for claim, place in zip(claims, places):
@@ -185,10 +191,11 @@ class Program:
         return served
 
     def _stand_in(self, address: str) -> None:
-        """The nodes of networkzero's cluster example wait for messages "from" their master's address.
+        """Makes a cluster master's address an alias for an address that this program has advertised.
 
-        They mean those to the address that they have advertised themselves. The master never listens, and is told so:
-        when it sends to all of the cluster, it must not wait for its own reply.
+        The nodes in networkzero's cluster example wait for messages "from" their master's address, but mean messages
+        sent to their own advertised address. The master itself never listens. It is notified with a `follows` letter,
+        so that it does not wait for its own reply when it sends to every node of the cluster.
         """
         master = self.directory.advertiser(address) if address in self.discovered else None
         idle = [own for _, own in self.directory.own.adverts.values() if own not in self._served]
@@ -209,7 +216,7 @@ class Program:
         if (sent := self._sent.get(number)) and sent.to == member and not sent.outcome:
             sent.outcome, sent.reply = outcome, reply
 
-    # ---- letters that may be lost ----
+    # ---- recovery from lost letters ----
 
     def _greet(self, member: str) -> None:
         self.post.send(member, ["hello"])
@@ -222,7 +229,7 @@ class Program:
             self.post.send(sender, ["inquiry", number])
 
     def _on_inquiry(self, sender: str, body: bytes, number: int) -> None:
-        # Letters keep their order: a message that hasn't come before its inquiry never comes.
+        # Letters arrive in order, so a message that has not arrived before its inquiry will never arrive.
         got = self._got.get(sender, {}).get(number)
         if not got:
             self.post.send(sender, ["returned", number])
@@ -235,7 +242,8 @@ class Program:
         self._written_to &= self.post.others
         for number in self._awaited_from(member):
             self._settle(member, number, "lost")
-        # The numbers stay: it may come back without having missed this program, and must not send them anew.
+        # Drop the replies but keep the message numbers. The member may return without having noticed the disconnection,
+        # and must not resend those messages.
         for got in self._got.get(member, {}).values():
             if got.state == "replied":
                 got.state, got.body = "forgotten", b""
@@ -285,14 +293,19 @@ class Program:
                 if source == place and news.topic.startswith(prefix):
                     queue.append(news)
 
-    # ---- the end ----
+    # ---- shutdown ----
 
     def end(self) -> None:
-        """Takes the lock. Returns when the others have all that this program has sent, or at Ctrl-C."""
+        """Shuts down once the other programs have received everything that this program sent.
+
+        Stops waiting at Ctrl-C or after _LONGEST_END seconds. Unlike the other methods, this one acquires the lock
+        itself.
+        """
         with contextlib.suppress(KeyboardInterrupt, NetworkZeroError), self.post.lock:
             if self._ended:
                 return
-            # The adverts of a program that serves would lead nowhere. One that only advertises speaks for others.
+            # If this program serves addresses, its adverts are useless after it exits. If it only advertises, it does
+            # so on behalf of other programs, so its adverts remain for their TTL.
             if self._ttls and not self._served:
                 self.post.wait(lambda: False, self._advertised_at + _SHORTEST_ADVERT - time.monotonic())
                 for name, (_, address) in self.directory.own.adverts.items():
@@ -323,7 +336,7 @@ _making = threading.Lock()
 
 @contextlib.contextmanager
 def program() -> Iterator[Program]:
-    """This process's program, locked. Ctrl-C becomes networkzero's error."""
+    """Yields this process's Program with its lock held. Converts Ctrl-C to SocketInterruptedError."""
     global _program
     began = time.monotonic()
     try:
@@ -345,7 +358,7 @@ def _end() -> None:
 
 
 def _end_last() -> None:
-    """A child of multiprocessing skips atexit, but it waits for its threads."""
+    """Shuts down after all other non-daemon threads end. A multiprocessing child skips atexit but joins its threads."""
     me = threading.current_thread()
     threading.main_thread().join()
     while busy := [each for each in threading.enumerate() if each.is_alive() and not each.daemon and each is not me]:

@@ -1,4 +1,4 @@
-"""The defaults of the calls, under networkzero's names."""
+"""Default argument values, under the names that networkzero uses."""
 
 import math
 

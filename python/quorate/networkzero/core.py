@@ -1,4 +1,4 @@
-"""Errors, addresses and conversions. Nothing here joins the group."""
+"""Exceptions, address parsing and conversions. No function in this module joins the group."""
 
 import base64
 import re
@@ -10,20 +10,20 @@ import quorate
 
 from .config import DYNAMIC_PORTS
 
-# HOST:PORT, or one of the two.
+# HOST:PORT, a host alone, or a port alone.
 Address = str | int
 
 
 class NetworkZeroError(Exception):
-    """The base of this module's errors."""
+    """The base class of all networkzero exceptions."""
 
 
 class SocketAlreadyExistsError(NetworkZeroError):
-    """Another thread or process serves that address."""
+    """Another thread or process already serves the address."""
 
 
 class SocketTimedOutError(NetworkZeroError):
-    """No reply came in time, or none can come any more."""
+    """No reply arrived in time, or the receiver was lost before it replied."""
 
     def __init__(self, n_seconds: float, why: str = "") -> None:
         super().__init__(n_seconds, why)
@@ -34,7 +34,7 @@ class SocketTimedOutError(NetworkZeroError):
 
 
 class SocketInterruptedError(NetworkZeroError):
-    """Ctrl-C ended a wait."""
+    """A blocking call was interrupted by Ctrl-C."""
 
     def __init__(self, after_n_seconds: float) -> None:
         super().__init__(after_n_seconds)
@@ -45,19 +45,19 @@ class SocketInterruptedError(NetworkZeroError):
 
 
 class DifferentThreadError(NetworkZeroError):
-    """Never raised. Programs may name it."""
+    """Never raised. It exists for compatibility with programs that refer to it."""
 
 
 class AddressError(NetworkZeroError):
-    """An address is unusable."""
+    """The base class of errors about addresses."""
 
 
 class NoAddressFoundError(AddressError):
-    """This machine has no address that fits a wildcard."""
+    """No address of this machine matches the wildcard."""
 
 
 class InvalidAddressError(AddressError):
-    """The host is unknown, or the address doesn't suit the call."""
+    """The address is malformed, has an unknown host, or cannot be used for this call."""
 
     def __init__(self, address: object, errno: int | None = None, why: str = "it is not HOST:PORT") -> None:
         super().__init__(address, errno, why)
@@ -72,7 +72,7 @@ _ports_given: set[int] = set()
 
 
 def _new_port() -> int:
-    # Not by `random`: programs that seed it alike would get the same ports.
+    # Use `secrets` instead of `random`, because programs that set the same random seed would get the same ports.
     if len(_ports_given) >= len(DYNAMIC_PORTS):
         _ports_given.clear()
     while (port := secrets.choice(DYNAMIC_PORTS)) in _ports_given:
@@ -101,10 +101,11 @@ def _host_in_digits(host: str) -> str:
 
 
 def address(address: Address | None = None) -> str:
-    """Completes an address to IP:PORT.
+    """Returns `address` completed to the form IP:PORT.
 
-    It takes nothing, a port, a host, or both. A host is a name, an IP address, or a wildcard like `192.168.*` for one
-    of this machine's. Without a host it is this machine; without a port, a random one. Raises core.AddressError.
+    The argument may be omitted, or be a port, a host, or both. A host is a name, an IP address, or a wildcard such as
+    `192.168.*` that matches an address of this machine. The host defaults to this machine, and the port to a random
+    port. Raises core.AddressError if the address is invalid.
     """
     given = str(address or "").strip()
     host, _, port = ("", "", given) if given.isdecimal() else given.partition(":")
@@ -114,16 +115,16 @@ def address(address: Address | None = None) -> str:
 
 
 def action_and_params(commandline: str) -> tuple[str, list[str]]:
-    """Splits a line as a shell does, into its first word and the others."""
+    """Splits a line with shell syntax, and returns the first word and a list of the remaining words."""
     words = shlex.split(commandline)
     return words[0], words[1:]
 
 
 def bytes_to_string(data: bytes) -> str:
-    """Bytes as Base64, so that a message can carry them."""
+    """Encodes bytes as Base64, so that they can be sent in a JSON message."""
     return base64.b64encode(data).decode()
 
 
 def string_to_bytes(data: str) -> bytes:
-    """The reverse of bytes_to_string()."""
+    """Decodes the result of bytes_to_string()."""
     return base64.b64decode(data)

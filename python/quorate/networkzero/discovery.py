@@ -1,4 +1,4 @@
-"""Names for addresses. The first call that looks at all adverts takes half a second, to hear the other programs."""
+"""Maps names to addresses. The first call that needs all adverts takes half a second to find the other programs."""
 
 from collections.abc import Iterable
 
@@ -8,7 +8,7 @@ from .config import ADVERT_TTL_S
 
 
 class _Pair(tuple[str, str]):
-    """networkzero's manual promises tuples, and its discover_all() returns lists. Programs compare with either."""
+    """A tuple that also equals a list: networkzero documents tuples, but its discover_all() returns lists."""
 
     def __eq__(self, other: object) -> bool:
         return tuple(self) == (tuple(other) if isinstance(other, list | tuple) else other)
@@ -22,11 +22,11 @@ class _Pair(tuple[str, str]):
 def advertise(
     name: str, address: core.Address | None = None, fail_if_exists: bool = False, ttl_s: float | None = ADVERT_TTL_S
 ) -> str | None:
-    """Tells all programs that `name` is at `address`, and returns the whole address, as address() completes it.
+    """Advertises `name` at `address` to all programs, and returns the full address as completed by address().
 
-    It replaces an earlier advert of that name. With `fail_if_exists` it returns None if a running program has one.
-    The advert ends with this program. But if this program never waits for messages and sends no news, the others
-    keep it for `ttl_s` seconds more.
+    The advert replaces any earlier advert of that name. With `fail_if_exists`, the call instead returns None if a
+    running program advertises the name. The advert is removed when this program exits. However, if this program never
+    waits for messages or sends news, the other programs keep the advert for another `ttl_s` seconds.
     """
     whole, ttl = core.address(address), seconds_in(ttl_s)
     with program() as me:
@@ -35,13 +35,13 @@ def advertise(
             if me.directory.living(str(name)):
                 return None
         if me.directory.advertiser(whole):
-            whole = core.address(address)  # another port, if it was a random one
+            whole = core.address(address)  # already advertised: pick another port, if the port was random
         me.advertise(str(name), whole, ttl)
     return whole
 
 
 def discover(name: str, wait_for_s: float | None = 60) -> str | None:
-    """The address that is advertised under `name`; None if there is none within `wait_for_s` seconds."""
+    """Returns the address advertised under `name`, or None if no advert appears within `wait_for_s` seconds."""
     with program() as me:
         if not me.post.wait(lambda: me.directory.find(str(name)), seconds_in(wait_for_s)):
             me.directory.settle()
@@ -51,7 +51,7 @@ def discover(name: str, wait_for_s: float | None = 60) -> str | None:
 
 
 def discover_all(wait_for_s: float | None = 60) -> list[tuple[str, str]]:
-    """All adverts as (name, address), sorted. If there is none, it waits for the first, up to `wait_for_s` seconds."""
+    """Returns all adverts as sorted (name, address) pairs. Waits up to `wait_for_s` seconds if there are none yet."""
     with program() as me:
         me.post.wait(me.directory.find_all, seconds_in(wait_for_s))
         me.directory.settle()
@@ -59,6 +59,6 @@ def discover_all(wait_for_s: float | None = 60) -> list[tuple[str, str]]:
 
 
 def discover_group(group: str, separator: str = "/", exclude: Iterable[str] | None = None) -> list[tuple[str, str]]:
-    """The adverts whose names begin with `group` and `separator`. `exclude` is a name, or several, to leave out."""
+    """Returns the adverts whose names start with `group` + `separator`, except the name or names in `exclude`."""
     unwanted = {exclude} if isinstance(exclude, str) else set(exclude or ())
     return [each for each in discover_all(0) if each[0].startswith(f"{group}{separator}") and each[0] not in unwanted]

@@ -1,7 +1,7 @@
-"""Messages, each of which has a reply, and news. Both carry what JSON can: a tuple arrives as a list.
+"""Request-reply messages and published news. Both are encoded as JSON, so a tuple arrives as a list.
 
-The thread that first waits for messages at an address, or sends news there, serves it. Other threads and processes
-that try get SocketAlreadyExistsError. Any thread may send messages and read news.
+The first thread that waits for messages at an address, or sends news from it, owns that address. Other threads and
+processes that try to do either get SocketAlreadyExistsError. Any thread may send messages and read news.
 """
 
 import json
@@ -16,12 +16,16 @@ from .config import EVERYTHING, FOREVER
 
 EMPTY = None
 
-_TWICE = 2.0  # seconds between two Ctrl-C
+_TWICE = 2.0  # a second Ctrl-C within this many seconds raises SocketInterruptedError
 _interrupted_at = -math.inf
 
 
 def _one(address: core.Address | None) -> str:
-    """None is what discover() returns when it gives up. Completed by a random port, it would be waited for in vain."""
+    """Validates and completes a single address.
+
+    Rejects None, which discover() returns on timeout. Completing it with a random port would make the caller wait for
+    an address that no program uses.
+    """
     if not isinstance(address, str | int) or not address:
         raise core.InvalidAddressError(repr(address), None, "this call takes one address, as discover() finds it")
     return core.address(address)
@@ -30,9 +34,9 @@ def _one(address: core.Address | None) -> str:
 def send_message_to(
     address: core.Address | None, message: Any = EMPTY, wait_for_reply_s: float | None = FOREVER
 ) -> Any:
-    """Sends a message as soon as somebody waits at `address`, and returns the reply. It arrives at most once.
+    """Sends a message once a program listens at `address`, and returns the reply. Delivery is at most once.
 
-    Raises SocketTimedOutError after `wait_for_reply_s` seconds, or when the receiver is lost before its reply.
+    Raises SocketTimedOutError after `wait_for_reply_s` seconds, or if the receiver is lost before it replies.
     """
     to, body = _one(address), json.dumps(message).encode()
     with program() as me:
@@ -43,9 +47,10 @@ def send_message_to(
 def wait_for_message_from(
     address: core.Address | None, wait_for_s: float | None = FOREVER, autoreply: bool = False
 ) -> Any:
-    """The next message to `address`; None if none comes within `wait_for_s` seconds.
+    """Returns the next message sent to `address`, or None if none arrives within `wait_for_s` seconds.
 
-    Each message needs send_reply_to() before the next one is taken. `autoreply` replies None at once.
+    Call send_reply_to() for each message before receiving the next. With `autoreply`, None is sent as the reply
+    immediately.
     """
     here = _one(address)
     with program() as me:
@@ -58,16 +63,17 @@ def wait_for_message_from(
 
 
 def send_reply_to(address: core.Address | None, reply: Any = EMPTY) -> None:
-    """Replies to the message that was taken last at `address`."""
+    """Replies to the message most recently received at `address`."""
     here, body = _one(address), json.dumps(reply).encode()
     with program() as me:
         me.reply(here, body)
 
 
 def send_news_to(address: core.Address | None, topic: str, data: Any = None) -> None:
-    """Sends news from `address` to all who read that topic there now. Bytes go as they are, for `is_raw`.
+    """Publishes news from `address` to the current subscribers of `topic`.
 
-    The first news from an address waits half a second, for readers that are just starting.
+    `data` is encoded as JSON, except that bytes are sent unchanged, to be read with `is_raw`. The first call for an
+    address waits half a second for subscribers that are still starting.
     """
     here, body = _one(address), data if isinstance(data, bytes) else json.dumps(data).encode()
     with program() as me:
@@ -80,11 +86,11 @@ def wait_for_news_from(
     wait_for_s: float | None = FOREVER,
     is_raw: bool = False,
 ) -> tuple[Any, Any]:
-    """The next (topic, data) whose topic begins with `prefix`. Either argument may be a list.
+    """Returns the next (topic, data) from `address` whose topic starts with `prefix`. Both may be lists.
 
-    From a thread's first call on, such news is kept for it. With `is_raw` the data is the bytes that were sent.
-    Returns (None, None) after `wait_for_s` seconds, and at Ctrl-C. A second Ctrl-C within 2 s raises
-    SocketInterruptedError, so that a loop which ignores None can be ended.
+    A thread's first call subscribes it, and matching news is queued for it from then on. With `is_raw`, the data is
+    returned as undecoded bytes. Returns (None, None) after `wait_for_s` seconds or on Ctrl-C. A second Ctrl-C within 2
+    s raises SocketInterruptedError, so that the user can stop a loop that ignores None.
     """
     global _interrupted_at
     sources = [_one(each) for each in address] if isinstance(address, list | tuple) else [_one(address)]

@@ -1,4 +1,4 @@
-"""Runs components that were written for the groups of RIAPS. docs/how-to/riaps.md tells what differs.
+"""Runs components written for the RIAPS group API. docs/how-to/riaps.md lists the differences.
 
     from quorate.riaps import Component, run
 
@@ -11,7 +11,7 @@
 
     run(Relay())
 
-Names in camel case are RIAPS's, and have its units. The others stand in for its platform, and count in seconds.
+Names in camel case come from RIAPS and use its units. The other names replace the RIAPS platform and use seconds.
 """
 
 from .component import Component, run, start, stop, wait

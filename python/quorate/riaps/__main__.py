@@ -20,7 +20,7 @@ from quorate import riaps
 
 from .model import Instance, Model, value_of
 
-USAGE, REFUSED = 64, 77  # as of `quorate member`
+USAGE, REFUSED = 64, 77  # exit statuses, the same as for `quorate member`
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -46,7 +46,7 @@ def _number(option: str, word: str) -> int:
 
 
 def _settings(asked: argparse.Namespace, groups: dict[str, riaps.GroupType]) -> dict[str, Any]:
-    """The keywords for configure()."""
+    """Returns the keyword arguments for configure(), built from the command line."""
     settings = {name: value for name in ("listen", "advertise", "beacon", "beacon_interface")
                 if (value := getattr(asked, name)) is not None}
     if asked.beacon == "off":
@@ -88,7 +88,7 @@ def _plan(asked: argparse.Namespace) -> tuple[list[Instance], dict[str, Any]]:
 
 
 def _stand_in_for_riaps() -> None:
-    """A file may keep its imports: RIAPS's modules are this package."""
+    """Registers this package under the RIAPS module names, so that component files can keep their imports."""
     top, run = types.ModuleType("riaps"), types.ModuleType("riaps.run")
     vars(top).update(run=run)
     sys.modules.update({"riaps": top, "riaps.run": run})
@@ -144,5 +144,6 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    with suppress(KeyboardInterrupt):  # while components start or stop; the program's end stops the rest
+    # Ctrl-C during start-up or shutdown; the atexit handler stops the remaining components.
+    with suppress(KeyboardInterrupt):
         sys.exit(main())

@@ -1,4 +1,4 @@
-"""The base class of components, and their life from start() to stop()."""
+"""The Component base class, and the component lifecycle from start() to stop()."""
 
 import atexit
 import logging
@@ -17,13 +17,13 @@ from .group import Group, GroupHandlers
 from .loop import Loop, endings
 from .ports import Application, Publisher, Subscriber, Timer
 
-# An actor is a process.
+# The id of this actor. In RIAPS, an actor is one process.
 _actor = uuid.uuid4()
 _running: set[Loop] = set()
 
 
 class _Logger(logging.Logger):
-    """Python's logger, with the calls of spdlog's that components use."""
+    """A Python logger with the spdlog methods that RIAPS components call."""
 
     def __init__(self, name: str) -> None:
         super().__init__(name, logging.INFO)
@@ -34,20 +34,21 @@ class _Logger(logging.Logger):
             self.addHandler(lines)
 
     def isEnabledFor(self, level: int) -> bool:
-        return level >= self.level  # logging clears its cache of this only in loggers that it has made itself
+        # Bypass the level cache: `logging` invalidates it only for loggers created by getLogger().
+        return level >= self.level
 
     def set_level(self, level: int) -> None:
-        self.setLevel(max(1, 10 * int(level)))  # spdlog counts from trace, 0, to off, 6
+        self.setLevel(max(1, 10 * int(level)))  # spdlog levels run from 0 (trace) to 6 (off)
 
     def set_pattern(self, pattern: str) -> None:
-        """Does nothing: logging's formatters decide."""
+        """Does nothing. The formatters of the `logging` module determine the format."""
 
     def flush(self) -> None:
-        """Does nothing: each line is flushed."""
+        """Does nothing, because every line is already flushed."""
 
 
 class _Threaded(ABCMeta):
-    """Starts a component's thread when the last constructor has returned, so that no handler sees it half made."""
+    """Starts a component's thread only after __init__ returns, so that no handler sees a partly constructed object."""
 
     def __call__(cls, *arguments: Any, **keywords: Any) -> Any:
         component: Any = object.__new__(cls)  # type: ignore[arg-type]
@@ -65,7 +66,7 @@ class _Threaded(ABCMeta):
 
 
 class _Life:
-    """All that a component keeps. It is one attribute there, since subclasses take any names for their own."""
+    """A component's internal state. It is stored in a single attribute to avoid name clashes with subclasses."""
 
     def __init__(self, component: "Component") -> None:
         self.component = component
@@ -74,7 +75,7 @@ class _Life:
         self.groups: dict[tuple[str, str], Group] = {}
         self.active = False
         whole_name = f"{self.settings.actor}.{self.name}"
-        # RIAPS doesn't check clocks before an action vote, and nothing here acts at the moment.
+        # Assume no clock error: RIAPS does not check clocks before an action vote, and this package runs no actuator.
         options = {"component": whole_name[-64:], "clock_error": 0.0, **self.settings.options}
         self.loop = Loop(options, _Logger(whole_name), self.end)
 
@@ -107,14 +108,14 @@ class _Life:
             self.loop.call(self.component.handleDeactivate)
         self.loop.call(self.component.__destroy__)
         for group in self.groups.values():
-            group._retire()  # the coordinator's end leaves them all at once
+            group._retire()  # closing the coordinator then leaves all groups at once
         _running.discard(self.loop)
 
 
 class Component(GroupHandlers, metaclass=_Threaded):
-    """Each component has a thread of its own, which calls its handlers one at a time. It lives until stop().
+    """The base class of components. Each component has its own thread, which runs one handler at a time until stop().
 
-    A handler for a message or a request to vote gets its content by group.recv() or group.recv_pyobj().
+    A message handler or vote request handler reads the payload with group.recv() or group.recv_pyobj().
     """
 
     GROUP_PRIORITY_MAX = 0
@@ -137,22 +138,22 @@ class Component(GroupHandlers, metaclass=_Threaded):
         return self._riaps.settings.app or "app"
 
     def getLocalID(self) -> int:
-        """Unique in this process."""
+        """Returns an id for this component that is unique within this process."""
         return id(self)
 
     def getActorID(self) -> bytes:
-        """8 bytes that are unique to this process."""
+        """Returns an 8-byte id that is unique to this process."""
         return _actor.bytes[8:]
 
     def getUUID(self) -> str:
-        """32 hexadecimal digits that are unique to this process."""
+        """Returns an id of 32 hexadecimal digits that is unique to this process."""
         return _actor.hex.upper()
 
     def joinGroup(self, groupName: str, instName: str, groupMinSize: int = 2,
                   groupPriority: int = GROUP_PRIORITY_MIN) -> Group:
-        """Joins groupName.instName, or returns that group again. `groupPriority` has no effect.
+        """Joins the group groupName.instName and returns it, or returns the existing Group if already joined.
 
-        Unless configure() says the group's size, it is `groupMinSize`, and 3 at least.
+        The group's size is max(3, groupMinSize) unless configure() sets it. `groupPriority` has no effect.
         """
         life = self._riaps
         with life.loop.lock:
@@ -163,7 +164,10 @@ class Component(GroupHandlers, metaclass=_Threaded):
             return life.groups[groupName, instName]
 
     def leaveGroup(self, group: Group) -> bool:
-        """Returns when the others know it; without a quorum after about 2 s. No handler hears of the group again."""
+        """Leaves `group`. No handler is called for it afterwards.
+
+        Blocks until the other members have been notified, or for about 2 s if the group has no quorum.
+        """
         life = self._riaps
         with life.loop.lock:
             life.groups = {key: other for key, other in life.groups.items() if other is not group}
@@ -171,24 +175,24 @@ class Component(GroupHandlers, metaclass=_Threaded):
         return True
 
     def handleActivate(self) -> None:
-        """start() has made the timers and ports. This is the place to join groups."""
+        """Called after start() has created the timers and ports. Join groups here."""
 
     def handleDeactivate(self) -> None:
-        """A component that was started stops. It is still in its groups."""
+        """Called when a started component stops, before it leaves its groups."""
 
     def __destroy__(self) -> None:
-        """The last call."""
+        """Called last when the component stops."""
 
     def handlePeerStateChange(self, state: str, uuid: str) -> None:
-        """Another process of the application has come ("on") or gone ("off")."""
+        """Called when another process of the application appears (`state` is "on") or disappears ("off")."""
 
 
 def start(component: Component, *, timers: Mapping[str, float | None] | None = None,
           publishes: Mapping[str, str] | None = None, subscribes: Mapping[str, str] | None = None) -> None:
-    """Gives the component its ports, and returns after its handleActivate(). If that raises, the component stops.
+    """Creates the component's ports, then runs handleActivate() and waits for it. If that raises, stops the component.
 
-    The keys are the ports' names. `timers` has their periods in seconds, None for a sporadic one. The other two have
-    their types of message.
+    The keys of each mapping are port names. `timers` maps them to periods in seconds, or to None for a sporadic timer.
+    `publishes` and `subscribes` map them to message types.
     """
     life = component._riaps
     if life.active:
@@ -201,12 +205,18 @@ def start(component: Component, *, timers: Mapping[str, float | None] | None = N
 
 
 def stop(component: Component) -> None:
-    """Calls handleDeactivate() and __destroy__(), and leaves all groups. In a handler it returns before that."""
+    """Calls handleDeactivate() and __destroy__(), and leaves all groups.
+
+    Blocks until the component has stopped, unless it is called from a handler.
+    """
     component._riaps.loop.stop()
 
 
 def wait(*components: Component) -> None:
-    """Waits until one of them stops, or for Ctrl-C; then stops all. Raises BuildError if a group has refused one."""
+    """Waits until any of the components stops or until Ctrl-C, then stops them all.
+
+    Raises BuildError if a group refused to admit one of the components.
+    """
     loops = [component._riaps.loop for component in components]
     try:
         with endings:
@@ -223,7 +233,7 @@ def wait(*components: Component) -> None:
 
 def run(component: Component, *, timers: Mapping[str, float | None] | None = None,
         publishes: Mapping[str, str] | None = None, subscribes: Mapping[str, str] | None = None) -> None:
-    """start(), then wait()."""
+    """Calls start() and then wait()."""
     start(component, timers=timers, publishes=publishes, subscribes=subscribes)
     wait(component)
 

@@ -1,4 +1,4 @@
-"""The exceptions that components catch, by RIAPS's names."""
+"""The exceptions that components catch, under their RIAPS names."""
 
 import errno as codes
 from collections.abc import Iterator
@@ -8,25 +8,25 @@ import quorate
 
 
 class RIAPSError(Exception):
-    """The base of the others."""
+    """The base class of all RIAPS exceptions."""
 
 
 class BuildError(RIAPSError):
-    """A component can't be started as described, or its group refuses it."""
+    """A component cannot be started as configured, or a group has refused to admit it."""
 
 
 class OperationError(RIAPSError):
-    """A timer can't do that."""
+    """A timer operation is invalid."""
 
 
 class PortError(RIAPSError):
-    """A message can't be sent, or there is none to receive. `errno` is one of the constants."""
+    """A message cannot be sent, or there is no message to receive. `errno` is one of the class constants."""
 
     EAGAIN = codes.EAGAIN  # too many requests are outstanding
-    EFAULT = codes.EFAULT  # there is no message, or it is unusable
-    EPROTO = codes.EPROTO  # this kind of group doesn't do that
-    ETERM = codes.ESHUTDOWN  # the group was left
-    EROUTE = codes.EHOSTUNREACH  # never raised here, but components compare with it
+    EFAULT = codes.EFAULT  # there is no message, or the message is invalid
+    EPROTO = codes.EPROTO  # this kind of group does not support the operation
+    ETERM = codes.ESHUTDOWN  # the component has left the group
+    EROUTE = codes.EHOSTUNREACH  # never raised; defined because components compare errno with it
 
     def __init__(self, message: str, errno: int = EFAULT) -> None:
         super().__init__(message)

@@ -1,4 +1,4 @@
-"""Components that are state machines."""
+"""A base class for components that are finite state machines."""
 
 from collections.abc import Callable
 from enum import Enum
@@ -18,7 +18,8 @@ class _Transition(NamedTuple):
     then: Enum | None
 
 
-# The decorators run before their class exists. Its enums do, and tell the machines apart.
+# These tables are global because the decorators run before their class exists. The keys are members of each machine's
+# own enums, so different machines do not collide.
 _transitions: dict[Enum, list[_Transition]] = {}
 _entries: dict[Enum, Callable[[Any], object]] = {}
 _exits: dict[Enum, Callable[[Any], object]] = {}
@@ -33,9 +34,10 @@ def _noting(note: Callable[[Callable[[Any], object]], None]) -> Callable[[Method
 
 
 class FSM(Component):
-    """A subclass has the enums `states` and `events`. An event has the name of a timer or a subscribing port.
+    """A state machine component. A subclass defines the enums `states` and `events`.
 
-    Guards and actions get the event's message by the port's msg() or msg_pyobj().
+    Each event is named after a timer or a subscriber port. Guards and actions read the event's message with that port's
+    msg() or msg_pyobj().
     """
 
     states: ClassVar[type[Enum]]
@@ -52,18 +54,18 @@ class FSM(Component):
     @staticmethod
     def on(event: Enum, state: Enum, guard: Callable[[Any], object] | None = None,
            then: Enum | None = None) -> Callable[[Method], Method]:
-        """The method runs at `event` in `state`, if `guard` holds. `then` is the next state."""
+        """Decorates a method to run when `event` occurs in `state` and `guard` passes. `then` is the next state."""
         return _noting(lambda action: _transitions.setdefault(event, []).append(
             _Transition(state, guard, action, then)))
 
     @staticmethod
     def entry(state: Enum) -> Callable[[Method], Method]:
-        """The method runs after each transition to `state`, also from itself."""
+        """Decorates a method to run after each transition into `state`, including self-transitions."""
         return _noting(partial(_entries.__setitem__, state))
 
     @staticmethod
     def exit(state: Enum) -> Callable[[Method], Method]:
-        """The method runs before each transition from `state`, also to itself."""
+        """Decorates a method to run before each transition out of `state`, including self-transitions."""
         return _noting(partial(_exits.__setitem__, state))
 
     def handleNoTransition(self, event: Enum) -> None:
@@ -88,7 +90,7 @@ class FSM(Component):
         if state in _exits:
             _exits[state](self)
         possible[0].action(self)
-        target = possible[0].then or self.state  # the action may have set it
+        target = possible[0].then or self.state  # the action may have changed self.state
         if target in _entries:
             _entries[target](self)
         self.state = target

@@ -1,4 +1,4 @@
-"""A group as a RIAPS component sees it: its calls, and which handler each event goes to."""
+"""The RIAPS group API, and the mapping from Quorate events to a component's handlers."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .ports import Inbox, checked
 
 
 class Poll:
-    """The kinds of votes, and their subjects."""
+    """Constants for the kind of a vote (MAJORITY, CONSENSUS) and its subject (VALUE, ACTION)."""
 
     MAJORITY: Final = "majority"
     CONSENSUS: Final = "consensus"
@@ -27,65 +27,68 @@ class GroupHandlers:
     """The handlers that a Group calls. Component inherits them, and a subclass overrides those that it needs."""
 
     def handleMemberJoined(self, group: Group, memberId: bytes) -> None:
-        """Called for each member, this one first."""
+        """Called once for each member that joins or is already present, starting with this member."""
 
     def handleMemberLeft(self, group: Group, memberId: bytes) -> None:
-        """A member has left, or was lost."""
+        """Called when a member has left the group or has been lost."""
 
     def handleLeaderElected(self, group: Group, leaderId: bytes) -> None:
-        """That member leads. It may be this one."""
+        """Called when `leaderId`, which may be this member, becomes the leader."""
 
     def handleLeaderExited(self, group: Group, leaderId: bytes) -> None:
-        """That member leads no more."""
+        """Called when `leaderId` is no longer the leader."""
 
     def handleGroupMessage(self, group: Group) -> None:
-        """A member has sent a message to all."""
+        """Called when a member has sent a message to the whole group."""
 
     def handleMessageToLeader(self, group: Group) -> None:
-        """The member group.identity has sent a message to this one, the leader."""
+        """Called on the leader when a member has sent it a message. group.identity is the sender's id."""
 
     def handleMessageFromLeader(self, group: Group) -> None:
-        """The leader has sent a message to this member."""
+        """Called when the leader has sent a message to this member."""
 
     def handleVoteRequest(self, group: Group, rfvId: str) -> None:
-        """A member asks for a vote. Answer by group.sendVote()."""
+        """Called when a member requests a vote. Respond with group.sendVote()."""
 
     def handleActionVoteRequest(self, group: Group, rfvId: str, when: float) -> None:
-        """A member asks whether to act at the time.time() `when`. Answer by group.sendVote()."""
+        """Called for a vote on an action at `when`, a time.time() value. Respond with group.sendVote()."""
 
     def handleVoteResult(self, group: Group, rfvId: str, vote: str) -> None:
-        """A vote has ended with "yes", "no" or "timeout"."""
+        """Called when a vote ends. `vote` is "yes", "no" or "timeout"."""
 
 
 class Group(Inbox):
-    """Made by Component.joinGroup(). Any thread may send and ask; recv() belongs in the handler.
+    """A joined group, created by Component.joinGroup(). Member ids are 16 bytes.
 
-    Members' ids are 16 bytes. `core` is the quorate.Group below, for its requests and queries; its events go here.
+    Any thread may send and query, but call recv() only in the handler for the message. `core` is the underlying
+    quorate.Group. It can be used for requests and queries, but this object consumes its events.
     """
 
     def __init__(self, component: GroupHandlers, loop: Loop, core: quorate.Group, vote_timeout: float) -> None:
         super().__init__()
         self.core = core
         self.coordinated = core.spec().kind == "coordinated"
-        self.identity: bytes | None = None  # who sent the last message to the leader
+        self.identity: bytes | None = None  # the sender of the last message to the leader
         self._name = core.name()
         self._component = component
         self._loop = loop
         self._vote_timeout = vote_timeout
-        self._told: list[str] = []  # the members that the component knows of
-        self._last_id: bytes | None = None  # once left: `core` may be joined again, by another Group
+        self._told: list[str] = []  # ids of the members that have been reported to the component
+        # This member's id, saved when it leaves, because another Group may rejoin through the same `core`. None until
+        # then.
+        self._last_id: bytes | None = None
         loop.groups[core] = self._handle
 
     def getGroupName(self) -> str:
-        """TYPE.INSTANCE."""
+        """Returns the group's name as TYPE.INSTANCE."""
         return self._name
 
     def getGroupId(self) -> bytes:
-        """This member's id."""
+        """Returns this member's id."""
         return self._last_id or bytes.fromhex(self.core.id())
 
     def groupSize(self) -> int:
-        """How many members there are now, this one included."""
+        """Returns the current number of members, including this one."""
         return 1 if self._last_id else max(1, self.core.size())
 
     def getLeaderId(self) -> bytes | None:
@@ -95,25 +98,28 @@ class Group(Inbox):
         return self.getLeaderId() is not None
 
     def isLeader(self) -> bool:
-        """True from the election on, as in RIAPS. Only core.am_leader() also rules out that a former leader acts."""
+        """Returns True as soon as this member is elected, as in RIAPS.
+
+        A former leader may still be acting at that point. Use core.am_leader() to rule that out.
+        """
         return self.getLeaderId() == self.getGroupId()
 
     def send(self, msg: bytes) -> bool:
-        """To all members, this one included."""
+        """Sends `msg` to all members, including this one."""
         return self._send(self.core.send, checked(msg))
 
     def send_pyobj(self, msg: Any) -> bool:
         return self.send(pickle.dumps(msg))
 
     def sendToLeader(self, msg: bytes) -> bool:
-        """False without a leader."""
+        """Sends `msg` to the leader. Returns False if there is no leader."""
         return self._is_led() and self._send(self.core.send_to_leader, checked(msg))
 
     def sendToLeader_pyobj(self, msg: Any) -> bool:
         return self.sendToLeader(pickle.dumps(msg))
 
     def sendToMember(self, msg: bytes, identity: bytes | None = None) -> bool:
-        """From the leader to one member; by default to `self.identity`. False if this member doesn't lead."""
+        """Sends `msg` to the member `identity` (default: self.identity). Returns False unless this member leads."""
         if not (self._is_led() and self.isLeader()):
             return False
         self.identity = identity or self.identity
@@ -125,7 +131,10 @@ class Group(Inbox):
         return self.sendToMember(pickle.dumps(msg), identity)
 
     def requestVote(self, topic: bytes, kind: str = Poll.MAJORITY, timeout: float | None = None) -> str | None:
-        """Returns the vote's id when it is open; None without a leader. `timeout` is in milliseconds."""
+        """Opens a vote and returns its id, or None if there is no leader or the request fails.
+
+        `timeout` is in milliseconds.
+        """
         options = quorate.VoteOptions(kind=quorate.Voting(kind), timeout=self._seconds(timeout))
         return self._open(lambda: self.core.request_vote(checked(topic), options))
 
@@ -134,9 +143,12 @@ class Group(Inbox):
 
     def requestActionVote(self, action: bytes, when: float, kind: str = Poll.CONSENSUS,
                           timeout: float | None = None) -> str | None:
-        """As requestVote(), about an action at the time.time() `when`. Also None if that is too soon for a vote."""
+        """Like requestVote(), but for an action at `when`, a time.time() value.
+
+        Also returns None if `when` is too close to leave time for a vote.
+        """
         def request() -> int | None:
-            # The group must have decided a heartbeat before the moment.
+            # The vote must end at least one heartbeat interval before the action's scheduled time.
             room = when - time.time() - self.core.spec().timing.heartbeat
             if room < 0.001:
                 self._loop.logger.warning("%s: no vote: the action's moment is too near, or past", self._name)
@@ -151,7 +163,10 @@ class Group(Inbox):
         return self.requestActionVote(pickle.dumps(action), when, kind, timeout)
 
     def sendVote(self, rfvId: str, vote: bool) -> bool:
-        """Only True is a yes. Returns False without a leader; the vote still counts if one is elected in time."""
+        """Casts this member's vote. Only True counts as yes.
+
+        Returns False if there is no leader. The vote still counts if a leader is elected in time.
+        """
         led = self._is_led()
         return self._send(self.core.send_vote, rfvId, vote in (True,)) and led
 
@@ -178,7 +193,10 @@ class Group(Inbox):
         return True
 
     def _open(self, request: Callable[[], int | None]) -> str | None:
-        """The group chooses a poll's id, so that all members know it by the same one. That takes a commit."""
+        """Submits `request` and returns the new poll's id, or None on failure.
+
+        The group assigns the id so that all members use the same one, so this call waits for a commit.
+        """
         if not self._is_led():
             return None
         with as_port_error():
@@ -233,7 +251,10 @@ class Group(Inbox):
                 component.handleVoteResult(self, str(event.poll), outcome)
 
     def _tell_members(self, members: list[str]) -> None:
-        """RIAPS tells of each member once: of this one, too, and of those that were there before it."""
+        """Reports the differences between `members` and the last reported list to the component's handlers.
+
+        RIAPS reports each member exactly once, including this member and those that joined before it.
+        """
         before, self._told = self._told, members
         changes = [(self._component.handleMemberLeft, member) for member in before if member not in members]
         changes += [(self._component.handleMemberJoined, member) for member in members if member not in before]

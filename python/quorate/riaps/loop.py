@@ -1,4 +1,4 @@
-"""A component's thread. It runs all of its handlers, one at a time."""
+"""A component's event loop. Its thread runs all of the component's handlers, one at a time."""
 
 import logging
 import os
@@ -15,7 +15,7 @@ import quorate
 
 from .errors import BuildError
 
-# So many events of one group are handled in a row. Then timers and other groups get their turn.
+# The maximum number of consecutive events handled for one group before timers and other groups are served.
 BATCH = 64
 
 # Notified when a loop has ended.
@@ -23,11 +23,11 @@ endings = threading.Condition()
 
 
 class _Thread(threading.Thread):
-    """That of any component."""
+    """Marks a thread as a component thread, so that stop() can detect a call from a handler."""
 
 
 class Loop:
-    """Any thread may call the methods."""
+    """The event loop of one component. Any thread may call its methods."""
 
     def __init__(self, options: dict[str, Any], logger: logging.Logger, last: Callable[[], None]) -> None:
         self.coordinator = quorate.Coordinator(**options)
@@ -35,7 +35,7 @@ class Loop:
         # Held while events are pulled, never while a handler runs. It also guards the fields below.
         self.lock = threading.RLock()
         self.groups: dict[quorate.Group, Callable[[quorate.Event], None]] = {}
-        # Each fires if it is due, and returns when it is due next, on time.monotonic().
+        # Each callable fires its timer if due, and returns the next due time (time.monotonic()), or None if stopped.
         self.timers: list[Callable[[], float | None]] = []
         self.failure: Exception | None = None
         self.ended = False
@@ -47,7 +47,7 @@ class Loop:
         self.thread = _Thread(target=self._run, name=logger.name, daemon=True)
 
     def join(self, type_: str, instance: str, spec: quorate.GroupSpec) -> quorate.Group:
-        """The caller holds the lock until the group is in `groups`."""
+        """Joins a group and returns it. The caller must hold the lock until it has added the group to `groups`."""
         try:
             group = self.coordinator.join_group(type_, instance, spec)
         except quorate.Error as error:
@@ -56,14 +56,14 @@ class Loop:
         return group
 
     def leave(self, group: quorate.Group) -> None:
-        """Returns when the group can be joined again. Its last events are dropped."""
+        """Leaves `group`, and blocks until it can be joined again. Its remaining events are discarded."""
         with self.lock:
             if self.groups.pop(group, None) is None:
                 return
             try:
                 self.coordinator.leave_group(group)
             except quorate.Error:
-                pass  # it was refused, and leaves already
+                pass  # the group refused this member, so it is already leaving
             waiting = select.poll()
             waiting.register(group.descriptor(), select.POLLIN)
             while not isinstance(event := group.next_event(), quorate.Left):
@@ -71,14 +71,14 @@ class Loop:
                     waiting.poll()
 
     def call(self, handler: Callable[..., object], *arguments: object) -> None:
-        """A component outlives an exception in a handler, as it does in RIAPS."""
+        """Calls `handler` and logs any exception. As in RIAPS, the component keeps running."""
         try:
             handler(*arguments)
         except Exception:
             self.logger.exception("a handler has failed")
 
     def do(self, job: Callable[[], None]) -> None:
-        """Runs `job` on the component's thread, waits for it, and raises what it raises."""
+        """Runs `job` on the component's thread, waits for it, and re-raises its exception."""
         if threading.current_thread() is self.thread:
             return job()
         outcome: Future[None] = Future()
@@ -95,11 +95,14 @@ class Loop:
                 self._bell.write((1).to_bytes(8, sys.byteorder))
 
     def stop(self) -> None:
-        """Waits for the end, unless a handler calls it: two components may stop each other."""
+        """Stops the loop and waits for it to end.
+
+        A call from any component's handler does not wait, because two components that stop each other would deadlock.
+        """
         self._stopping = True
         self.wake()
         if self.thread.is_alive() and not isinstance(threading.current_thread(), _Thread):
-            with endings:  # not join(): once Ctrl-C has interrupted that, it takes the thread for ended
+            with endings:  # Avoid Thread.join(): if Ctrl-C interrupts it, Python wrongly marks the thread as finished.
                 endings.wait_for(lambda: self.ended)
 
     def close(self) -> None:
@@ -115,7 +118,7 @@ class Loop:
             endings.notify_all()
 
     def leave_to_parent(self) -> None:
-        """In a forked child, which lacks the thread, and may have got the lock in its hands."""
+        """Marks the loop as ended in a forked child, where its thread does not exist and may have held the lock."""
         self.lock = threading.RLock()
         self._stopping = self.ended = True
         self._bell.close()
@@ -147,7 +150,7 @@ class Loop:
 
     def _handle_events(self) -> None:
         with self.lock:
-            self.coordinator.dispatch(0)  # the sign of life; it leaves pulled events alone
+            self.coordinator.dispatch(0)  # resets the component timeout; does not consume pulled events
             groups = list(self.groups)
         for group in groups:
             for _ in range(BATCH):
@@ -161,7 +164,7 @@ class Loop:
                 self.call(handle, event)
 
     def _report(self, group: quorate.Group, event: quorate.Event) -> None:
-        """Logs what RIAPS has no handler for."""
+        """Logs the events that have no RIAPS handler, and stops the loop if the group refuses this component."""
         match event:
             case quorate.Refused():
                 self.failure = BuildError(f"{group.name()} refuses this component: {event.reason}")
@@ -172,6 +175,6 @@ class Loop:
             case quorate.EventsLost() | quorate.MessagesLost():
                 self.logger.warning("%s: %d messages or events were lost", group.name(), event.count)
             case quorate.RequestDone() if event.error is not None:
-                # A vote comes too late whenever the majority was quicker.
+                # too_late is routine: it occurs whenever a majority decides before this member's vote arrives.
                 level = logging.DEBUG if event.error.code == "too_late" else logging.WARNING
                 self.logger.log(level, "%s: not sent: %s", group.name(), event.error.message)

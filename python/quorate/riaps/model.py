@@ -1,6 +1,7 @@
-"""Reads from a .riaps file what one actor needs: the types of groups, its components, their ports and parameters.
+"""Parses the parts of a .riaps model that one actor needs: group types, components, ports and parameters.
 
-It doesn't check the model as RIAPS does. What has no effect here, such as limits on resources, is passed over.
+Unlike RIAPS, the parser does not validate the whole model. It ignores settings that have no effect here, such as
+resource limits.
 """
 
 import ast
@@ -24,7 +25,7 @@ _TIMING = {"heartbeat": "heartbeat", "electionMin": "election_min", "electionMax
 
 @dataclass
 class Instance:
-    """One component of an actor. Its class is in the file of the type's name."""
+    """One component of an actor. Its class is defined in the file TYPE.py."""
 
     name: str
     type: str
@@ -35,7 +36,7 @@ class Instance:
 
 
 def value_of(word: str) -> object:
-    """A number, a truth value or a quoted string. Any other word stands for itself."""
+    """Parses a number, a boolean or a quoted string. Returns any other word unchanged."""
     try:
         value = ast.literal_eval({"true": "True", "false": "False"}.get(word, word))
     except (ValueError, SyntaxError):
@@ -55,10 +56,10 @@ class Model:
             r"\bgroup\s+(\w+)\s+(with\s+\w+\s+)?using\b([^;]*);", self._text)}
 
     def instances(self, actor: str, given: Mapping[str, object]) -> list[Instance]:
-        """`given` has the actor's arguments, as a deployment would."""
+        """Returns the components of `actor`. `given` holds the actor's arguments, which a deployment would supply."""
         formals, _, body = self._block("actor", actor)
         values = self._bind(actor, formals, given)
-        # A `local` message stays on the host, an `internal` one in the actor.
+        # A `local` message is delivered only on this host, and an `internal` message only within this actor.
         host = socket.gethostname()
         scopes = {name: f"@{host}" if scope == "local" else f"@{host}/{os.getpid()}"
                   for scope, names in re.findall(r"\b(local|internal)\s+(\w[\w\s,]*);", body)
@@ -82,14 +83,15 @@ class Model:
         return instance
 
     def _set_aside(self, found: re.Match[str]) -> str:
-        """Drops a comment, and puts a number in place of a string. No pattern can then match inside of them."""
+        """Removes a comment, or replaces a string literal with $INDEX, so that later patterns cannot match inside it.
+        """
         if not found[1]:
             return " "
         self._strings.append(found[1])
         return f"${len(self._strings) - 1}"
 
     def _block(self, keyword: str, name: str) -> tuple[str, str, str]:
-        """A definition's parameters, the words behind them, and what is between its braces."""
+        """Returns a definition's parameter list, the text between that list and the opening brace, and its body."""
         heads = {head[1]: head for head in re.finditer(
             rf"\b(?:{keyword})\s+(\w+)\s*{_ARGUMENTS}([^{{}}]*)\{{", self._text)}
         if name not in heads:
@@ -125,7 +127,7 @@ class Model:
 def _group_type(coordinated: bool, parameters: str) -> GroupType:
     given = {name: int(number) / 1000 for name, number in re.findall(r"(\w+)\s*=\s*(\d+)", parameters) if int(number)}
     timing = None
-    if given.keys() & _TIMING:  # these were chosen to go with RIAPS's defaults for the rest
+    if given.keys() & _TIMING:  # A model's timing values assume the RIAPS defaults for the values that it omits.
         usual = quorate.Timing.riaps()
         timing = quorate.Timing(**{ours: given.get(theirs, getattr(usual, ours)) for theirs, ours in _TIMING.items()})
     return GroupType(None, coordinated, timing, given.get("consensusTimeout", GroupType.vote_timeout))

@@ -1,4 +1,4 @@
-"""A component's timers, and its ports that publish and subscribe."""
+"""A component's timers, publisher ports and subscriber ports."""
 
 import math
 import pickle
@@ -21,7 +21,7 @@ def checked(message: bytes) -> bytes:
 
 
 class Inbox:
-    """Holds the message that a handler was called for. The next one replaces it, read or not."""
+    """Holds the message for the current handler call. The next message replaces it even if it is unread."""
 
     def __init__(self) -> None:
         self.sendTime = 0.0
@@ -36,11 +36,11 @@ class Inbox:
         return self._message
 
     def recv_pyobj(self) -> Any:
-        """Unpickles the message. Its sender can run any code in this process."""
+        """Receives and unpickles the message. Unpickling lets the sender run arbitrary code in this process."""
         return pickle.loads(self.recv())
 
     def msg(self) -> bytes:
-        """The last message, as often as you ask."""
+        """Returns the last message. Unlike recv(), this does not consume it."""
         return self._message
 
     def msg_pyobj(self) -> Any:
@@ -58,9 +58,10 @@ class Inbox:
 
 
 class Timer(Inbox):
-    """Fires each period. One without a period fires once, a delay after launch(). Times are seconds.
+    """A periodic timer, or without a period, a sporadic timer that fires once, a set delay after launch().
 
-    Its message is the time.time() of the firing. Firings that a busy component has missed are left out.
+    Times are in seconds. The timer's message is the time.time() at which it fired. Firings that a busy component misses
+    are skipped.
     """
 
     def __init__(self, loop: Loop, handler: Callable[[], None], period: float | None) -> None:
@@ -75,7 +76,7 @@ class Timer(Inbox):
             self.launch()
 
     def recv(self) -> bytes:
-        """The time as a C float, which is what RIAPS gives."""
+        """Returns the firing time packed as a C float, as RIAPS does."""
         return struct.pack("f", self.recv_pyobj())
 
     def recv_pyobj(self) -> Any:
@@ -85,7 +86,7 @@ class Timer(Inbox):
         return self._period
 
     def setPeriod(self, period: float) -> None:
-        """Holds from the next firing on."""
+        """Sets the period, which takes effect after the next firing."""
         if self._period is None:
             raise OperationError("this timer is sporadic: it has a delay, and no period")
         self._period = _positive(period)
@@ -108,12 +109,12 @@ class Timer(Inbox):
         return self._due is not None
 
     def cancel(self) -> None:
-        """Leaves the next firing out."""
+        """Skips the next firing."""
         with self._loop.lock:
             self._due = self._due + self._period if self._due and self._period else None
 
     def halt(self) -> None:
-        """No more firings, until launch()."""
+        """Stops the timer until launch() is called."""
         with self._loop.lock:
             self._due = None
 
@@ -135,7 +136,7 @@ def _positive(seconds: float) -> float:
 
 
 class Application:
-    """The components of one application, in a group without a leader. Their ports' messages are its news."""
+    """Connects an application's components through a leaderless group. Port messages are sent as the group's news."""
 
     def __init__(self, loop: Loop, core: quorate.Group, uuid: str, published: Iterable[str],
                  on_peer: Callable[[str, str], None]) -> None:
@@ -150,7 +151,7 @@ class Application:
         core.set_property("publishes", " ".join(map(_short, published)))
 
     def shown(self, name: str) -> list[str]:
-        """The words that the members show under this name."""
+        """Returns the whitespace-separated words of the property `name`, collected from all members."""
         return [word for member in self.core.members() for shown in member.properties if shown.name == name
                 for word in shown.value.split()]
 
@@ -166,7 +167,7 @@ class Application:
 
 
 def _short(message_type: str) -> str:
-    """A property holds 1 KiB. With checksums in place of names, that is enough for 113 ports."""
+    """Returns a checksum of the type's name. A property holds 1 KiB, which fits the checksums of 113 ports."""
     return f"{zlib.crc32(message_type.encode()):08x}"
 
 
@@ -178,7 +179,7 @@ class Publisher:
         self._type = message_type
 
     def send(self, msg: bytes) -> bool:
-        """To all ports that subscribe to this type of message."""
+        """Sends `msg` to all ports that subscribe to this message type."""
         with as_port_error():
             self._core.publish(self._type, checked(msg))
         return True
@@ -199,7 +200,7 @@ class Subscriber(Inbox):
         application.core.subscribe(message_type)
 
     def connected(self) -> int:
-        """How many ports publish this type of message, those of this component included."""
+        """Returns the number of ports that publish this message type, including this component's own."""
         return self._application.shown("publishes").count(_short(self._type))
 
     def _take(self, news: quorate.News) -> None:

@@ -1,4 +1,4 @@
-"""What RIAPS takes from a model and its deployment."""
+"""The settings that RIAPS would read from a model and its deployment."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -11,12 +11,15 @@ from .errors import BuildError
 
 @dataclass(frozen=True)
 class GroupType:
-    """A `group` of a model. All members need the same size, kind and timing. None: as configure() says for all."""
+    """The settings of one `group` declaration in a model.
+
+    All members must use the same size, kind and timing. A field that is None takes the default set by configure().
+    """
 
     size: int | None = None
-    coordinated: bool = True  # `with leader` or `with consensus`
+    coordinated: bool = True  # true for a group declared `with leader` or `with consensus`
     timing: quorate.Timing | None = None
-    vote_timeout: float = 1.5  # RIAPS's consensusTimeout
+    vote_timeout: float = 1.5  # in seconds; consensusTimeout in RIAPS
 
 
 @dataclass(frozen=True)
@@ -34,7 +37,8 @@ class Settings:
 
     def spec(self, name: str, min_size: int) -> quorate.GroupSpec:
         own = self.group_type(name)
-        # RIAPS's default minimum is 2, and a third member may come. A size of 3 allows both.
+        # In RIAPS the default minimum size is 2, and a third member may join. A size of 3 works with two or three
+        # members.
         size = next(size for size in (own.size, self.size, max(3, min_size)) if size is not None)
         kind = quorate.Kind.coordinated if own.coordinated else quorate.Kind.membership
         return quorate.GroupSpec(size=size, kind=kind, timing=own.timing or self.timing or quorate.Timing())
@@ -46,10 +50,11 @@ current = Settings()
 def configure(*, size: int | None = None, timing: quorate.Timing | None = None,
               groups: Mapping[str, GroupType] | None = None, app: str = "", actor: str = "actor", name: str = "",
               **options: Any) -> None:
-    """Holds for the components that are made from now on. Each call replaces all of the one before.
+    """Sets the configuration for components created after this call, replacing all earlier settings.
 
-    `size` and `timing` are for all groups; `groups` has exceptions, by the group's type. `app`, `actor` and `name` are
-    the names of a model. The other keywords are quorate.Coordinator's, such as `beacon`, `listen` and `security`.
+    `size` and `timing` apply to all groups, and `groups` overrides them per group type. `app`, `actor` and `name` are
+    the application, actor and component names that a model would supply. Other keywords, such as `beacon`, `listen` and
+    `security`, are passed to quorate.Coordinator.
     """
     global current
     if quorate.CoordinatorOptions(**options).clock != "realtime":

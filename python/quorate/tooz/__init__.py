@@ -1,4 +1,4 @@
-"""A driver for tooz that needs no server: the coordinators themselves are the members of a group (docs/how-to/tooz.md).
+"""A serverless tooz driver. The tooz coordinators themselves form a Quorate group (docs/how-to/tooz.md).
 
     coordinator = tooz.coordination.get_coordinator("quorate://workers?size=3", b"anna")
     coordinator.start()
@@ -29,13 +29,13 @@ def _election(group_id: Id) -> str:
 
 
 class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[misc]
-    """The driver of quorate://GROUP?size=N. Any thread may call it. Its requests are done in their order."""
+    """The driver for quorate://GROUP?size=N. It is thread-safe, and executes requests in submission order."""
 
     CHARACTERISTICS = (
         coordination.Characteristics.DISTRIBUTED_ACROSS_THREADS,
         coordination.Characteristics.DISTRIBUTED_ACROSS_PROCESSES,
         coordination.Characteristics.DISTRIBUTED_ACROSS_HOSTS,
-        # As with ZooKeeper: what a coordinator holds lasts as long as its session, and needs no heartbeat().
+        # As with ZooKeeper, locks and memberships last as long as the session, and need no heartbeat() calls.
         coordination.Characteristics.NON_TIMEOUT_BASED,
         coordination.Characteristics.SEQUENTIAL,
         coordination.Characteristics.CAUSAL,
@@ -43,7 +43,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
 
     def __init__(self, member_id: Id, parsed_url: urllib.parse.SplitResult,
                  options: Mapping[str, Sequence[object]]) -> None:
-        # Ids come back as bytes, and the partitioner looks for its own among them.
+        # Convert the id to bytes: get_members() returns bytes, and tooz's partitioner searches the result for this id.
         super().__init__(utils.to_binary(member_id, "utf-8"), parsed_url, options)
         self.requires_beating = False
         self._url = parsed_url
@@ -52,7 +52,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
         self._leads: dict[str, Turn] = {}
 
     def _start(self) -> None:
-        """It doesn't wait for the others: the first request does."""
+        """Starts the session without waiting for the other members. The first request waits for them."""
         try:
             session = Session(read_url(self._url, self._options), self._member_id)
         except (ValueError, OSError, quorate.Error) as error:
@@ -60,8 +60,8 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
         self._running = Groups(session, self._member_id)
 
     def stop(self) -> None:
-        """Ends this coordinator's memberships, locks and leads. It doesn't wait for a quorum."""
-        self._joined_groups.clear()  # tooz would leave each by a request, and wait for it
+        """Releases this coordinator's memberships, locks and leaderships. Does not wait for a quorum."""
+        self._joined_groups.clear()  # otherwise tooz would send a leave request for each group and wait for it
         super().stop()
 
     def _stop(self) -> None:
@@ -78,7 +78,10 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
         return self._groups().session
 
     def heartbeat(self) -> float:
-        """None is needed. It raises if the group has refused this coordinator, and returns the seconds to the next."""
+        """Returns the number of seconds until the next call is due. This driver does not need heartbeats.
+
+        Raises ToozConnectionError if the session has failed, for example because the group refused this coordinator.
+        """
         session = self._session()
         session.check()
         return session.settings.spec.timing.peer_timeout
@@ -98,7 +101,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
         return groups.session.submit(lambda deadline: groups.delete(deadline, group_id))
 
     def _destroy_group(self, group_id: Id) -> None:
-        """Deletes a group with its members. tooz's tests know it by this name."""
+        """Deletes a group together with its members. tooz's test suite calls this method by name."""
         groups = self._groups()
         groups.session.submit(lambda deadline: groups.destroy(deadline, group_id)).get()
 
@@ -133,7 +136,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
         return groups.session.submit(lambda deadline: utils.loads(groups.member(deadline, group_id, member_id).data()))
 
     def get_members_with_capabilities(self, group_id: Id) -> Result:
-        """Of newer versions of tooz. They expect None for a member without any."""
+        """Returns each member's capabilities, or None for a member that has none. Newer tooz versions call this."""
         groups = self._groups()
 
         def read(deadline: float) -> dict[bytes, object]:
@@ -153,7 +156,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
 
         return groups.session.submit(read)
 
-    # ---- locks, and elections: a leader holds a lock ----
+    # ---- locks and elections (the leader of a tooz group is the holder of a lock) ----
 
     def get_lock(self, name: Id) -> Lock:
         return Lock(name, self._session)
@@ -162,7 +165,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
         return [*super().run_watchers(timeout), *self.run_elect_coordinator()]
 
     def run_elect_coordinator(self) -> list[object]:
-        """Takes the lead where nobody has it. Returns what the callbacks return."""
+        """Tries to become the leader of each watched group that has none. Returns the election callbacks' results."""
         session = self._session()
         results = []
         for group_id, hooks in list(self._hooks_elected_leader.items()):

@@ -1,4 +1,4 @@
-"""tooz's groups. Each is a node below /tooz/groups, and each member an ephemeral node below that."""
+"""Implements tooz groups. A group is a node under /tooz/groups, and each member is an ephemeral child of it."""
 
 from tooz import coordination  # type: ignore[import]
 
@@ -17,7 +17,7 @@ def _path(*ids: Id) -> str:
 
 
 class _Membership:
-    """It comes back by itself after the member was out of the group."""
+    """A membership in a tooz group. Its node is recreated automatically when the Quorate member rejoins."""
 
     def __init__(self, session: Session, path: str, capabilities: bytes) -> None:
         self._session = session
@@ -57,16 +57,18 @@ class _Membership:
 
 
 class Groups:
-    """Only the session's worker calls this. Each call sees all that any coordinator has done before."""
+    """The operations on tooz groups. Only the session's worker thread calls them.
+
+    Each operation sees every change that any coordinator completed before it.
+    """
 
     def __init__(self, session: Session, member_id: bytes) -> None:
         self.session = session
         self._member_id = member_id
         self._registry = session.registry
         self._memberships: dict[str, _Membership] = {}
-        # The groups that this coordinator has used, and when the node above them was made.
-        self._used: set[str] = set()
-        self._since = 0
+        self._used: set[str] = set()  # paths of the groups that this coordinator has used
+        self._since = 0  # creation time (ms) of the GROUPS node; it changes when the registry is reset
 
     def all(self, deadline: float) -> list[bytes]:
         self._catch_up(deadline)
@@ -98,7 +100,7 @@ class Groups:
         self.delete(deadline, group_id)
 
     def members(self, deadline: float, group_id: Id) -> dict[bytes, bytes]:
-        """Their capabilities by their ids."""
+        """Returns the serialized capabilities of the group's members, keyed by member id."""
         children = self._group(deadline, group_id).children()
         return {to_id(member.name()): member.data().removeprefix(DISMISSED) for member in children}
 
@@ -152,7 +154,7 @@ class Groups:
         raise coordination.GroupNotCreated(group_id)
 
     def _catch_up(self, deadline: float) -> None:
-        """Also makes this coordinator's groups again, if the registry has begun anew."""
+        """Syncs with the group. If the registry was reset, recreates the groups that this coordinator has used."""
         self.session.sync(deadline)
         if self._registry.find(GROUPS).created_ms() != self._since:
             for path in self._used:

@@ -1,7 +1,8 @@
-"""What the processes of one host settle without a group: who is a member, and who has a lock from before a founding.
+"""Coordinates the processes of one host without the Quorate group.
 
-Both are names of abstract Unix sockets. The kernel gives a name to one socket, and frees it when the process ends. The
-names reach as far as the loopback does: through one network namespace.
+This module decides which processes may run a member, and detects locks that are still held from an earlier incarnation
+of the group. Both use abstract Unix socket names: the kernel grants a name to one socket at a time, and frees it when
+the process exits. Like the loopback interface, these names are scoped to one network namespace.
 """
 
 import contextlib
@@ -32,7 +33,7 @@ os.register_at_fork(after_in_child=_close_in_child)
 
 
 def _name(settings: Settings, *parts: object) -> str:
-    """Name and beacon tell the groups of one host apart."""
+    """Returns a socket name for `parts`. It hashes the group's name and beacon too, to keep different groups apart."""
     whole = repr((settings.type, settings.instance, settings.options.beacon, *parts))
     return "quorate/" + hashlib.sha256(whole.encode()).hexdigest()[:24]
 
@@ -52,14 +53,18 @@ def _claim(name: str) -> socket.socket | None:
 
 @dataclasses.dataclass
 class Place:
-    """The right to run a member. A host has `size` of them, so its processes never make two groups."""
+    """A slot that entitles a process to run a member. A host has only `size` slots, so it cannot form two groups."""
 
     options: quorate.MemberOptions
     claims: contextlib.ExitStack
 
 
 def take_place(settings: Settings) -> Place | None:
-    """None: other coordinators of this host have all places, or the port that `listen` names."""
+    """Claims a free member slot on this host.
+
+    Returns None if the role is observer, or if other coordinators on this host hold all slots, all data directories, or
+    the port in `listen`.
+    """
     options = settings.options
     if options.role == quorate.Role.observer:
         return None
@@ -87,9 +92,10 @@ def take_place(settings: Settings) -> Place | None:
 
 
 class Mark:
-    """Shows that somebody on this host got a lock in that incarnation of the group, and has not released it.
+    """A host-wide marker that a process acquired a lock in a given incarnation of the group and has not released it.
 
-    A group that is founded anew knows no locks, and with size 1 that happens whenever the member's process ends.
+    A new incarnation starts without locks, so the group alone cannot exclude earlier holders. With size 1, a new
+    incarnation starts whenever the member's process exits.
     """
 
     def __init__(self, settings: Settings, path: str, incarnation: str, shared: bool) -> None:
@@ -102,10 +108,11 @@ class Mark:
         self._claim = claim
 
     def prevails(self) -> bool:
-        """Call it with the lock. False: a holder from another incarnation excludes this one.
+        """Returns False if a holder from another incarnation conflicts with this mark. The caller must hold the lock.
 
-        A holder from this incarnation has lost the lock, and may sleep until the group is gone that knows it. So its
-        mark gets a datagram. If it has moved to a new mark before that, the second look finds it there.
+        A conflicting holder from this incarnation has already lost the lock, but may not notice before the incarnation
+        ends, so a datagram is sent to its mark. If that holder has moved to a new mark before the datagram is sent, the
+        second scan finds the new mark.
         """
         if not (rivals := self._rivals()):
             return True
@@ -116,7 +123,7 @@ class Mark:
         return all(rival.startswith(self._incarnation) for rival in self._rivals())
 
     def is_overtaken(self) -> bool:
-        """Whether another has got the lock since."""
+        """Returns whether another contender has acquired the lock since this mark was created."""
         try:
             return bool(self._claim.recv(1, socket.MSG_PEEK))
         except OSError:

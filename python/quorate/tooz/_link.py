@@ -1,7 +1,7 @@
-"""How a process takes part in the group: its members, and the thread that dispatches for them.
+"""Connects a process to the Quorate group: runs its members, and the thread that dispatches their events.
 
-Each coordinator brings a member while the host has a place for one. A further coordinator shares a link of its process,
-or observes. It brings its member later, when a place is free.
+Each tooz coordinator runs a member if the host has a free slot (see Place). Otherwise it shares an existing Link of its
+process or joins as an observer, and starts a member later when a slot becomes free.
 """
 
 import dataclasses
@@ -18,12 +18,12 @@ from ._url import Settings
 
 LOG = logging.getLogger("quorate.tooz")
 
-# Between two looks for a free place.
+# The interval, in seconds, between checks for a free member slot.
 PERIOD = 0.1
 
 
 class _Member:
-    """A member if it has a place, else an observer."""
+    """A participant in the Quorate group: a full member if it has a host slot (`place`), otherwise an observer."""
 
     def __init__(self, settings: Settings, name: str, place: Place | None) -> None:
         self._settings = settings
@@ -50,7 +50,7 @@ class _Member:
             return join(self.place.options)
         if settings.options.role == quorate.Role.observer:
             try:
-                # A firewall may let in only the port that the URL names.
+                # Try the URL's port first, because a firewall may allow only that port.
                 return join(dataclasses.replace(settings.options, data_dir=""))
             except quorate.Error as error:
                 if error.code != quorate.ErrorCode.cannot_bind:
@@ -68,19 +68,20 @@ class _Member:
 
 
 class Link:
-    """One session in the group, for one or more coordinators. Any thread may use it."""
+    """One session in the Quorate group, shared by one or more tooz coordinators. Thread-safe."""
 
     def __init__(self, settings: Settings, name: str, place: Place | None) -> None:
         self.settings = settings
         self.users = 1
-        self.failure = ""  # why it is out for good
+        self.failure = ""  # the reason why the link failed permanently; empty while it works
         self.no_quorum_since: float | None = time.monotonic()
         self.dispatches = 0
         self._name = name
         self._own = _Member(settings, name, place)
         self.group = self._own.group
         self.registry = self.group.registry()
-        # Members that only hold a seat. An observer can't become a member without losing its locks.
+        # Extra members that only hold a seat. They are needed because an observer would lose its locks if it rejoined
+        # as a member.
         self._spares: list[_Member] = []
         self._was_refused = False
         self._closing = False
@@ -89,7 +90,7 @@ class Link:
         self._thread.start()
 
     def wait_for_dispatch(self, seen: int, timeout: float) -> None:
-        """Returns when `dispatches` is beyond `seen`, after PERIOD at the latest."""
+        """Blocks until `dispatches` differs from `seen`, but for at most `timeout` or PERIOD, whichever is shorter."""
         with self._dispatched:
             self._dispatched.wait_for(lambda: self.dispatches != seen, min(timeout, PERIOD))
 
@@ -140,7 +141,7 @@ class Link:
                 spare.close()
         if len(self._spares) + bool(self._own.place) >= self.users:
             return
-        # After a refusal, the host's places prove nothing: the members are elsewhere.
+        # After a refusal, a free slot on this host is not enough, because the group's members run on other hosts.
         if self._was_refused and not self._sees_free_place():
             return
         try:
@@ -148,7 +149,7 @@ class Link:
                 self._spares.append(_Member(self.settings, self._name, place))
                 self._was_refused = False
         except (quorate.Error, OSError) as error:
-            # Its locks need not suffer from this. A port may be free a moment after its place.
+            # Do not fail the link, which would lose its locks. A port may be released slightly later than its slot.
             LOG.debug("%s can't be a member of %s now: %s", self._name, self.group.name(), error)
 
     def _sees_free_place(self) -> bool:
@@ -170,7 +171,7 @@ os.register_at_fork(after_in_child=_forget_in_child)
 
 
 def attach(settings: Settings, name: str) -> Link:
-    """The link for a coordinator that starts. Raises quorate.Error or OSError."""
+    """Returns a new or shared link for a starting coordinator. Raises quorate.Error or OSError on failure."""
     with _mutex:
         place = take_place(settings)
         if not place:
@@ -183,7 +184,7 @@ def attach(settings: Settings, name: str) -> Link:
 
 
 def detach(link: Link) -> None:
-    """A link ends with the last coordinator that uses it."""
+    """Releases a coordinator's use of `link`, and closes the link if that was its last user."""
     with _mutex:
         link.users -= 1
         if link.users:

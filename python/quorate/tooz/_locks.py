@@ -1,4 +1,4 @@
-"""tooz's locks, on Quorate's."""
+"""Implements tooz locks on top of quorate.Lock."""
 
 import contextlib
 import math
@@ -16,14 +16,14 @@ from ._session import DISMISSED, Session, to_name
 
 
 class Turn:
-    """One wait for a lock, and the time for which it is held."""
+    """One acquisition of a lock, from queueing until release."""
 
     def __init__(self, session: Session, path: str, shared: bool) -> None:
         self.session = session
         self.shared = shared
         self.path = path
         self._name = f"{session.name} {uuid.uuid4().hex}"
-        self._granted: tuple[str, int] | None = None  # incarnation and token
+        self._granted: tuple[str, int] | None = None  # the incarnation and the lock's token at the time of the grant
         self._mark: Mark | None = None
         self._refusal: quorate.Error | None = None
         self._closed = False
@@ -34,7 +34,11 @@ class Turn:
         session.holdings.add(self)
 
     def take(self, deadline: float, waits: bool) -> bool:
-        """False: the deadline has passed, it is behind another and doesn't wait, or a former holder comes first."""
+        """Queues for the lock, and returns whether it was acquired.
+
+        Returns False if the deadline passes, if another contender is ahead and `waits` is false, or if a holder from an
+        earlier incarnation still has the lock.
+        """
         self._lock.acquire()
 
         def is_behind() -> bool:
@@ -46,7 +50,7 @@ class Turn:
             return self._closed or self._lock.held() or is_behind()
 
         while self.session.holds_by(deadline, is_decided) and not self._closed and not is_behind():
-            # The mark comes before the last look at the lock. So whoever gets it in a later incarnation sees the mark.
+            # Set the mark before the final check of the lock, so that any holder in a later incarnation sees it.
             marked = self._set_mark()
             incarnation, token = self._now()
             if token and incarnation == marked:
@@ -62,7 +66,7 @@ class Turn:
         return not self._closed and not self.session.problem() and self._now() == self._granted
 
     def is_lost(self) -> bool:
-        """For good. During an election a lock is neither held nor lost."""
+        """Returns whether the lock is permanently lost. During an election, a lock is neither held nor lost."""
         if self._closed or self.session.problem():
             return True
         assert self._granted
@@ -74,7 +78,7 @@ class Turn:
     def close(self) -> None:
         self._closed = True
         self._view.close()
-        self._lock.close()  # It waits for a handler that runs, so none sets a mark after this.
+        self._lock.close()  # waits for any running handler, so no handler can set a mark afterwards
         if self._mark:
             self._mark.close()
 
@@ -95,7 +99,11 @@ class Turn:
         return incarnation
 
     def _granted_again(self, token: int) -> None:
-        """Quorate's lock queues again by itself. The turn goes on only if nobody can have had the lock meanwhile."""
+        """Handles a repeated grant, which occurs because quorate.Lock requeues automatically after a loss.
+
+        The acquisition stays valid only if no other contender can have held the lock in between. Otherwise it is
+        closed.
+        """
         if not self._granted or self._closed:
             return
         incarnation: str = self.session.group.status().incarnation
@@ -114,12 +122,16 @@ class Turn:
 
 
 def take_turn(session: Session, path: str, shared: bool, timeout: float) -> Turn | None:
-    """With a timeout of 0 it waits for the group's answer, but for no holder."""
+    """Acquires the lock at `path`, and returns the acquisition, or None on failure.
+
+    With a timeout of 0, waits for the group's response but not for a current holder.
+    """
     waits = timeout > 0
     if waits:
         deadline = time.monotonic() + timeout
     else:
-        # Long enough for a founding or an election. A group that has been down for longer costs no wait.
+        # Allow time for a founding or an election. The time counts from the loss of quorum, so a longer outage causes
+        # no wait.
         patience = min(session.settings.timeout, 5 * session.settings.spec.timing.peer_timeout)
         deadline = (session.link.no_quorum_since or time.monotonic()) + patience
         try:
@@ -147,31 +159,36 @@ def take_turn(session: Session, path: str, shared: bool, timeout: float) -> Turn
 def end_turn(turn: Turn) -> None:
     session, path = turn.session, turn.path
     session.give_up(session.deadline(), turn)
-    # Programs lock a name for each thing that they handle. A queue that is in use again refuses this.
+    # Remove the lock's empty node, because programs often use a new lock name for every item that they process. The
+    # removal fails harmlessly if a new contender has queued.
     with contextlib.suppress(quorate.Error):
         if not session.problem() and not session.registry.find(path).children():
             session.registry.remove(path)
 
 
 class Lock(locking.Lock):  # type: ignore[misc]
-    """Threads may share it: each acquire() queues by itself. Only a shared lock can be acquired twice."""
+    """A tooz lock that threads may share. Each acquire() queues separately, and only shared locks are reentrant."""
 
     def __init__(self, name: bytes | str, session: Callable[[], Session]) -> None:
         super().__init__(name)
         self._session = session
         self._path = f"/tooz/locks/{to_name(name)}"
-        self._turns: list[tuple[int, Turn]] = []  # each with the thread that acquired it
+        self._turns: list[tuple[int, Turn]] = []  # (id of the acquiring thread, acquisition)
         self._mutex = threading.Lock()
 
     def acquire(self, blocking: bool | float = True, shared: bool = False, timeout: float | None = None) -> bool:
-        """`blocking` may be a timeout in seconds. Without a quorum, the lock is as one that another holds."""
+        """Returns whether the lock was acquired. `blocking` may be a timeout in seconds.
+
+        Without a quorum, the call behaves as if another process held the lock.
+        """
         if blocking is not True or timeout is None:
             timeout = math.inf if blocking is True else float(blocking)
         session = self._session()
         thread = threading.get_ident()
         with session.translated():
             with self._mutex:
-                # Behind a writer that waits for its first turn, a thread would wait for itself.
+                # Reuse this thread's shared acquisition. Queueing again could deadlock behind a writer that is waiting
+                # for this thread to release.
                 for owner, own in self._turns:
                     if shared and own.shared and owner == thread and not own.is_lost():
                         self._turns.append((thread, own))
@@ -183,7 +200,7 @@ class Lock(locking.Lock):  # type: ignore[misc]
         return turn is not None
 
     def release(self) -> bool:
-        """False: it was not acquired, or was lost or broken meanwhile."""
+        """Releases the lock. Returns False if it was not acquired, or has since been lost or broken."""
         with self._mutex:
             if not (entry := self._callers_turn()):
                 return False
@@ -200,13 +217,13 @@ class Lock(locking.Lock):  # type: ignore[misc]
         return was_own
 
     def is_still_owner(self) -> bool:
-        """Whether it is held for certain, at this moment. It asks nobody."""
+        """Returns whether the lock is certainly held right now. The check is local and sends no request."""
         with self._mutex:
             entry = self._callers_turn()
         return entry is not None and entry[1].is_held()
 
     def break_(self) -> bool:
-        """Takes the lock from all who hold it. False: nobody did."""
+        """Revokes the lock from all its holders. Returns False if it had no holder."""
         session = self._session()
         deadline = session.deadline()
         with session.translated():
@@ -216,6 +233,6 @@ class Lock(locking.Lock):  # type: ignore[misc]
             return any([session.dismiss(deadline, f"{self._path}/{node.name()}") for node in holders])
 
     def _callers_turn(self) -> tuple[int, Turn] | None:
-        """The calling thread's last one. A thread that has none speaks for the oldest."""
+        """Returns the calling thread's latest acquisition, or else the oldest of any thread, or else None."""
         own = [each for each in self._turns if each[0] == threading.get_ident()]
         return own[-1] if own else self._turns[0] if self._turns else None

@@ -1,4 +1,4 @@
-"""A coordinator from start() to stop(): it waits for the group, and knows what must end with it."""
+"""A tooz coordinator's session, from start() to stop(). It runs blocking requests, and tracks what to release."""
 
 import contextlib
 import os
@@ -18,17 +18,18 @@ from quorate import ErrorCode
 from ._link import PERIOD, attach, detach
 from ._url import Settings
 
-# In front of a node's data, it asks the node's owner to give it up. The owner would make a removed node again.
+# A prefix on a node's data that asks the owner to release the node. Removing the node would not work, because the owner
+# would recreate it.
 DISMISSED = b"dismissed:"
 
 _UNKNOWN = (ErrorCode.unknown_outcome, ErrorCode.no_leader)
 _FOR_NOW = (*_UNKNOWN, ErrorCode.no_quorum, ErrorCode.would_block)
-# The request had no effect that lasts.
+# Errors after which the request has no lasting effect, so it can be submitted again.
 _VOID = (ErrorCode.lost, ErrorCode.left, ErrorCode.too_late, ErrorCode.rolled_back, ErrorCode.session_lost)
 
 
 def to_name(id_: bytes | str) -> str:
-    """Any id as the name of a node."""
+    """Encodes an arbitrary tooz id as a valid node name."""
     if not id_:
         raise coordination.ToozError("an id can't be empty")
     name = urllib.parse.quote(id_, safe=":@")
@@ -40,9 +41,9 @@ def to_id(name: bytes | str) -> bytes:
 
 
 class Holding(Protocol):
-    """A membership, or a place in a lock's queue."""
+    """A resource to release when the session ends: a group membership, or a position in a lock's queue."""
 
-    path: str  # of its node, or of that one's parent
+    path: str  # the path of the resource's node, or of that node's parent
 
     def close(self) -> None: ...
 
@@ -50,7 +51,7 @@ class Holding(Protocol):
 
 
 class Session:
-    """Deadlines are moments of time.monotonic(). Handlers never wait, and take no mutex."""
+    """The session of one tooz coordinator. Deadlines use time.monotonic(). Handlers never wait or take a mutex."""
 
     def __init__(self, settings: Settings, member_id: bytes) -> None:
         self.settings = settings
@@ -66,7 +67,7 @@ class Session:
         self._worker.start()
 
     def problem(self) -> str:
-        """Why nothing can be done any more; empty: it can."""
+        """Returns the reason why the session is unusable, or "" if it is usable."""
         if os.getpid() != self._process:
             return "the coordinator was started before fork(): stop it and start it again"
         return "the coordinator was stopped" if self._stopped else self.link.failure
@@ -77,7 +78,7 @@ class Session:
 
     @contextlib.contextmanager
     def translated(self) -> Iterator[None]:
-        """Raises tooz's exceptions in place of Quorate's."""
+        """Translates quorate.Error and OSError raised in the block into tooz exceptions."""
         self.check()
         try:
             yield
@@ -86,7 +87,7 @@ class Session:
             raise coordination.ToozError(str(error), cause=error) from error
 
     def submit(self, job: Callable[[float], object]) -> Any:
-        """Runs the job with its deadline, after all earlier ones. Returns tooz's asynchronous result."""
+        """Queues `job` to run after all earlier jobs, with its deadline as argument. Returns a tooz async result."""
         self.check()
         future: futures.Future[object] = futures.Future()
         deadline = self.deadline()
@@ -99,7 +100,7 @@ class Session:
                 future.set_exception(error)
 
         self._jobs.put(run)
-        if self._stopped:  # The worker may have ended before the job came.
+        if self._stopped:  # The worker may have exited before the job was queued.
             self.check()
         return coordination.CoordinatorResult(future)
 
@@ -111,7 +112,7 @@ class Session:
         return time.monotonic() + self.settings.timeout
 
     def holds_by(self, deadline: float, condition: Callable[[], object]) -> bool:
-        """Waits for a condition. It is tested after each dispatch."""
+        """Waits until `condition` is true, checking after each dispatch. Returns False if the deadline passes."""
         while True:
             self.check()
             seen = self.link.dispatches
@@ -131,8 +132,11 @@ class Session:
             f"{self.group.name()} has no quorum: {spec.founders()} of its {spec.size} members must run and meet")
 
     def ask(self, deadline: float, request: Callable[..., int], *arguments: object, **options: object) -> None:
-        """Has a request done once, through elections and new foundings. Raises the quorate.Error that refuses it."""
-        unknown = 0  # a change that may have been done
+        """Executes `request` exactly once, retrying across elections and new incarnations of the group.
+
+        Raises quorate.Error if the request is rejected, and a tooz exception if the deadline passes.
+        """
+        unknown = 0  # id of an earlier attempt whose outcome is unknown; 0 if there is none
         while True:
             self.wait(deadline, self.group.has_quorum)
             told: list[quorate.RequestDone] = []
@@ -159,11 +163,11 @@ class Session:
         time.sleep(max(0.0, min(PERIOD / 4, deadline - time.monotonic())))
 
     def sync(self, deadline: float) -> None:
-        """Later reads show all that the group has decided by now."""
+        """Waits until local reads reflect everything that the group had committed at the time of the call."""
         self.ask(deadline, self.group.sync)
 
     def dismiss(self, deadline: float, path: str) -> bool:
-        """Takes an ephemeral node from its owner. False: there is none."""
+        """Revokes the ephemeral node at `path` from its owner. Returns False if the node does not exist."""
         node = self.registry.find(path)
 
         def is_gone() -> bool:
@@ -172,7 +176,8 @@ class Session:
         try:
             with self._woken_by(path):
                 self.ask(deadline, self.registry.set, path, DISMISSED + node.data())
-                # By then an owner has heard of it, or is out, or is not this driver.
+                # After two peer timeouts, the owner has released the node or has been evicted, unless it is not this
+                # driver. Remove the node directly if it remains.
                 if not self.holds_by(time.monotonic() + 2 * self.settings.spec.timing.peer_timeout, is_gone):
                     self.ask(deadline, self.registry.remove, path)
         except quorate.Error as error:
@@ -181,7 +186,10 @@ class Session:
         return node.exists()
 
     def give_up(self, deadline: float, *holdings: Holding) -> None:
-        """Waits until the others can see it. Without a quorum it doesn't wait: the link removes the nodes later."""
+        """Releases `holdings`, and waits until their nodes are removed.
+
+        Does not wait if the group has no quorum. The link then removes the nodes later.
+        """
         for each in holdings:
             each.close()
             self.holdings.discard(each)
@@ -190,7 +198,7 @@ class Session:
                 self.holds_by(deadline, lambda: each.is_gone() or not self.group.has_quorum())
 
     def _woken_by(self, path: str) -> contextlib.closing[quorate.View]:
-        """The link dispatches only for changes that somebody watches."""
+        """Watches `path` so that its changes wake up waiters. The link dispatches only for watched changes."""
         return contextlib.closing(self.registry.watch(path, lambda _: None))
 
     def close(self) -> None:

@@ -1,4 +1,4 @@
-"""What a URL quorate://GROUP?OPTIONS says."""
+"""Parses a URL of the form quorate://GROUP?OPTIONS."""
 
 import dataclasses
 import ipaddress
@@ -15,7 +15,7 @@ OPTIONS = ("size", "timeout", "role", "listen", "advertise", "seed", "beacon", "
 
 @dataclasses.dataclass(frozen=True)
 class Settings:
-    """Coordinators of one process may share a member if their settings are equal."""
+    """The settings parsed from a URL. Coordinators in one process may share a member if their settings are equal."""
 
     type: str
     instance: str
@@ -25,7 +25,7 @@ class Settings:
 
     @property
     def one_host(self) -> bool:
-        """Whether no other host can reach the group."""
+        """Whether the member listens only on the loopback interface, so that no other host can reach the group."""
         host = self.options.listen.removeprefix("tcp://").rpartition(":")[0].strip("[]")
         try:
             return ipaddress.ip_address(host).is_loopback
@@ -33,14 +33,18 @@ class Settings:
             return host in ("lo", "localhost")
 
     def of_observer(self) -> quorate.MemberOptions:
-        """The port and the directory are another coordinator's."""
+        """Returns options for an observer that avoid the port and data directory, which another coordinator uses."""
         listen = self.options.listen.rpartition(":")[0] + ":0"
         return dataclasses.replace(self.options, role=quorate.Role.observer, listen=listen, advertise="", data_dir="")
 
 
 def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]]) -> Settings:
-    """`given`: the URL's options, and the keywords of get_coordinator(). Raises ValueError or quorate.Error."""
-    # Keywords may be meant for other drivers. A mistyped word in the URL could make a second group.
+    """Returns the settings for `url`. Raises ValueError or quorate.Error if they are invalid.
+
+    `given` holds the URL's options merged with the keyword arguments of get_coordinator().
+    """
+    # Ignore unknown keyword arguments, which may be meant for other drivers. Reject unknown URL options, because a typo
+    # could create a second group.
     for name in urllib.parse.parse_qs(url.query, keep_blank_values=True):
         if name not in OPTIONS:
             raise ValueError(f"the URL has no option {name}, only {', '.join(OPTIONS)}")
@@ -85,7 +89,7 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
         beacon_interface=text("beacon_interface"),
         beacon_hops=count("beacon_hops"),
         data_dir=text("data_dir"),
-        kept_entries=50_000,  # With the default, the log takes over 100 MB in each process. The state is small.
+        kept_entries=50_000,  # The default costs over 100 MB per process, and a snapshot is small.
         security=quorate.Security(
             secret_key=quorate.load_secret_key(text("key")) if "key" in given else "",
             authorized_keys=text("authorized_keys"),
