@@ -77,13 +77,14 @@ pollfd Link::prepare() {
 void Link::go_on(short happened) {
     if (state_ == State::dials && happened != 0) return greet();
     if ((happened & ~POLLOUT) != 0) receive();
-    if (state_ != State::rests && Clock::now() > due_) break_off("it doesn't answer");
+    if (state_ != State::rests && Clock::now() > due_)
+        break_off("timed out waiting for a response");
 }
 
 std::optional<Error> Link::find_failure(Clock::duration patience) const {
     if (refusal_) return refusal_;
     if (state_ == State::is_open || !is_busy() || Clock::now() - broken_at_ < patience) return {};
-    return Error{ErrorCode::no_answer, name_ + " is out of reach: " + trouble_};
+    return Error{ErrorCode::no_answer, name_ + " is unreachable: " + trouble_};
 }
 
 /// Starts connecting. Successive calls rotate through the servers and through each server's
@@ -181,14 +182,15 @@ void Link::receive() {
     std::array<char, 64 << 10> piece;
     const ssize_t got = recv(socket_.get(), piece.data(), piece.size(), 0);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
-    if (got <= 0) return break_off(got < 0 ? last_error() : "it has closed the connection");
+    if (got <= 0) return break_off(got < 0 ? last_error() : "the server closed the connection");
     // Parse from a local buffer, because a disconnect during parsing clears `in_`.
     std::string bytes = std::move(in_.append(piece.data(), static_cast<std::size_t>(got)));
     in_.clear();
     std::string_view rest = bytes;
     while (rest.size() >= 4) {
         const std::int32_t length = RecordReader(rest).number();
-        if (length < 0 || length > longest_answer) return break_off("it speaks another protocol");
+        if (length < 0 || length > longest_answer)
+            return break_off("the response is not a valid ZooKeeper message");
         const auto size = static_cast<std::size_t>(length);
         if (rest.size() - 4 < size) break;
         take(RecordReader(rest.substr(4, size)));
@@ -205,12 +207,12 @@ void Link::take(RecordReader frame) {
     const std::int32_t xid = frame.number();
     const std::int64_t change = frame.long_number();
     const auto code = static_cast<Code>(frame.number());
-    if (frame.broken()) return break_off("it speaks another protocol");
+    if (frame.broken()) return break_off("the response is not a valid ZooKeeper message");
     if (code == Code::not_authenticated || code == Code::login_needed) {
         const char* why = code == Code::login_needed
-                              ? " serves only clients that log in, in a way that "
-                                "this one has not"
-                              : " refuses the login";
+                              ? " requires authentication with a scheme that this client has not "
+                                "used (enforce.auth.schemes)"
+                              : " rejected the login credentials";
         refusal_ = Error{ErrorCode::no_access, name_ + why};
         return disconnect();
     }
@@ -221,7 +223,7 @@ void Link::take(RecordReader frame) {
     if (xid < 0) return;
     if (code == Code::session_over || code == Code::session_moved || code == Code::throttled ||
         code == unanswered) {
-        return break_off("it has ended the session");
+        return break_off("the server dropped the session or throttled the request");
     }
     newest_change_ = std::max(newest_change_, change);
     if (state_ == State::logs_in && xid == first_sync_xid) {
@@ -230,7 +232,8 @@ void Link::take(RecordReader frame) {
         if (!std::exchange(is_broken_by_probe_, false)) ++connections_;
         return;
     }
-    if (sent_ == 0 || xid != xid_of(answers_)) return break_off("it answers out of turn");
+    if (sent_ == 0 || xid != xid_of(answers_))
+        return break_off("the server sent a response with an unexpected xid");
     answer_first(code, frame);
     // A server closes the connection after an unknown opcode, so disconnect now.
     if (code == Code::unknown_operation) disconnect();
@@ -250,7 +253,7 @@ void Link::break_off(const std::string& why) {
     trouble_ = server_ + ": " + why;
     is_broken_by_probe_ = sent_ == 1 && asked_.front().repeat == Repeat::as_probe;
     if (!is_broken_by_probe_ && failures_++ == 0) {
-        on_notice(name_ + ": " + trouble_ + "; connecting again");
+        on_notice(name_ + ": " + trouble_ + "; reconnecting");
     }
     RecordReader nothing({});
     if (sent_ == 1 && ++asked_.front().breaks == most_breaks) answer_first(hung_up, nothing);

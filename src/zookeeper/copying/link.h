@@ -121,7 +121,7 @@ private:
 
     std::size_t dialled_ = 0;
     int failures_ = 0;  ///< Connection failures since the link was last open.
-    std::string server_, trouble_ = "no server answers";
+    std::string server_, trouble_ = "no server responded";
     std::optional<Error> refusal_;
     Clock::duration timeout_{};
     Clock::time_point due_{}, sent_at_{}, broken_at_ = Clock::now();

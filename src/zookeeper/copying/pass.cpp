@@ -19,9 +19,9 @@ std::size_t weight_of(const Seen& node) {
 }
 
 std::string why_unreadable(const std::string& side, Code code) {
-    return "it can't be read at " + side + ", nor what is below it: " +
-           (code == Code::no_access ? "log in there as the super user"
-                                    : "error " + std::to_string(static_cast<int>(code)));
+    return "cannot read the znode or its subtree on " + side + ": " +
+           (code == Code::no_access ? "permission denied; log in there as the super user"
+                                    : "ZooKeeper error " + std::to_string(static_cast<int>(code)));
 }
 
 }  // namespace
@@ -131,10 +131,11 @@ void Pass::read(Node& node) {
 
 Pass::Plan Pass::plan_for(Node& node) {
     if (node.to.is_ephemeral) {
-        sides_.failure = Error{ErrorCode::not_empty,
-                               "clients use TO, which has the ephemeral node " + shown(node) +
-                                   ": are FROM and TO the right way round? If so, stop those "
-                                   "clients, or copy only paths that they don't use"};
+        sides_.failure =
+            Error{ErrorCode::not_empty,
+                  "TO has the ephemeral znode " + shown(node) +
+                      ", so clients are using it: check that FROM and TO are not swapped, then "
+                      "stop those clients or copy only paths that they do not use"};
         return Plan::skip;
     }
     if (node.from.is_ephemeral) {
@@ -157,14 +158,17 @@ Pass::Plan Pass::plan_for(Node& node) {
     if (!node.from.is_there()) {
         node.from = {};
         if (!node.to.is_there()) return Plan::skip;
-        return trims_ ? Plan::remove : spare(node, "only TO has it: CopyOptions::trim removes it");
+        return trims_
+                   ? Plan::remove
+                   : spare(node, "the znode exists only on TO: use CopyOptions::trim to remove it");
     }
     if (!node.to.is_there()) node.to = {};
     if (!node.to.is_there() && purpose_ == Purpose::survey) return Plan::skip;
     List list = target_.translated(node.from.list);
     auto objection = target_.find_objection(node.path, list);
     const Node* parent = node.wanted->parent;
-    if (!objection && parent && !parent->to.is_there()) objection = "its parent isn't at TO";
+    if (!objection && parent && !parent->to.is_there())
+        objection = "the parent znode does not exist on TO";
     if (!objection) objection = check_size(node, list);
     if (objection) {
         name(node, *objection);
@@ -184,14 +188,13 @@ std::optional<std::string> Pass::check_size(Node& node, const List& list) {
     const std::size_t bytes = has_data || !from.data ? 0 : from.data->size();
     if (target_.fits_create(node.path, bytes, list)) return std::nullopt;
     if (!target_.fits_create(node.path, 0, list)) {
-        return "its path and access list exceed the request limit at TO: raise jute.maxbuffer "
-               "there";
+        return "the path and ACL exceed the request limit on TO: raise jute.maxbuffer there";
     }
     node.needs_two_writes = target_.fits_set(node.path, bytes);
     if (node.needs_two_writes) return std::nullopt;
     constexpr std::size_t overhead = 20;  // bytes in a setData request besides path and data
-    return "its data of " + std::to_string(bytes) +
-           " bytes exceeds the request limit at TO: raise jute.maxbuffer there to at least " +
+    return "data of " + std::to_string(bytes) +
+           " bytes exceeds the request limit on TO: raise jute.maxbuffer there to at least " +
            std::to_string(bytes + sides_.to.whole(node.path).size() + overhead);
 }
 
@@ -210,7 +213,7 @@ Pass::Plan Pass::plan_for_both(Node& node) {
     // The root cannot be recreated, so the write that copied its data may leave its version ahead.
     const bool is_root = sides_.to.whole(node.path) == "/";
     if (is_newer && !trims_ && !(is_root && (to.version == 0 || to.data == from.data))) {
-        spare(node, "it is newer at TO, or another node: CopyOptions::trim overwrites it");
+        spare(node, "the znode on TO is newer or unrelated: use CopyOptions::trim to overwrite it");
         return Plan::children_only;
     }
     // No server can lower a sequence counter, and Apache ZooKeeper cannot lower a version either.
@@ -222,7 +225,9 @@ Pass::Plan Pass::plan_for_both(Node& node) {
     // The znode counts as equal, but it did not come from the source. Record it as spared so that
     // later passes do not delete it.
     if (!spared_)
-        spared_ = shown(node) + ": it has had more children at TO: CopyOptions::trim makes it anew";
+        spared_ = shown(node) +
+                  ": more children were created under this znode on TO than on FROM: use "
+                  "CopyOptions::trim to recreate it";
     return Plan::bring;
 }
 

@@ -14,18 +14,20 @@ constexpr auto every_version = static_cast<std::uint32_t>(-1);
 
 std::string why_refused(Code code, const Seen& source) {
     if (code == Code::no_access) {
-        return "an access list at TO forbids the change: log in there as the super user";
+        return "an ACL on TO forbids the change: log in there as the super user";
     }
-    if (code == Code::unusable_access_list) return "TO doesn't take its access list";
+    if (code == Code::unusable_access_list) return "TO rejected the znode's ACL as invalid";
     if (code == hung_up || code == Code::bad_arguments) {
-        return "TO refuses it: its data of " + std::to_string(source.data_bytes) +
-               " bytes, or its path, may be too long (jute.maxbuffer)";
+        return "TO rejected the znode: its data (" + std::to_string(source.data_bytes) +
+               " bytes) or its path may be too long (jute.maxbuffer)";
     }
-    return "TO refuses the change with error " + std::to_string(static_cast<int>(code));
+    return "TO rejected the change with ZooKeeper error " + std::to_string(static_cast<int>(code));
 }
 
 std::string why_not_raised(const char* what) {
-    return std::string(what) + " stays lower at TO: it takes more than CopyOptions::most_steps";
+    return std::string(what) +
+           " remains lower on TO: raising it would take more steps than CopyOptions::most_steps "
+           "allows";
 }
 
 }  // namespace
@@ -42,7 +44,7 @@ void Pass::make(Node& node) {
     // If the data does not fit, create the znode empty. set_data() runs next and writes the data.
     node.to.data = node.needs_two_writes ? Target::Data("") : node.from.data;
     if (node.needs_two_writes && node.from.version == 0 && !target_.takes_numbers()) {
-        sides_.tell({.text = shown(node) + " gets version 1 at TO instead of 0: its data is too "
+        sides_.tell({.text = shown(node) + " gets version 1 on TO instead of 0: its data is too "
                                            "long to be sent with the request that creates it"});
     }
     target_.make(node.path, node.to.data, node.to.list, [this, &node, parent](Code code) {
@@ -63,7 +65,7 @@ void Pass::set_data(Node& node) {
     const bool is_behind = !target_.takes_numbers() && node.from.version > node.to.version;
     std::uint32_t steps = is_behind ? node.from.version - node.to.version : 0;
     if (steps > options_.most_steps) {
-        name(node, why_not_raised("its version"));
+        name(node, why_not_raised("the znode's version"));
         steps = 0;
     }
     if (steps == 0 && node.to.data == node.from.data) return;
@@ -96,7 +98,7 @@ void Pass::raise_next_numbers(std::span<Node> nodes) {
             if (!is_behind(node) || sides_.to.link.bytes_asked() > most_bytes_a_round) continue;
             const std::uint32_t steps = node.from.next_number - node.to.next_number;
             if (steps > options_.most_steps) {
-                name(node, why_not_raised("the number of its next sequential child"));
+                name(node, why_not_raised("the znode's counter for sequential children"));
                 node.is_deep = false;  // excludes the znode from further rounds
                 continue;
             }

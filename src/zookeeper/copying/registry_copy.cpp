@@ -20,8 +20,7 @@ bool is_within(std::string_view path, std::string_view top) {
     return path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/');
 }
 
-constexpr const char* trees_overlap =
-    "FROM and TO are the same tree, or one is a part of the other";
+constexpr const char* trees_overlap = "FROM and TO are the same tree, or one contains the other";
 
 class Copy {
 public:
@@ -73,21 +72,21 @@ private:
         sides_.to.read_list("", to);
         if (!sides_.await()) return sides_.failure;
         if (from.code == Code::no_node) {
-            return Error{ErrorCode::no_node, "FROM has no node " + sides_.from.whole("")};
+            return Error{ErrorCode::no_node, "FROM has no znode " + sides_.from.whole("")};
         }
         // An ensemble's root always has the child `zookeeper`, which does not count.
         const bool has_nothing =
             from.is_there() && from.child_count <= (sides_.from.top.empty() ? 1 : 0);
         if (options_.trim && has_nothing && to.child_count > (sides_.to.top.empty() ? 1 : 0)) {
             return Error{ErrorCode::not_empty,
-                         "FROM is empty, so CopyOptions::trim would remove all that TO has: are "
-                         "they the right way round?"};
+                         "FROM is empty, so CopyOptions::trim would remove everything on TO: check "
+                         "that FROM and TO are not swapped"};
         }
         Pass survey(sides_, target_, options_, tally_, Pass::Purpose::survey, options_.trim);
         survey.over_all();
         const std::optional<std::string>& spared = survey.spared();
         if (!sides_.failure && spared && options_.follow_while) {
-            return Error{ErrorCode::not_empty, "TO can't become equal to FROM, for " + *spared};
+            return Error{ErrorCode::not_empty, "cannot make TO equal to FROM: " + *spared};
         }
         // If the target has no znodes of its own now, any znode that later exists only on the
         // target was copied there, and is safe to delete.
@@ -173,7 +172,8 @@ private:
         if (!sides_.await() || can_watch_) return;
         sync();  // reconnects, because a server without addWatch closes the connection
         if (options_.follow_while) {
-            sides_.tell({.text = "FROM has no recursive watches: it is followed by whole passes"});
+            sides_.tell({.text = "FROM does not support recursive watches: following it by "
+                                 "repeated full passes instead"});
         }
     }
 
@@ -202,11 +202,14 @@ private:
 
 std::optional<std::string> find_problem_in(const CopyOptions& options, const Place& from,
                                            const Place& to) {
-    if (!options.path.starts_with('/')) return "a path begins with /";
-    if (options.dry_run && options.follow_while) return "a dry run can't follow";
+    if (!options.path.starts_with('/')) {
+        return "invalid path \"" + options.path + "\": expected a leading /";
+    }
+    if (options.dry_run && options.follow_while) return "cannot combine a dry run with follow mode";
     for (const auto& [one, other] : options.identities) {
         if (one.find(':') == std::string::npos || other.find(':') == std::string::npos) {
-            return "CopyOptions::identities takes identities of the form SCHEME:ID";
+            return "CopyOptions::identities has the invalid identity \"" +
+                   (one.find(':') == std::string::npos ? one : other) + "\": expected SCHEME:ID";
         }
     }
     const bool share_a_server =

@@ -55,8 +55,8 @@ Result<Place> Place::parse(const std::string& servers, const std::string& path) 
         auto server = base::parse_host_port(one);
         if (!server) server = base::parse_host_port(one + ":2181");
         if (!server || server->port == 0) {
-            return Error{ErrorCode::bad_argument,
-                         "\"" + servers + "\" is not of the form HOST:PORT,...[/CHROOT]"};
+            return Error{ErrorCode::bad_argument, "invalid server list \"" + servers +
+                                                      "\": expected HOST:PORT,...[/CHROOT]"};
         }
         place.servers.push_back(std::move(*server));
         at = end + 1;
@@ -69,7 +69,8 @@ Result<Place> Place::parse(const std::string& servers, const std::string& path) 
         place.top += part;
     }
     if (is_the_servers_own(place.top)) {
-        return Error{ErrorCode::bad_argument, "/zookeeper is the servers' own, and isn't copied"};
+        return Error{ErrorCode::bad_argument,
+                     "cannot copy /zookeeper or paths under it: they are reserved for the servers"};
     }
     return place;
 }

@@ -91,19 +91,20 @@ Code outcome_of_parts(RecordReader& reader) {
 
 std::optional<std::string> find_excess_for_quorate(const std::string& path, const List& list) {
     if (const auto problem = registry::find_problem_in_path(path)) {
-        return "at TO " + problem->message;
+        return "TO cannot store this path: " + problem->message;
     }
     if (list.size() > registry::max_access_entries) {
-        return "at TO an access list has at most 64 entries";
+        return "the ACL has " + std::to_string(list.size()) + " entries, but TO allows at most 64";
     }
     for (const registry::Access& entry : list) {
         const std::string_view scheme = std::string_view(entry.who).substr(0, entry.who.find(':'));
         if (scheme != "world" && scheme != "digest" && scheme != "ip" && scheme != "x509") {
-            return "TO doesn't know the scheme of " + entry.who +
-                   " in its access list: CopyOptions::identities replaces an identity";
+            return "TO does not support the scheme of the ACL identity " + entry.who +
+                   ": use CopyOptions::identities to replace it";
         }
         if (entry.who.size() > registry::max_identity_bytes) {
-            return "at TO an identity has at most 1024 bytes";
+            return "an identity in the ACL has " + std::to_string(entry.who.size()) +
+                   " bytes, but TO allows at most 1024";
         }
     }
     return std::nullopt;
@@ -112,7 +113,7 @@ std::optional<std::string> find_excess_for_quorate(const std::string& path, cons
 std::optional<std::string> find_excess_for_apache(const std::string& path) {
     const auto begins_four_bytes = [](unsigned char byte) { return byte >= 0xF0; };
     if (std::ranges::none_of(path, begins_four_bytes)) return std::nullopt;
-    return "at TO a path has no character above U+FFFF, such as an emoji: rename the node";
+    return "TO does not allow characters above U+FFFF, such as emoji, in a path: rename the znode";
 }
 
 }  // namespace
@@ -147,8 +148,8 @@ void Target::make_parents() {
         change(Operation::create, creation(body_at(path), "", open_list()),
                [this, path](Code code) {
                    if (code != Code::ok || options_.dry_run) return;
-                   sides_.tell(
-                       {.text = "TO lacked " + path + ": it is made empty, and open to anybody"});
+                   sides_.tell({.text = "created the missing parent " + path +
+                                        " on TO, with empty data and an open ACL"});
                });
     }
     sides_.await();
@@ -167,10 +168,12 @@ List Target::translated(const List& list) const {
 
 std::optional<std::string> Target::find_objection(std::string_view path, const List& list) {
     const std::string whole = sides_.to.whole(path);
-    if (is_the_servers_own(whole)) return "at TO it would be the servers' own /zookeeper";
+    if (is_the_servers_own(whole))
+        return "on TO the znode would be in /zookeeper, which is reserved for the servers";
     for (const registry::Access& entry : list) {
         if (entry.who.starts_with("digest:") && entry.who.ends_with(":x")) {
-            return "FROM hides the digests in its access list: log in there as the super user";
+            return "FROM masks the password digests in the znode's ACL: log in there as the super "
+                   "user";
         }
     }
     if (auto excess =
@@ -179,8 +182,8 @@ std::optional<std::string> Target::find_objection(std::string_view path, const L
     }
     for (const registry::Access& entry : list) {
         if (accepts_identity(entry.who)) continue;
-        return "TO doesn't accept " + entry.who +
-               " in an access list: CopyOptions::identities replaces an identity";
+        return "TO does not accept the ACL identity " + entry.who +
+               ": use CopyOptions::identities to replace it";
     }
     return std::nullopt;
 }
@@ -276,9 +279,9 @@ List Target::working_list() {
     if (identities_.empty()) return {};
     const std::string& own = identities_.front();
     if (own.starts_with("ip:") && !options_.dry_run && !std::exchange(has_told_of_address_, true)) {
-        sides_.tell({.text = "without a login at TO, nodes whose access lists would lock the copy "
-                             "out are open to " +
-                             own + " until they are complete"});
+        sides_.tell({.text = "no login was given for TO, so znodes whose ACLs would block the copy "
+                             "grant all permissions to " +
+                             own + " until they are fully copied"});
     }
     return {{own, registry::may_do_all}};
 }
