@@ -1,10 +1,10 @@
-"""configuration: settings that all members share. Each prints them whenever they change; lines like threads=4 on
-standard input set one, for all. Shows watch(), update(), and descriptor() in a loop of your own.
+"""configuration: settings shared by all members. Each member prints the settings whenever they change. Type a line such
+as threads=4 to change a setting for all members. Demonstrates watch(), update(), and descriptor() in your own loop.
 
 To try it, in two terminals:
     python3 examples/python/configuration.py anna
     python3 examples/python/configuration.py bert
-The beacon brings them together, or seeds do: configuration.py bert tcp://127.0.0.1:40123
+The members find each other through the beacon, or through a seed address: configuration.py bert tcp://127.0.0.1:40123
 """
 
 import select
@@ -17,7 +17,7 @@ import quorate
 
 
 def say(line: str) -> None:
-    print(line, flush=True)  # at once, also into a pipe
+    print(line, flush=True)  # flush even if stdout is a pipe
 
 
 def settings_in(text: bytes) -> dict[str, str]:
@@ -26,7 +26,7 @@ def settings_in(text: bytes) -> dict[str, str]:
 
 
 def with_setting(line: bytes, now: bytes) -> str:
-    """update() calls it again if another member was faster, so that nobody's setting is lost."""
+    """Returns the settings `now` with `line` applied. update() retries after a concurrent write, so none is lost."""
     settings = settings_in(now) | settings_in(line)
     return "".join(f"{name}={value}\n" for name, value in sorted(settings.items()))
 
@@ -46,9 +46,10 @@ def take_part(me: quorate.Coordinator) -> None:
     say(f"listening at {group.status().endpoint}")
     registry = group.registry()
     registry.on_session(say)
-    typed = open(sys.stdin.fileno(), "rb", buffering=0, closefd=False)  # select() doesn't see what a buffer holds
+    # Unbuffered, because select() cannot see buffered input.
+    typed = open(sys.stdin.fileno(), "rb", buffering=0, closefd=False)
     waits = [me.descriptor(), typed.fileno()]
-    with closing(registry.watch("/config", show)):  # a view lasts only as long as you keep it
+    with closing(registry.watch("/config", show)):  # the watch ends when its View is closed or collected
         while True:
             ready, _, _ = select.select(waits, [], [])
             me.dispatch()
@@ -56,7 +57,7 @@ def take_part(me: quorate.Coordinator) -> None:
                 continue
             if line := typed.readline():
                 quorate.update(registry, "/config", partial(with_setting, line), done=check)
-            else:  # the end of the input
+            else:  # end of input
                 waits.remove(typed.fileno())
 
 
@@ -64,7 +65,7 @@ if __name__ == "__main__":
     if len(sys.argv) < 2:
         sys.exit("usage: configuration.py NAME [SEED...]")
     name, *seeds = sys.argv[1:]
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # as Ctrl-C
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # treat SIGTERM like Ctrl-C
     options = quorate.CoordinatorOptions(component=name, seeds=seeds)
     if seeds:
         options.beacon = ""

@@ -1,13 +1,13 @@
-"""standby: one of two controllers drives an output every 10 ms, and the other takes over when it dies or hangs. Shows
-component_timeout, priority, on_lease(), and a set point in the registry.
+"""standby: one of two controllers drives an output every 10 ms, and the other takes over if the first crashes or hangs.
+Demonstrates component_timeout, priority, on_lease(), and a set point stored in the registry.
 
-To try it, in three terminals. Two alone can't tell a dead partner from a cut cable, so there is a third member. It
-drives nothing: it holds the set point, and breaks the tie.
+Two members alone cannot distinguish a crashed partner from a network partition, so the group has a third member. It
+drives no output; it only replicates the set point and breaks the tie. To try it, in three terminals:
     python3 examples/python/standby.py anna
     python3 examples/python/standby.py bert
     python3 examples/python/standby.py third
-Kill the controller that drives, or let its loop hang for a minute: pkill -USR1 -f 'standby.py anna'
-The beacon brings them together, or seeds do: standby.py bert tcp://127.0.0.1:40123
+Then kill the active controller, or make its loop hang for a minute: pkill -USR1 -f 'standby.py anna'
+The members find each other through the beacon, or through a seed address: standby.py bert tcp://127.0.0.1:40123
 
 docs/tutorials/standby.md compares this with a lock and with a witness.
 """
@@ -22,11 +22,11 @@ import quorate
 
 
 def say(line: str) -> None:
-    print(line, flush=True)  # at once, also into a pipe
+    print(line, flush=True)  # flush even if stdout is a pipe
 
 
 class Output:
-    """Stands for a device. A real one refuses a smaller token than it has seen."""
+    """Simulates a device. A real device should reject a fencing token lower than the highest that it has seen."""
 
     last = ""
 
@@ -45,7 +45,8 @@ def control(me: quorate.Coordinator, plant: quorate.Group) -> None:
         while (left := end - time.monotonic()) > 0:
             me.dispatch(left)
 
-        # Before each act: the event may be old by now. The lease first, then the set point.
+        # Check the lease before every output, because the last on_lease() event may be stale. Read the set point only
+        # after that check.
         token = plant.fencing_token()
         if token is None:
             continue
@@ -59,12 +60,12 @@ if __name__ == "__main__":
     if len(sys.argv) < 2:
         sys.exit("usage: standby.py {NAME | third} [SEED...]")
     name, *seeds = sys.argv[1:]
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # as Ctrl-C
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # treat SIGTERM like Ctrl-C
     signal.signal(signal.SIGUSR1, lambda *_: time.sleep(60))
     options = quorate.CoordinatorOptions(
         component=name,
         seeds=seeds,
-        priority=0 if name == "third" else 1,  # the third hands leadership on at once
+        priority=0 if name == "third" else 1,  # if elected, the third member transfers leadership at once
         component_timeout=0.1,  # ten cycles without a dispatch()
     )
     if seeds:
