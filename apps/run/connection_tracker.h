@@ -15,7 +15,7 @@
 
 namespace quorate::apps {
 
-/// Scans on a thread of its own: on a host with many sockets, a scan would delay lease renewals.
+/// Scans on its own thread, because on a host with many sockets a scan would delay lease renewals.
 class ConnectionTracker {
 public:
     /// Returns true if this process may use SOCK_DESTROY.

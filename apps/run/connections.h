@@ -14,7 +14,7 @@ namespace quorate::apps {
 
 struct OpenSocket {
     pid_t process = 0;
-    int number = 0;  ///< the descriptor in that process
+    int number = 0;  ///< the socket's descriptor number in `process`
     ino_t inode = 0;
 };
 

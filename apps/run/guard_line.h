@@ -47,7 +47,7 @@ struct ProgramPlan {
     std::string on_active;
     std::string on_standby;
     Duration alive_within{};  ///< the watchdog timeout; 0 disables the watchdog
-    Duration start_within{};  ///< the timeout for the program's first keepalive
+    Duration start_within{};  ///< the timeout for the program's first keep-alive
     Duration stop_within{};   ///< how long before the lease expires SIGTERM is sent
     Duration kill_within{};   ///< how long before the lease expires SIGKILL is sent
     Duration exit_within{};   ///< the time from SIGTERM to SIGKILL when `quorate run` shuts down

@@ -1,6 +1,7 @@
-// The process attributes that member and guard change for their own purposes. They are captured at
-// start and restored in the program and the hooks, which then run as they would without
-// `quorate run`. All other attributes reach the children unchanged.
+// Saves and restores the process attributes that the member and the guard change, such as
+// scheduling and signal masks. They are captured at startup and restored in the program and the
+// hooks, which then run as they would without `quorate run`. All other attributes reach the
+// children unchanged.
 #pragma once
 
 #include <array>

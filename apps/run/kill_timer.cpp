@@ -29,8 +29,9 @@ constexpr int tcp_rto_max_ms = 44;
 constexpr int default_rto_max_ms = 120'000;
 /// The longest delay of one timer. For a later deadline, the timer is restarted as needed.
 constexpr Duration longest_delay = std::chrono::seconds(100);
-/// A shorter delay, or a smaller change of the deadline, is not worth a restart.
+/// The timer is not restarted for a delay shorter than this.
 constexpr Duration shortest_delay = std::chrono::milliseconds(2);
+/// The timer is not restarted if the deadline is extended by less than this.
 constexpr Duration timer_precision = std::chrono::microseconds(500);
 constexpr Duration timer_retry_interval = std::chrono::seconds(1);
 /// The kernel does not pace the first segments of a connection.

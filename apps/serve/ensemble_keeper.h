@@ -2,9 +2,9 @@
 // desired list of servers. It is written by a client's `reconfig`, and by a server whose zoo.cfg
 // has changed. Each server then takes the steps that ensemble_plan.h computes.
 //
-//   EnsembleKeeper keeper(config);
-//   Group& group = *coordinator.join_group(…, keeper.member_options());
-//   if (keeper.look(group)) coordinator.leave_group(group);   // every look_every
+//   EnsembleKeeper manager(config);
+//   Group& group = *coordinator.join_group(…, manager.member_options());
+//   if (manager.look(group)) coordinator.leave_group(group);   // every look_every
 //
 // Use it only on the component's thread, and create a new instance each time the server joins its
 // group.

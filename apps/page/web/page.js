@@ -4,7 +4,7 @@ import {figures, members, story, verdict} from "./glance.js";
 import {actions, elections, votes} from "./history.js";
 import {registry} from "./registry.js";
 
-const betweenLooks = 80;  // ms
+const betweenLooks = 80;  // the time between two requests, in ms
 /** The server's data changes every second, so data that is unchanged for this many ms is stale. */
 const longestSame = 3000;
 /** A state is announced to screen readers only after this many ms, which skips the transient steps of an election. */
