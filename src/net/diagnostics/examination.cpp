@@ -54,20 +54,22 @@ Finding judge_loopback(const MemberOptions& member, const std::string& endpoint)
     const bool by_name = member.advertise.empty() && name != "localhost" && !is_wildcard(name) &&
                          !numeric_address({name, 0}) && !is_of_this_host(name);
     const std::string elsewhere = find_seed_elsewhere(member);
-    Finding finding{
-        "advertise", Verdict::warning,
-        "the others will be told to connect to " + endpoint + ", which is this host alone",
-        "Members of other hosts can't take part.",
-        "If there are any, listen on an address of the network that they are on."};
+    Finding finding{"advertise", Verdict::warning,
+                    "this member will advertise " + endpoint + ", which is a loopback address",
+                    "Members on other hosts cannot connect to it.",
+                    "If the group spans several hosts, set MemberOptions::listen to an address on "
+                    "their network."};
     if (by_name) {
-        finding.what += ": that is what " + name + " stands for here";
+        finding.what += ": the name " + name + " resolves to it on this host";
         finding.advice =
-            "If there are any, listen on an address or an interface (tcp://eth0:5600), or "
-            "correct /etc/hosts, where some systems give the host's own name 127.0.1.1.";
+            "If the group spans several hosts, set MemberOptions::listen to an IP address or an "
+            "interface (tcp://eth0:5600), or correct /etc/hosts: some systems map the host's own "
+            "name to 127.0.1.1.";
     }
     if (!elsewhere.empty()) {
         finding.verdict = Verdict::failed;
-        finding.why = "The member at " + elsewhere + " is on another host, and can't answer.";
+        finding.why =
+            "The seed " + elsewhere + " is on another host, and cannot connect to that address.";
     }
     return finding;
 }
@@ -82,12 +84,12 @@ Finding judge_choice(const std::string& endpoint, const std::string& chosen) {
         if (!other || !address || is_link_local(*address)) continue;
         more += (more.empty() ? "" : ", ") + each.address + " on " + each.name;
     }
-    const std::string what = "the others will be told to connect to " + endpoint;
+    const std::string what = "this member will advertise " + endpoint;
     if (more.empty()) return {"advertise", Verdict::ok, what, "", ""};
-    return {"advertise", Verdict::warning, what + "; this host has " + more + " too",
-            "Who is on another network may not get there.",
-            "If that is the wrong one, name another by MemberOptions::advertise, or listen on one "
-            "address."};
+    return {"advertise", Verdict::warning, what + "; this host also has " + more,
+            "Members on the other networks may be unable to reach the advertised address.",
+            "If it is the wrong address, set MemberOptions::advertise, or set "
+            "MemberOptions::listen to one specific address."};
 }
 
 Finding judge_advertised(const MemberOptions& member, const std::string& endpoint) {
@@ -100,26 +102,27 @@ Finding judge_advertised(const MemberOptions& member, const std::string& endpoin
     const bool digits = numeric_address({host, 0}).has_value();
     if (!member.advertise.empty() && digits && !is_of_this_host(host)) {
         return {"advertise", Verdict::warning,
-                "the others will be told to connect to " + endpoint +
-                    ", which no interface of this host has",
-                "That works only where somebody translates the address.",
-                "If nobody does, leave MemberOptions::advertise out, or correct it."};
+                "this member will advertise " + endpoint +
+                    ", but no interface of this host has that address",
+                "Other members can connect only if NAT or port forwarding maps that address to "
+                "this host.",
+                "Without such a mapping, remove or correct MemberOptions::advertise."};
     }
-    return {"advertise", Verdict::ok, "the others will be told to connect to " + endpoint, "", ""};
+    return {"advertise", Verdict::ok, "this member will advertise " + endpoint, "", ""};
 }
 
 Finding judge_refusal(const Error& error) {
     if (error.code == ErrorCode::not_permitted) {
         return {"listen", Verdict::failed, error.message,
-                "A member with these options is not started.",
-                "Raise that limit. A member needs 64 file descriptors, and two more for each of "
-                "the others: `ulimit -n 1024` in the shell that starts it, or "
-                "LimitNOFILE=1024 in its systemd unit, is enough for a hundred others."};
+                "A member with these options cannot start.",
+                "Raise that limit. A member needs 64 file descriptors, plus two per peer. For up "
+                "to 100 peers, run `ulimit -n 1024` in the shell that starts it, or set "
+                "LimitNOFILE=1024 in its systemd unit."};
     }
     return {"listen", Verdict::failed, error.message,
-            "A member with these options ends with exit code 69.",
-            "Choose another address or port, or end who has it (a member that runs already?); `ss "
-            "-ltnp` shows who that is."};
+            "A member with these options exits with status 69.",
+            "Choose another address or port, or stop the process that uses the port, which may be "
+            "a member that is already running. `ss -ltnp` shows the process."};
 }
 
 /// Null: the address can't be bound.
@@ -143,38 +146,42 @@ std::unique_ptr<TcpTransport> examine_listening(const MemberOptions& member,
 bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings) {
     const Security& security = member.security;
     if (!security.enabled()) {
-        findings.push_back(
-            {"keys", Verdict::ok, "no key is given: everything is in clear", "", ""});
+        findings.push_back({"keys", Verdict::ok,
+                            "no key is configured: traffic is not encrypted or authenticated", "",
+                            ""});
         return true;
     }
     const auto opened = Curve::open(security);
     if (!opened) {
         findings.push_back({"keys", Verdict::failed, opened.error().message,
-                            "A member with these options ends with exit code 64.",
+                            "A member with these options exits with status 64.",
                             "Correct Security::secret_key or Security::authorized_keys; `quorate "
-                            "keygen` makes keys."});
+                            "keygen` generates a key pair."});
         return false;
     }
     const Curve& curve = **opened;
     for (std::string& problem : curve.ring().refresh()) {
         findings.push_back({"keys", Verdict::warning, std::move(problem),
-                            "Such a file lets nobody in.",
-                            "Copy the public key (FILE.pub of `quorate keygen`) there anew."});
+                            "The member that this file should authorize cannot connect.",
+                            "Copy that member's public key (the FILE.pub written by `quorate "
+                            "keygen`) there again."});
     }
     const auto others = *curve.ring().keys();
     const std::size_t count = others.size() - others.count(curve.public_key());
     const std::string own = to_text(curve.public_key());
     if (count == 0) {
-        findings.push_back({"keys", Verdict::warning,
-                            "no key but this member's own is in " + security.authorized_keys,
-                            "This member talks to nobody.",
-                            "Copy the others' public keys there; members need not be restarted."});
+        findings.push_back(
+            {"keys", Verdict::warning,
+             "no other member's public key is in " + security.authorized_keys,
+             "This member cannot communicate with any member that has a different key.",
+             "Copy the other members' .pub files into that directory. No restart is needed."});
         return true;
     }
-    findings.push_back({"keys", Verdict::ok,
-                        "this member is " + own + ", and lets " + std::to_string(count) +
-                            (count == 1 ? " other key in" : " other keys in"),
-                        "", ""});
+    findings.push_back(
+        {"keys", Verdict::ok,
+         "this member's public key is " + own + "; " + std::to_string(count) +
+             (count == 1 ? " other key is authorized" : " other keys are authorized"),
+         "", ""});
     return true;
 }
 
@@ -195,8 +202,10 @@ Finding tell_endpoint(const MemberOptions& member, const TcpTransport& transport
     trials.tell(endpoint);
     if (heard || !goes_by_hearing(member, hearing)) hearing.tell(endpoint, transport.key());
     if (!heard) return judge_advertised(member, endpoint);
-    return {"advertise", Verdict::ok,
-            "the others will be told to connect to " + endpoint + ", where they are heard", "", ""};
+    return {
+        "advertise", Verdict::ok,
+        "this member will advertise " + endpoint + ", on the network where its peers were heard",
+        "", ""};
 }
 
 /// `found_network`: called once, if the beacon spans networks and another host is heard on one.

@@ -25,22 +25,23 @@ void examine_interface(const MemberOptions& member, const Path& path,
     const auto all = interfaces();
     const auto named = std::find_if(all.begin(), all.end(),
                                     [&](const Interface& each) { return each.name == name; });
-    const std::string so = "the interface " + name + " of the beacon ";
+    const std::string so = "the beacon interface " + name + " ";
     if (named == all.end()) return;  // the beacon itself has said that there is none
     // The kernel notices a plugged cable up to a second late: who hears somebody knows better.
     if (!named->up && !path.others_heard) {
         findings.push_back({"beacon_interface", Verdict::failed,
-                            so + "is down, or its cable is not plugged in",
-                            "Nobody hears this member there, and it hears nobody.",
-                            "Bring it up (ip link set " + name + " up), or choose another one."});
+                            so + "is down, or its cable is unplugged",
+                            "This member cannot send or receive beacon announcements on it.",
+                            "Check the cable and run `ip link set " + name +
+                                " up`, or choose another interface."});
         return;
     }
     if (path.multicast && !named->multicast && !named->loopback) {
         findings.push_back({"beacon_interface", Verdict::failed, so + "has multicast turned off",
-                            "Members that meet in a multicast group don't find each other there.",
-                            "Turn it on (ip link set " + name +
-                                " multicast on), choose another interface, or a broadcast "
-                                "address."});
+                            "Members cannot discover each other by multicast on this interface.",
+                            "Run `ip link set " + name +
+                                " multicast on`, choose another interface, or set "
+                                "MemberOptions::beacon to a broadcast address."});
         return;
     }
     const bool elsewhere = !is_wildcard(path.listen_host) &&
@@ -50,9 +51,9 @@ void examine_interface(const MemberOptions& member, const Path& path,
     if (elsewhere) {
         findings.push_back(
             {"beacon_interface", Verdict::warning,
-             so + "is not the one that MemberOptions::listen (" + path.listen_host + ") is on",
-             "Who hears the beacon there may not be able to connect to this member.",
-             "Listen on an address of " + name + ", unless that is meant so."});
+             so + "does not have the address in MemberOptions::listen (" + path.listen_host + ")",
+             "Peers that discover this member on that interface may be unable to connect to it.",
+             "Unless this is intended, listen on an address of " + name + "."});
         return;
     }
     findings.push_back({"beacon_interface", Verdict::ok, so + "is up", "", ""});
@@ -62,19 +63,19 @@ Finding judge_others(const Hearing& hearing, std::size_t expected) {
     const std::size_t count = hearing.count();
     std::string names;
     for (const std::string& name : hearing.others()) names += (names.empty() ? ": " : ", ") + name;
-    const std::string heard =
-        count == 0 ? "nobody else was heard"
-                   : std::to_string(count) +
-                         (count == 1 ? " other was heard" : " others were heard") + names;
+    const std::string heard = count == 0 ? "no peers were heard on the beacon"
+                                         : std::to_string(count) +
+                                               (count == 1 ? " peer was heard on the beacon"
+                                                           : " peers were heard on the beacon") +
+                                               names;
     if (count >= expected) return {"beacon_others", Verdict::ok, heard, "", ""};
-    return {"beacon_others", Verdict::failed,
-            heard + ", where " + std::to_string(expected) + " are expected",
-            "What is sent on the beacon does not get from host to host: the hosts are on different "
-            "networks, on another interface than meant, or a firewall, switch or router between "
-            "them blocks broadcast or multicast.",
-            "Choose the interface on every host (MemberOptions::beacon_interface), let UDP to the "
-            "beacon's port through, turn IGMP snooping without a querier off, or give every member "
-            "a seed."};
+    return {"beacon_others", Verdict::failed, heard + "; expected " + std::to_string(expected),
+            "If the peers are running, their UDP announcements do not reach this host: the hosts "
+            "are on different networks or use the wrong interface, or a firewall, switch or router "
+            "blocks broadcast or multicast.",
+            "On every host, set MemberOptions::beacon_interface and allow inbound UDP to the "
+            "beacon's port. Turn off IGMP snooping on the switches if the network has no IGMP "
+            "querier. Alternatively, give every member a seed (MemberOptions::seeds)."};
 }
 
 }  // namespace
@@ -87,8 +88,10 @@ void judge_beacon(const Hearing& hearing, const ExaminationOptions& options,
         const bool alone = member.seeds.empty();
         findings.push_back(
             {"beacon", alone ? Verdict::warning : Verdict::ok, "the beacon is off",
-             alone ? "Without a seed either, this member finds nobody by itself." : "",
-             alone ? "Name a seed, or turn the beacon on." : ""});
+             alone ? "With no beacon and no seeds, this member cannot discover other members." : "",
+             alone ? "Add a seed (MemberOptions::seeds), or turn the beacon on "
+                     "(MemberOptions::beacon)."
+                   : ""});
         return;
     }
     const auto digits = numeric_address(base::parse_host_port(member.beacon).value_or(HostPort{}));
@@ -96,27 +99,29 @@ void judge_beacon(const Hearing& hearing, const ExaminationOptions& options,
     const std::string interface = hearing.interface();
     const std::string place = member.beacon + (interface.empty() ? "" : " on " + interface);
     if (hearing.lacks_network()) {
-        findings.push_back({"beacon", Verdict::failed, hearing.problem(),
-                            "Members of other hosts don't find this one.",
-                            "Plug the cable in, and give the interface an address (`ip address` "
-                            "shows what there is). A member that runs takes it up by itself."});
+        findings.push_back(
+            {"beacon", Verdict::failed, hearing.problem(),
+             "Members on other hosts cannot discover this member.",
+             "Plug in the cable and give the interface an IP address (`ip address` lists the "
+             "interfaces). A running member starts using the interface automatically."});
     } else if (!hearing.problem().empty()) {
         findings.push_back({"beacon", Verdict::failed, hearing.problem(),
-                            "Members that have no seeds don't find each other.",
+                            "Members without seeds cannot discover each other.",
                             "Correct MemberOptions::beacon or MemberOptions::beacon_interface (`ip "
-                            "address` shows what there is), or give every member a seed."});
+                            "address` lists the interfaces), or give every member a seed."});
     } else if (!hearing.heard_itself()) {
         findings.push_back(
             {"beacon", Verdict::failed,
-             "what was sent to " + place + " was not heard by a second socket of this very host",
+             "a test datagram sent to " + place + " was not received, even on this host",
              std::string(multicast ? "Multicast" : "Broadcast") +
-                 " is blocked here, or goes another way: members without seeds don't find each "
-                 "other.",
-             "Let UDP to that port through this host's firewall, choose the interface with "
+                 " is blocked on this host or routed to another interface, so members without "
+                 "seeds cannot discover each other.",
+             "Allow UDP to that port in this host's firewall, choose the interface with "
              "MemberOptions::beacon_interface, or give every member a seed."});
     } else {
-        findings.push_back(
-            {"beacon", Verdict::ok, "what is sent to " + place + " is heard", "", ""});
+        findings.push_back({"beacon", Verdict::ok,
+                            "a test datagram sent to " + place + " was received on this host", "",
+                            ""});
     }
     examine_interface(member, {multicast, listening_host(member.listen), hearing.count() > 0},
                       findings);

@@ -46,37 +46,40 @@ std::string names_of(const Trials& trials) {
 }
 
 std::string rule_for(std::uint16_t port) {
-    return "with Debian's table of nftables by `nft insert rule inet filter input tcp dport " +
-           std::to_string(port) + " accept`";
+    return "for example with `nft insert rule inet filter input tcp dport " + std::to_string(port) +
+           " accept` (nftables on Debian)";
 }
 
 std::string open_it_there(const Trials& trials) {
-    return "Let TCP to that port in at that host, " +
+    return "On the remote host, allow inbound TCP to that port, " +
            rule_for(place_of(trials.front()->who.endpoint).port) +
-           ". If it is let in there, look at what this host lets out, and at firewalls between.";
+           ". If the port is already open, check this host's outbound rules and any firewall "
+           "between the hosts.";
 }
 
 constexpr const char* both_ways =
-    " Members connect to each other in both directions, so these can't be in one group.";
+    " Members connect to each other in both directions, so these hosts cannot be in the same "
+    "group.";
 
 Finding judge_seed(const Trial& trial) {
     const std::string& seed = trial.who.endpoint;
     const Called answer = answer_to(trial);
     if (trial.itself) return {"seed", Verdict::ok, seed + " is this member itself", "", ""};
     if (answer == Called::greeted || answer == Called::no_greeting) {
-        return {"seed", Verdict::ok, "somebody listens at " + seed, "", ""};
+        return {"seed", Verdict::ok, seed + " accepts connections", "", ""};
     }
     if (answer == Called::refused) {
-        return {"seed", Verdict::warning, "nobody listens at " + seed + " now",
-                "A seed need not be up yet, but one of them has to be some time.",
-                "Start a member there, or correct the seed. If one runs there, a firewall rejects "
-                "TCP to that port."};
+        return {"seed", Verdict::warning, seed + " refused the connection",
+                "A seed may start later, but at least one seed must eventually be running.",
+                "Start a member there, or correct the seed. If a member is already running there, "
+                "a firewall is rejecting TCP connections to that port."};
     }
     const std::string how = answer == Called::unreachable
                                 ? ": " + std::generic_category().message(trial.call->error())
                                 : " within 2 s";
-    return {"seed", Verdict::warning, "no answer from " + seed + how,
-            "The host is down, its name can't be resolved, or a firewall blocks TCP out to it.",
+    return {"seed", Verdict::warning, "no response from " + seed + how,
+            "The host is down, its name cannot be resolved, or a firewall blocks TCP connections "
+            "to it.",
             "Try to ping the host. " + open_it_there({&trial})};
 }
 
@@ -98,22 +101,25 @@ void judge_refusals(const Trials& heard, bool one_host, std::vector<Finding>& fi
     if (!rejected.empty()) {
         findings.push_back(
             {"tcp_out", Verdict::failed,
-             "TCP from this host out to " + names_of(rejected) + " is blocked: it is refused",
-             std::string("Somebody is heard from there, so a firewall rejects the connection, or "
-                         "the endpoint that is told is wrong.") +
+             "outbound TCP to " + names_of(rejected) + " is blocked: connection refused",
+             std::string("The peer is running, so either a firewall rejects the connection or the "
+                         "peer advertises the wrong endpoint.") +
                  both_ways,
              open_it_there(rejected)});
     }
     if (!elsewhere.empty()) {
-        findings.push_back({"tcp_out", Verdict::warning,
-                            "what is heard of " + names_of(elsewhere) + " leads to this host",
-                            "If that is another host, nobody else can connect to it.",
-                            "Give it an address of the network by MemberOptions::listen."});
+        findings.push_back(
+            {"tcp_out", Verdict::warning,
+             "a peer advertises an endpoint that leads back to this host: " + names_of(elsewhere),
+             "If that peer runs on another host, members elsewhere cannot connect to it.",
+             "On that peer, set MemberOptions::listen to its host's network address."});
     }
     if (!ended.empty()) {
         findings.push_back({"tcp_out", Verdict::warning,
-                            "TCP to " + names_of(ended) + " is refused, and it is heard no more",
-                            "It has ended meanwhile, most likely.", "Try again."});
+                            "outbound TCP to " + names_of(ended) +
+                                " was refused, and the peer has stopped announcing itself",
+                            "The peer probably exited during the check.",
+                            "Run `quorate doctor` again."});
     }
 }
 
@@ -127,7 +133,7 @@ void judge_way_out(const Trials& others, std::vector<Finding>& findings) {
         if (answer == Called::none_yet || error == EMFILE || error == ENFILE) {
             untried.push_back(each);
         } else if (answer == Called::silence) {
-            blocked["no answer within 2 s"].push_back(each);
+            blocked["no response within 2 s"].push_back(each);
         } else if (answer == Called::unreachable) {
             blocked[std::generic_category().message(error)].push_back(each);
         }
@@ -136,34 +142,38 @@ void judge_way_out(const Trials& others, std::vector<Finding>& findings) {
         const bool no_route = trials.front()->call->error() == ENETUNREACH;
         findings.push_back(
             {"tcp_out", Verdict::failed,
-             "TCP from this host out to " + names_of(trials) + " is blocked: " + how,
-             (no_route ? "This host has no route to the address that is told."
-                       : "Somebody is heard from there, so a firewall is in the way, or the "
-                         "address that is told is on another network.") +
+             "outbound TCP to " + names_of(trials) + " is blocked: " + how,
+             (no_route ? "This host has no route to the address that the peer advertises."
+                       : "The peer is running, so either a firewall blocks the connection or the "
+                         "peer advertises an address on another network.") +
                  std::string(both_ways),
-             no_route ? "Let that host tell its address on this network, by MemberOptions::listen "
-                        "or MemberOptions::beacon_interface; or add a route."
+             no_route ? "On that peer, set MemberOptions::listen or "
+                        "MemberOptions::beacon_interface so that it advertises an address on this "
+                        "network. Alternatively, add a route on this host."
                       : open_it_there(trials)});
     }
     if (!untried.empty()) {
-        findings.push_back({"tcp_out", Verdict::warning,
-                            "TCP to " + names_of(untried) + " could not be tried",
-                            "The name can't be resolved here, or time or file descriptors ran out.",
-                            "See that this host knows the name, and try again."});
+        findings.push_back(
+            {"tcp_out", Verdict::warning,
+             "outbound TCP to " + names_of(untried) + " could not be tested",
+             "The host name cannot be resolved, or the check ran out of time or file descriptors.",
+             "Check that this host can resolve the name, then run `quorate doctor` again."});
     }
     const auto mute =
         those(others, [](const Trial& each) { return answer_to(each) == Called::no_greeting; });
     if (!mute.empty()) {
-        findings.push_back({"tcp_out", Verdict::warning,
-                            "TCP gets to " + names_of(mute) + ", but no member greets there",
-                            "The process is stopped or overloaded, or it is another program.",
-                            "Look at who listens there, by `ss -ltnp`."});
+        findings.push_back(
+            {"tcp_out", Verdict::warning,
+             names_of(mute) +
+                 " accepted the TCP connection, but did not respond as a Quorate member",
+             "The member is suspended or overloaded, or another program is using that port.",
+             "On that host, run `ss -ltnp` to see which process listens on the port."});
     }
     const auto reached =
         those(others, [](const Trial& each) { return answer_to(each) == Called::greeted; });
     if (reached.empty()) return;
     findings.push_back(
-        {"tcp_out", Verdict::ok, "TCP gets from this host out to " + names_of(reached), "", ""});
+        {"tcp_out", Verdict::ok, "outbound TCP works to " + names_of(reached), "", ""});
 }
 
 void judge_way_in(const Trials& others, const MemberOptions& member, const std::string& endpoint,
@@ -173,20 +183,23 @@ void judge_way_in(const Trials& others, const MemberOptions& member, const std::
     };
     if (const auto silent = with(Passage::lost); !silent.empty()) {
         const std::uint16_t port = place_of(member.listen).port;
-        std::string advice =
-            port == 0 ? "Choose a port by MemberOptions::listen, and let TCP to it in at this host."
-                      : "Let TCP to port " + std::to_string(port) + " in at this host, " +
-                            rule_for(port) + ".";
-        advice += " If it is let in here, look at what the others let out, and at their routes.";
+        std::string advice = port == 0 ? "Set a fixed port in MemberOptions::listen, and allow "
+                                         "inbound TCP to that port in this host's firewall."
+                                       : "Allow inbound TCP to port " + std::to_string(port) +
+                                             " in this host's firewall, " + rule_for(port) + ".";
+        advice +=
+            " If the port is already open, check the outbound rules and routes of the other hosts.";
         if (member.security.enabled())
-            advice += " A member with another Security::token is silent, too.";
-        findings.push_back(
-            {"tcp_in", Verdict::failed,
-             "TCP in to this host's " + endpoint + " is blocked: no connection came from " +
-                 names_of(silent),
-             std::string("A firewall is in the way, or that address is not on their network.") +
-                 both_ways,
-             advice});
+            advice +=
+                " Also compare the tokens (Security::token): a member with a different token does "
+                "not connect back.";
+        findings.push_back({"tcp_in", Verdict::failed,
+                            "inbound TCP to " + endpoint +
+                                " is blocked: no connection arrived from " + names_of(silent),
+                            std::string("Either a firewall blocks connections to this host, or the "
+                                        "peers have no route to its address.") +
+                                both_ways,
+                            advice});
     }
     std::map<std::string, Trials> not_asked;
     for (const Trial* each : others) {
@@ -194,13 +207,14 @@ void judge_way_in(const Trials& others, const MemberOptions& member, const std::
     }
     for (const auto& [why, trials] : not_asked) {
         findings.push_back({"tcp_in", Verdict::warning,
-                            "TCP in from " + names_of(trials) + " was not tried: " + why,
-                            "A member with these options can't be in one group with it.",
-                            "If it is meant to be, correct that."});
+                            "inbound TCP from " + names_of(trials) + " was not tested: " + why,
+                            "A member with these options cannot be in the same group as that peer.",
+                            "If they belong in the same group, correct the setting named above."});
     }
     if (const auto came = with(Passage::arrived); !came.empty()) {
         findings.push_back({"tcp_in", Verdict::ok,
-                            "TCP gets in to " + endpoint + " from " + names_of(came), "", ""});
+                            "inbound TCP to " + endpoint + " works from " + names_of(came), "",
+                            ""});
     }
 }
 
@@ -216,23 +230,24 @@ void judge_long_packets(const Trials& others, std::vector<Finding>& findings) {
     const auto ways = [&](Passage passage) {
         const Trials to = out(passage);
         const Trials from = in(passage);
-        if (to == from) return to.empty() ? "" : "out to and in from " + names_of(to);
-        return (to.empty() ? "" : "out to " + names_of(to)) +
+        if (to == from) return to.empty() ? "" : "to and from " + names_of(to);
+        return (to.empty() ? "" : "to " + names_of(to)) +
                (to.empty() || from.empty() ? "" : ", and ") +
-               (from.empty() ? "" : "in from " + names_of(from));
+               (from.empty() ? "" : "from " + names_of(from));
     };
-    const std::string packets = "packets of full size (over 1,400 bytes) ";
+    const std::string packets = "full-size packets (over 1,400 bytes) ";
     if (const std::string lost = ways(Passage::lost); !lost.empty()) {
         findings.push_back(
             {"long_packets", Verdict::failed, packets + "are dropped on the way " + lost,
-             "Short ones pass, so members meet. But a connection stalls at its first long message, "
-             "and the group loses members and recovers every few seconds. A switch, tunnel or "
-             "firewall takes less than the hosts' MTU, and no ICMP message tells them.",
-             "Give all hosts an MTU that the whole way takes (`ip link set eth0 mtu 1400`; `ping "
-             "-M do -s 1372 HOST` tries that one), or let ICMP's \"fragmentation needed\" and "
-             "\"packet too big\" through."});
+             "This is an MTU black hole: a switch, tunnel or firewall has a smaller MTU than the "
+             "hosts, and no ICMP error reaches them. Short packets pass, so members connect. But "
+             "each connection stalls at its first long message, and the group loses and regains "
+             "members every few seconds.",
+             "Lower the MTU on all hosts to fit the path, for example with `ip link set eth0 mtu "
+             "1400` (`ping -M do -s 1372 HOST` tests that size). Alternatively, allow the ICMP "
+             "messages \"fragmentation needed\" and \"packet too big\" through the firewalls."});
     } else if (const std::string passed = ways(Passage::arrived); !passed.empty()) {
-        findings.push_back({"long_packets", Verdict::ok, packets + "get " + passed, "", ""});
+        findings.push_back({"long_packets", Verdict::ok, packets + "pass " + passed, "", ""});
     }
 }
 
@@ -253,10 +268,11 @@ void judge_trials(const TcpTrials& trials, const ExaminationOptions& options,
     if (member.beacon.empty() && trials.met() < options.expect_others) {
         findings.push_back(
             {"tcp_out", Verdict::failed,
-             "TCP led to " + std::to_string(trials.met()) + " others, where " +
-                 std::to_string(options.expect_others) + " are expected",
-             "They don't run, or a firewall blocks TCP between the hosts.",
-             "Name them by MemberOptions::seeds, and let TCP to each one's port in."});
+             "connected to " + std::to_string(trials.met()) + " of " +
+                 std::to_string(options.expect_others) + " expected peers by TCP",
+             "The missing peers are not running, or a firewall blocks TCP between the hosts.",
+             "List each peer as a seed (MemberOptions::seeds), and allow inbound TCP to its port "
+             "on its host."});
     }
     const auto beacon = base::parse_host_port(member.beacon);
     judge_refusals(those(all, [](const Trial& each) { return each.heard_at.has_value(); }),
@@ -265,23 +281,24 @@ void judge_trials(const TcpTrials& trials, const ExaminationOptions& options,
     if (trials.left_some_out()) {
         findings.push_back(
             {"tcp_out", Verdict::warning,
-             "only the first " + std::to_string(TcpTrials::most) + " endpoints were tried",
-             "A firewall at one of the others goes unnoticed.",
-             "Run the doctor on a host that you doubt, too."});
+             "only the first " + std::to_string(TcpTrials::most) + " endpoints were tested",
+             "A firewall on one of the remaining hosts would not be detected.",
+             "Also run `quorate doctor` on any host that you suspect."});
     }
     const bool tried = findings.size() > before;
     if (!tried && !endpoint.empty() && !is_loopback(place_of(endpoint).host)) {
-        findings.push_back({"tcp_out", Verdict::warning, "TCP was not tried: nobody else was met",
-                            "One host alone can't tell whether a firewall is in the way.",
-                            "Run the doctor while a member runs on another host, or on two hosts "
-                            "at once with ExaminationOptions::expect_others 1."});
+        findings.push_back(
+            {"tcp_out", Verdict::warning, "TCP was not tested: no peers were found",
+             "Detecting a firewall requires a peer on a second host.",
+             "Run `quorate doctor` while a member is running on another host, or run it on two "
+             "hosts at once with ExaminationOptions::expect_others 1."});
     }
     if (tried && endpoint.empty()) {
         findings.push_back({"tcp_in", Verdict::warning,
-                            "TCP in to this host was not tried: " + member.listen + " can't be had",
-                            "Whether this host's firewall lets others in is not known.",
-                            "If a member runs here, run the doctor on another host: it tries the "
-                            "way to that member."});
+                            "inbound TCP was not tested: cannot listen on " + member.listen,
+                            "This host's firewall may still block connections from other members.",
+                            "If a member is already running here, run `quorate doctor` on another "
+                            "host to test the connection to it."});
     }
     judge_way_in(others, member, endpoint, findings);
     judge_long_packets(others, findings);

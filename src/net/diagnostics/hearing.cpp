@@ -57,7 +57,7 @@ void Hearing::take(const wire::Announcement& other, std::vector<Heard>& heard) {
     const wire::Introduction& self = other.said.self;
     const bool doctor = other.group == doctors_group;
     const std::string name =
-        doctor ? "another examination on " + self.name : self.name + " of " + other.group;
+        doctor ? "quorate doctor on " + self.name : self.name + " of " + other.group;
     others_.insert(other.id);
     names_.insert(name);
     if (self.endpoint != no_endpoint)

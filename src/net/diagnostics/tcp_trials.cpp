@@ -152,15 +152,17 @@ std::string TcpTrials::find_obstacle(const Trial& trial) const {
     const bool named = !trial.who.name.empty();  // a named peer has announced its key on the beacon
     const auto told = trial.call ? trial.call->has_keys() : std::nullopt;
     if (told.value_or(named ? static_cast<bool>(key) : own_keys) != own_keys) {
-        return own_keys ? "it speaks in clear, and this member has keys"
-                        : "it has keys, and this member has no Security::secret_key";
+        return own_keys
+                   ? "the peer uses plaintext, but this member has a key (Security::secret_key)"
+                   : "the peer uses encryption, but this member has no key (Security::secret_key)";
     }
     if ((own_keys && key && !transport_->lets_in(key)) ||
         transport_->no_key_fits(trial.who.endpoint)) {
-        return "its key is not among Security::authorized_keys";
+        return "the peer's key is not among this member's authorized keys "
+               "(Security::authorized_keys)";
     }
     if (is_loopback(host_in(endpoint_)) && !is_of_this_host(host_in(trial.who.endpoint))) {
-        return "this member tells the loopback address, which other hosts can't connect to";
+        return "this member advertises a loopback address, which other hosts cannot connect to";
     }
     return "";
 }
@@ -223,7 +225,7 @@ void TcpTrials::take(const io::TransportEvent& event, base::Nanos now) {
     if (const auto* refusal = std::get_if<io::RefusedByPeer>(&event)) {
         Trial* trial = find(refusal->endpoint);
         if (trial == nullptr) return;
-        trial->not_asked = "this member's key is not among the authorized keys there";
+        trial->not_asked = "this member's key is not among the peer's authorized keys";
         trial->short_in = trial->long_in = Passage::untried;
         transport_->close(refusal->endpoint);
     }
