@@ -75,7 +75,7 @@ bool AddressWatch::look() {
 
 Result<std::shared_ptr<AddressWatch>> SharedAddressWatch::watch(
     const std::shared_ptr<OwnEndpoint>& endpoint) {
-    const std::string user = "looking at this host's addresses";
+    const std::string user = "monitoring this host's addresses";
     std::shared_ptr<AddressWatch> watch = watch_.lock();
     if (!watch) {
         Fd bell([] { return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); });

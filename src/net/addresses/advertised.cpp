@@ -75,10 +75,9 @@ Surroundings surroundings_of(const MemberOptions& member) {
 Result<std::string> choose_advertised(const std::string& bound, const std::string& advertise,
                                       const Surroundings& surroundings) {
     if (!advertise.empty() && !base::is_dialable(advertise)) {
-        return Error{
-            ErrorCode::bad_argument,
-            "advertise must be tcp://HOST:PORT with a port that others can connect to, not " +
-                advertise};
+        return Error{ErrorCode::bad_argument,
+                     "invalid MemberOptions::advertise \"" + advertise +
+                         "\": expected tcp://HOST:PORT with a port other than 0"};
     }
     const std::string& told = advertise.empty() ? bound : advertise;
     auto where = base::parse_endpoint(told);

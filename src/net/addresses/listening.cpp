@@ -36,7 +36,7 @@ std::optional<SocketAddress> address_of_host(const HostPort& where) {
 }  // namespace
 
 Error cannot_bind(const Given& given, const char* why) {
-    return {ErrorCode::cannot_bind, "can't listen on " + given.address + ": " + why +
+    return {ErrorCode::cannot_bind, "cannot listen on " + given.address + ": " + why +
                                         "; choose another address or port with " + given.option};
 }
 
@@ -49,13 +49,14 @@ Error cannot_bind(const Given& given, int error) {
 
 Result<SocketAddress> find_own_address(const HostPort& where, const Given& given) {
     if (auto address = address_of_host(where)) return *address;
-    return cannot_bind(given, "there is no such host or interface");
+    return cannot_bind(given, "no such host or interface");
 }
 
 Result<Fd> listen_on(const std::string& listen) {
     const auto where = base::parse_endpoint(listen);
     if (!where) {
-        return Error{ErrorCode::bad_argument, "listen must be tcp://HOST:PORT, not " + listen};
+        return Error{ErrorCode::bad_argument,
+                     "invalid listen address \"" + listen + "\": expected tcp://HOST:PORT"};
     }
     return listen_on(*where, {listen});
 }

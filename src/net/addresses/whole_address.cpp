@@ -36,7 +36,7 @@ Result<std::string> find_host(const std::string& given) {
     for (const net::Interface& each : net::interfaces()) {
         if (each.up && fnmatch(given.c_str(), each.address.c_str(), 0) == 0) return each.address;
     }
-    return Error{ErrorCode::bad_argument, "this machine has no address like " + given};
+    return Error{ErrorCode::bad_argument, "no address of this machine matches " + given};
 }
 
 Result<std::uint16_t> find_free_port() {
@@ -51,7 +51,7 @@ Result<std::string> address(const std::string& part) {
     auto where = base::parse_host_port(filled_up(part));
     if (!where || (where->ipv6() && !net::numeric_address(*where))) {
         return Error{ErrorCode::bad_argument,
-                     "an address is made of a host, a port, or HOST:PORT, not of " + part};
+                     "invalid address \"" + part + "\": expected HOST, PORT or HOST:PORT"};
     }
     auto host = find_host(where->host);
     if (!host) return host.error();

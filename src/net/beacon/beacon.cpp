@@ -39,8 +39,9 @@ Beacon::Beacon(const BeaconPlace& place) : place_(place) {
     const auto where = base::parse_host_port(place.address);
     const auto digits = where ? numeric_address(*where) : std::nullopt;
     if (!digits || where->port == 0) {
-        problem_ = "the beacon address must be HOST:PORT with HOST in digits, not " +
-                   place.address + "; discovery works by seeds alone";
+        problem_ = "invalid beacon address \"" + place.address +
+                   "\": expected HOST:PORT with a numeric IP address and a port other than 0; "
+                   "discovery uses seeds only";
         return;
     }
     address_ = *digits;
@@ -73,11 +74,12 @@ bool Beacon::open() {
         own.set_scope(ways_.front().index);
     }
     if (bind(socket_.get(), own.get(), own.length) != 0) {
-        fail(errno == EADDRNOTAVAIL ? "bind, as no interface is on that network" : "bind", errno);
+        fail(errno == EADDRNOTAVAIL ? "bind, because no interface is on that network" : "bind",
+             errno);
         return false;
     }
     if (lacks_network_) {
-        tell("reaches this host alone: no interface that can carry it is up and has an address");
+        tell("reaches only this host: no suitable network interface is up and has an IP address");
     }
     if (!is_multicast(address_)) return true;
     int error = 0;
@@ -213,8 +215,8 @@ std::string Beacon::interface() const {
 }
 
 void Beacon::fail(const std::string& doing, int error) {
-    tell("can't " + doing + ": " + std::generic_category().message(error) +
-         "; discovery works by seeds alone");
+    tell("cannot " + doing + ": " + std::generic_category().message(error) +
+         "; discovery uses seeds only");
 }
 
 void Beacon::tell(const std::string& trouble) {

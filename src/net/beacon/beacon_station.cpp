@@ -42,8 +42,9 @@ std::optional<NetworkChanges> changes_for(const BeaconPlace& place) {
 void BeaconLine::announce(std::string_view frame) {
     if (!socket_) return;
     if (frame.size() > Beacon::max_datagram) {
-        problem_ = "the beacon can't send a datagram of " + std::to_string(frame.size()) +
-                   " bytes; discovery works by seeds alone";
+        problem_ = "the beacon cannot send a datagram of " + std::to_string(frame.size()) +
+                   " bytes (the limit is " + std::to_string(Beacon::max_datagram) +
+                   "); discovery uses seeds only";
         return;
     }
     (void)!send(socket_.get(), frame.data(), frame.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -80,7 +81,8 @@ BeaconLine BeaconStation::connect(const std::shared_ptr<BeaconStation>& station,
     const io::ForkDelay until_both_ends_are_owned;
     int ends[2];
     if (!station || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
-        line.problem_ = "the beacon found no file descriptors; discovery works by seeds alone";
+        line.problem_ =
+            "cannot open the beacon: out of file descriptors; discovery uses seeds only";
         return line;
     }
     line.socket_ = Fd(ends[0]);

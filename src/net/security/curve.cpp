@@ -10,12 +10,15 @@
 namespace quorate::net {
 
 Result<std::unique_ptr<Curve>> Curve::open(const Security& security) {
-    if (sodium_init() < 0) return Error{ErrorCode::internal, "libsodium can't be used here"};
+    if (sodium_init() < 0) return Error{ErrorCode::internal, "cannot initialize libsodium"};
     // Here and not at a worker's first connection: it takes longer than a worker may be late, and
     // who forks meanwhile would leave the child without ciphers.
     (void)FrameCipher::names();
     const auto key = public_key_of(security.secret_key);
-    if (!key) return Error{ErrorCode::bad_argument, "Security::secret_key holds no secret key"};
+    if (!key)
+        return Error{ErrorCode::bad_argument,
+                     "Security::secret_key is not a valid secret key: expected the 40 characters "
+                     "that quorate keygen generates"};
     auto ring = KeyRing::open(security.authorized_keys);
     if (!ring) return ring.error();
     return std::unique_ptr<Curve>(new Curve(security, *key, std::move(*ring)));
@@ -46,7 +49,8 @@ DeploymentProof Curve::proof_of(const PublicKey& sender) const {
         crypto_generichash(reinterpret_cast<unsigned char*>(proof.data()), proof.size(),
                            reinterpret_cast<const unsigned char*>(text.data()), text.size(),
                            token_hash_.data(), token_hash_.size());
-    QUORATE_CHECK(made == 0, "the sizes are those that libsodium allows");
+    QUORATE_CHECK(made == 0,
+                  "libsodium must accept the hash and key sizes of the deployment proof");
     return proof;
 }
 

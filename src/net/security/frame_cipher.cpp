@@ -160,7 +160,7 @@ void FrameCipher::end_seal(std::string& into) {
     const bool sealed =
         !failed_ && EVP_EncryptFinal_ex(context_.get(), bytes + into.size(), &written) == 1 &&
         EVP_CIPHER_CTX_ctrl(context_.get(), EVP_CTRL_AEAD_GET_TAG, tag_bytes, bytes + tag_at_) == 1;
-    QUORATE_CHECK(sealed, "nothing may leave that is not sealed");
+    QUORATE_CHECK(sealed, "OpenSSL failed to encrypt a frame, which must not be sent as plaintext");
     ++count_;
 }
 

@@ -78,16 +78,16 @@ std::vector<std::pair<std::size_t, std::string>> values_of(std::string_view cont
 /// around it would be part of it, and that without a word.
 const char* why_no_token(std::string_view line) {
     const char first = line.front();
-    if (line.starts_with("# ") || line.starts_with("; ")) return "a comment";
+    if (line.starts_with("# ") || line.starts_with("; ")) return "is a comment";
     if (line.find(" # ") != line.npos || line.find(" ; ") != line.npos) {
-        return "a token with a comment behind it, which would be part of it";
+        return "has a trailing comment, which would become part of the token";
     }
     if (line.size() > 1 && first == line.back() && (first == '"' || first == '\'')) {
-        return "in quotes, which would be part of the token";
+        return "is in quotes, which would become part of the token";
     }
     const std::size_t sign = line.find_first_of("=:");
     if (sign != std::string_view::npos && is_called(trimmed(line.substr(0, sign)), "token")) {
-        return "a name and a value";
+        return "is a name and a value";
     }
     return nullptr;
 }
@@ -107,11 +107,11 @@ int write_new_file(const std::string& file, mode_t mode, const std::string& cont
 
 Error cannot_write(const std::string& file, int error) {
     if (error == EEXIST) {
-        return Error{
-            ErrorCode::bad_argument,
-            file + " is there already, and secrets are never overwritten: choose another name"};
+        return Error{ErrorCode::bad_argument, file +
+                                                  " already exists, and key and token files are "
+                                                  "never overwritten: choose another name"};
     }
-    return Error{ErrorCode::bad_argument, file + " can't be written: " + reason(error)};
+    return Error{ErrorCode::bad_argument, "cannot write " + file + ": " + reason(error)};
 }
 
 /// The secret that `find` sees in the file's content, if that is nobody else's business.
@@ -121,19 +121,20 @@ Result<std::string> read_secret(const std::string& option, const std::string& fi
     struct stat state {};
     if (stat(file.c_str(), &state) != 0) {
         return Error{ErrorCode::bad_argument,
-                     option + " (" + file + ") can't be read: " + reason(errno)};
+                     option + " (" + file + ") cannot be read: " + reason(errno)};
     }
     auto content = read_small_file(file);
     if (!content) {
-        return Error{ErrorCode::bad_argument,
-                     option + " (" + file + ") can't be read as a file of up to 4 KiB"};
+        return Error{
+            ErrorCode::bad_argument,
+            option + " (" + file + ") cannot be read: expected a readable file of at most 4 KiB"};
     }
     Result<std::string> secret = find(*content);
     // Only then: nobody should protect a file that is the wrong one.
     if (secret && (state.st_mode & S_IROTH) != 0) {
-        return Error{ErrorCode::bad_argument,
-                     option + " (" + file +
-                         ") may be read by everybody on this machine: chmod 600 it first"};
+        return Error{
+            ErrorCode::bad_argument,
+            option + " (" + file + ") is readable by all users: restrict it with chmod 600"};
     }
     return secret;
 }
@@ -144,18 +145,20 @@ Result<std::string> find_secret_key(const std::string& file, const std::string& 
         return Error{ErrorCode::bad_argument, "Security::secret_key (" + file + ")" + why};
     };
     if (values.empty() && find_value(content, public_key_name)) {
-        return refuse(" holds a public key: the secret one is in the file without .pub");
+        return refuse(" contains a public key: the secret key is in the file without .pub");
     }
-    if (values.empty()) return refuse(" holds no secret key: quorate keygen FILE makes one");
+    if (values.empty())
+        return refuse(" contains no secret key: generate one with quorate keygen FILE");
     if (values.size() > 1) {
-        return refuse(", line " + std::to_string(values[1].first) + ": a second secret key");
+        return refuse(", line " + std::to_string(values[1].first) +
+                      ": found a second secret key; expected only one");
     }
     const auto& [line, key] = values.front();
     // Never the key itself: sentences end up in logs.
     if (!public_key_of(key)) {
-        return refuse(", line " + std::to_string(line) +
-                      ": what stands there is no secret key; one has 40 characters, as quorate "
-                      "keygen FILE writes it");
+        return refuse(
+            ", line " + std::to_string(line) +
+            ": invalid secret key; expected 40 characters, as written by quorate keygen FILE");
     }
     return key;
 }
@@ -163,13 +166,13 @@ Result<std::string> find_secret_key(const std::string& file, const std::string& 
 Result<std::string> find_token(const std::string& file, std::string_view content) {
     const std::string token(trimmed(take_line(content)));
     if (token.empty()) {
-        return Error{ErrorCode::bad_argument,
-                     "Security::token (" + file + ") has an empty first line"};
+        return Error{
+            ErrorCode::bad_argument,
+            "Security::token (" + file + ") has an empty first line: expected the token there"};
     }
     if (const char* why = why_no_token(token)) {
-        return Error{ErrorCode::bad_argument,
-                     "Security::token (" + file + "), line 1: this is " + why +
-                         ": the first line is the token, and nothing else"};
+        return Error{ErrorCode::bad_argument, "Security::token (" + file + "), line 1 " + why +
+                                                  ": the first line must contain only the token"};
     }
     return token;
 }
@@ -232,14 +235,14 @@ Result<> save_keys(const KeyPair& keys, const std::string& file) {
     const std::string public_file = file + ".pub";
     // The public one first: should the second fail, nothing secret lies about.
     const std::string public_content =
-        "# Quorate public key: put this file into the others' directories of authorized "
-        "keys.\n" +
+        "# Quorate public key: copy this file into the other members' authorized keys "
+        "directories.\n" +
         std::string(net::public_key_name) + " = " + keys.public_key + '\n';
     if (const int error = net::write_new_file(public_file, 0644, public_content)) {
         return net::cannot_write(public_file, error);
     }
     const std::string secret_content =
-        "# Quorate secret key: whoever has it is this member. Never pass it on.\n" +
+        "# Quorate secret key: anyone who has it can impersonate this member. Never share it.\n" +
         std::string(net::secret_key_name) + " = " + keys.secret_key + '\n';
     if (const int error = net::write_new_file(file, 0600, secret_content)) {
         unlink(public_file.c_str());
@@ -255,7 +258,7 @@ Result<std::string> load_secret_key(const std::string& file) {
 }
 
 Result<> save_token(const std::string& file) {
-    if (sodium_init() < 0) return Error{ErrorCode::internal, "libsodium can't be used here"};
+    if (sodium_init() < 0) return Error{ErrorCode::internal, "cannot initialize libsodium"};
     std::array<unsigned char, 16> drawn;
     std::array<char, 2 * drawn.size() + 1> digits;
     randombytes_buf(drawn.data(), drawn.size());

@@ -32,19 +32,19 @@ Result<KeyRing::Reading> KeyRing::read() const {
         const auto text = content ? find_value(*content, public_key_name) : std::nullopt;
         const auto key = text ? parse_key(*text) : std::nullopt;
         if (!key) {
-            reading.problems.insert(file + " holds no public key, and lets nobody in");
+            reading.problems.insert(file + " contains no valid public key and is ignored");
             continue;
         }
         reading.keys.insert(*key);
         if (reading.keys.size() > max_keys) {
             return Error{ErrorCode::bad_argument, "Security::authorized_keys (" + directory_ +
-                                                      ") holds more than " +
+                                                      ") contains more than the limit of " +
                                                       std::to_string(max_keys) + " keys"};
         }
     }
     if (error) {
         return Error{ErrorCode::bad_argument, "Security::authorized_keys (" + directory_ +
-                                                  ") can't be read: " + error.message()};
+                                                  ") cannot be read: " + error.message()};
     }
     return reading;
 }
@@ -61,7 +61,7 @@ std::vector<std::string> KeyRing::refresh() {
             generation_.fetch_add(1, std::memory_order_release);
         }
     } else {
-        problems.insert(read.error().message + "; the keys read last stay in force");
+        problems.insert(read.error().message + "; the previously loaded keys remain authorized");
     }
     std::vector<std::string> news;
     for (const std::string& problem : problems) {

@@ -35,11 +35,11 @@ std::vector<std::string> WatchedKeys::take_problems() {
 
 Result<std::shared_ptr<KeyWatch>> KeyWatch::open() {
     Fd stop([] { return eventfd(0, EFD_CLOEXEC); });
-    if (!stop) return io::no_descriptors("looking at keys");
+    if (!stop) return io::no_descriptors("monitoring the authorized keys");
     try {
         return std::shared_ptr<KeyWatch>(new KeyWatch(std::move(stop)));
     } catch (const std::system_error& error) {
-        return io::no_threads("looking at keys", error.code().message());
+        return io::no_threads("monitoring the authorized keys", error.code().message());
     }
 }
 

@@ -137,9 +137,10 @@ Result<std::unique_ptr<PortShare>> SharedPorts::share(const std::string& listen,
     // names a group.
     if (security.secret_key != port->security.secret_key ||
         (security.enabled() && security.authorized_keys != port->security.authorized_keys)) {
-        const std::string why = port->any()->group +
-                                " listens there with other keys, and the groups of one port need "
-                                "the same Security::secret_key and Security::authorized_keys";
+        const std::string why =
+            "group " + port->any()->group +
+            " already listens there with different keys, and groups that share a port need the "
+            "same Security::secret_key and Security::authorized_keys";
         return cannot_bind({listen}, why.c_str());
     }
     port->enter(group, bell.get());

@@ -339,15 +339,15 @@ void StreamInbox::tell_why(const Connection& connection,
     if (connection.proof == nullptr) return;
     if (connection.stream.state() == State::other_mechanism) {
         out.push_back(
-            io::SecurityNotice{"refuses a connection in clear: start that process with "
-                               "Security::secret_key too, or this one without"});
+            io::SecurityNotice{"refused a plaintext connection: set Security::secret_key on both "
+                               "processes or on neither"});
     }
     if (connection.stream.state() == State::refused) {
         const auto from = remote_address(connection.stream.socket());
         out.push_back(io::SecurityNotice{
-            "refuses a connection from " + (from ? from->host() : "a host that has gone") +
+            "refused a connection from " + (from ? from->host() : "an unknown host") +
             ": its key " + to_text(connection.proof->sender()) + " is not in " +
-            curve_->ring().directory() + "; to let it in, put its .pub file there"});
+            curve_->ring().directory() + "; to authorize it, copy its .pub file there"});
     }
 }
 

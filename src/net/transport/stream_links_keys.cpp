@@ -47,8 +47,9 @@ void StreamLinks::hang_up_on_the_removed(base::Nanos now) {
 /// dial) may belong to another deployment on the same network, so its rejection is only logged.
 void StreamLinks::take_refusal(Link& link, base::Nanos now) {
     if (curve_ == nullptr) return try_next_address(link, now);
-    std::string why = "the member at " + link.endpoint + " does not let this one in: its key " +
-                      to_text(curve_->public_key()) + " is not among the authorized keys there";
+    std::string why = "the member at " + link.endpoint + " refused the connection: the local key " +
+                      to_text(curve_->public_key()) +
+                      " is not among its authorized keys; copy the local .pub file there";
     if (link.only_key) {
         news_.emplace_back(io::SecurityNotice{std::move(why)});
     } else {
@@ -61,12 +62,13 @@ void StreamLinks::take_refusal(Link& link, base::Nanos now) {
 
 void StreamLinks::take_other_mechanism(Link& link, base::Nanos now) {
     const bool keys = curve_ != nullptr;
-    news_.emplace_back(io::SecurityNotice{
-        keys ? "the process at " + link.endpoint +
-                   " speaks in clear: start it with Security::secret_key too, or this one without"
-             : "the member at " + link.endpoint +
-                   " refuses connections in clear: start this one with Security::secret_key too, "
-                   "or that one without"});
+    news_.emplace_back(
+        io::SecurityNotice{keys ? "the process at " + link.endpoint +
+                                      " uses plaintext, but this process has a key: set "
+                                      "Security::secret_key on both or on neither"
+                                : "the member at " + link.endpoint +
+                                      " requires encryption, but this process has no key: set "
+                                      "Security::secret_key on both or on neither"});
     try_next_address(link, now);
     if (!keys) return;
     link.search.start_again();  // the peer at the next address may have any key
