@@ -66,9 +66,8 @@ Result<net::TcpTransport*> Asker::reach(const std::string& endpoint) {
         const auto where = base::parse_endpoint(endpoint);
         const auto host = where ? own_host_towards(*where) : std::nullopt;
         if (!host) {
-            return Error{ErrorCode::no_answer,
-                         "no way from here to " + endpoint +
-                             ": the name is not known, or no network leads there"};
+            return Error{ErrorCode::no_answer, "cannot reach " + endpoint +
+                                                   ": unknown host name, or no route to the host"};
         }
         network.listen = base::HostPort{*host, 0}.endpoint();
     }
@@ -218,31 +217,33 @@ Result<Asker::Answer> Asker::end(Question& question) {
 Error Asker::no_answer(const Question& question) const {
     const std::string& where = question.endpoint;
     if (question.refused) {
-        return {ErrorCode::no_answer, "nobody listens at " + where +
-                                          ": is the member running, and is that its endpoint?"};
+        return {ErrorCode::no_answer,
+                "connection to " + where +
+                    " refused: check that the member is running and that this is its endpoint"};
     }
     if (!question.other_group.empty()) {
-        return {ErrorCode::no_answer, "the member there is in the group " + question.other_group +
-                                          ", not in " + options_.group +
-                                          ": no group of that name listens at " + where};
+        return {ErrorCode::no_answer, "the member at " + where + " is in the group " +
+                                          question.other_group + ", not in " + options_.group +
+                                          ": check the endpoint and the group name"};
     }
     if (question.other_version) {
-        return {ErrorCode::no_answer, "who answers at " + where +
-                                          " speaks another version of the protocol: use the "
-                                          "quorate that belongs to it"};
+        return {ErrorCode::no_answer, "the member at " + where +
+                                          " uses a different protocol version: query it with the "
+                                          "same version of quorate that it runs"};
     }
     if (!question.of_keys.empty()) return {ErrorCode::no_answer, question.of_keys};
     const Security& security = options_.security;
     if (question.transport->no_key_fits(where)) {
         return {ErrorCode::no_answer,
-                "who listens at " + where + " has none of the keys in " + security.authorized_keys +
-                    " (Security::authorized_keys): put the member's .pub file there"};
+                "the key of the member at " + where + " is not in " + security.authorized_keys +
+                    " (Security::authorized_keys): copy the member's .pub file there"};
     }
-    return {ErrorCode::no_answer,
-            "no answer from " + where + " within " + base::in_milliseconds(options_.timeout) +
-                " ms: it must be a member's endpoint, and the member must be able to connect to " +
-                question.asked.reply_to +
-                (security.enabled() ? ", and have the same token (Security::token)" : "")};
+    return {
+        ErrorCode::no_answer,
+        "no response from " + where + " within " + base::in_milliseconds(options_.timeout) +
+            " ms: check that this is a member's endpoint and that the member can connect back to " +
+            question.asked.reply_to +
+            (security.enabled() ? ", and that it has the same token (Security::token)" : "")};
 }
 
 Result<Asker::Answer> Asker::ask(const std::string& endpoint, wire::Inspect question) {

@@ -48,8 +48,8 @@ Result<> Inspector::Impl::find_member() {
 Result<> Inspector::Impl::get_ready() {
     if (in_child()) {
         return Error{ErrorCode::no_answer,
-                     "this process was forked from the one that asks: open an Inspector of its own "
-                     "after fork()"};
+                     "cannot use an Inspector that was opened before fork(): open a new one in the "
+                     "child process"};
     }
     return is_lost_ ? find_member() : Result<>(Done{});
 }
@@ -69,8 +69,8 @@ Result<observe::Asker::Answer> Inspector::Impl::ask(wire::Inspect question) {
 Result<std::unique_ptr<Inspector>> Inspector::open(const InspectorOptions& options) {
     if (options.endpoint.empty() && options.group.empty()) {
         return Error{ErrorCode::bad_argument,
-                     "name a member (InspectorOptions::endpoint, tcp://HOST:PORT), or the group to "
-                     "look for (InspectorOptions::group)"};
+                     "specify a member's endpoint (InspectorOptions::endpoint, tcp://HOST:PORT) or "
+                     "the group to search for (InspectorOptions::group)"};
     }
     if (auto problem = observe::find_problem_in(options)) return *problem;
     auto impl = std::make_unique<Impl>(options);
@@ -90,7 +90,8 @@ std::string Inspector::endpoint() const {
 namespace {
 /// Whoever answers a question with the answer to another is no member of ours.
 Error wrong_answer() {
-    return {ErrorCode::no_answer, "what answers there does not answer the question"};
+    return {ErrorCode::no_answer,
+            "invalid response from the member: its type does not match the query"};
 }
 }  // namespace
 
@@ -161,7 +162,7 @@ Result<RequestDone> Inspector::change(const Transaction& parts) {
         {.subject = wire::Inspect::Subject::change, .reply_to = {}, .parts = parts.parts_->all});
     if (!answer) {
         Error unknown = answer.error();
-        unknown.message += "; the change may have been made all the same";
+        unknown.message += "; the change may still have been applied";
         return unknown;
     }
     auto* done = std::get_if<RequestDone>(&answer->said.answer);

@@ -36,8 +36,8 @@ public:
     /// `overrun`: how many lines before this one were dropped from the queue.
     void print(std::string_view line, std::uint64_t overrun) {
         if (lost_ + overrun > 0) {
-            const std::string told =
-                "level=warning msg=\"" + std::to_string(lost_ + overrun) + " lines were lost\"\n";
+            const std::string told = "level=warning msg=\"" + std::to_string(lost_ + overrun) +
+                                     " log lines were lost\"\n";
             lost_ = write_all(told) ? 0 : lost_ + overrun;
         }
         if (lost_ > 0 || !write_all(line)) ++lost_;
@@ -203,7 +203,7 @@ Result<LogSink> open_log_to_stderr() {
 LogSink log_to_stderr() {
     auto opened = open_log_to_stderr();
     if (opened) return std::move(*opened);
-    const std::string line = "quorate: nothing is logged: " + opened.error().message + '\n';
+    const std::string line = "quorate: logging is disabled: " + opened.error().message + '\n';
     (void)!write(STDERR_FILENO, line.data(), line.size());
     return [](const LogLine&) {};
 }

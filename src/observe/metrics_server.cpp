@@ -148,7 +148,8 @@ Error find_why_not(const base::HostPort& where) {
     const net::Given given{where.text(), "MetricsServer::start"};
     const auto listening = net::listen_on(where, given);
     if (!listening) return listening.error();
-    return net::cannot_bind(given, "it was taken, or is not of this machine");
+    return net::cannot_bind(given,
+                            "the port was in use, or the address does not belong to this machine");
 }
 
 }  // namespace
@@ -190,8 +191,9 @@ Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& a
                                                             std::vector<const Group*> groups) {
     const auto where = base::parse_host_port(address);
     if (!where) {
-        return Error{ErrorCode::bad_argument,
-                     "MetricsServer::start takes HOST:PORT, not \"" + address + "\""};
+        return Error{
+            ErrorCode::bad_argument,
+            "invalid address \"" + address + "\" for MetricsServer::start: expected HOST:PORT"};
     }
     const auto addresses = net::resolve_all_blocking(*where);
     if (addresses.empty()) return find_why_not(*where);

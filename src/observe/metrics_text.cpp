@@ -102,7 +102,7 @@ private:
 };
 
 void describe_standing(Describer& to) {
-    to.labelled("state", "1 for the state that this member is in, 0 for the others.",
+    to.labelled("state", "The member's state: 1 for the current state, 0 for all others.",
                 MetricType::Gauge, [](FamilyBuilder& family, const NamedMetrics& of) {
                     for (int i = 0; i <= static_cast<int>(State::outside); ++i) {
                         const auto state = static_cast<State>(i);
@@ -110,25 +110,26 @@ void describe_standing(Describer& to) {
                                    {{"state", std::string(to_string(state))}});
                     }
                 });
-    to.gauge("has_leader", "Whether this member knows a leader.",
+    to.gauge("has_leader", "1 if this member knows of a leader, 0 otherwise.",
              [](const GroupMetrics& m) { return m.has_leader ? 1 : 0; });
-    to.gauge("has_quorum", "Whether this member hears a majority.",
+    to.gauge("has_quorum", "1 if this member is in contact with a quorum, 0 otherwise.",
              [](const GroupMetrics& m) { return m.quorum ? 1 : 0; });
-    to.gauge("term", "Raft's term.", [](const GroupMetrics& m) { return m.term; });
-    to.gauge("epoch", "The incarnation's epoch; 0 outside of any.",
+    to.gauge("term", "The current Raft term.", [](const GroupMetrics& m) { return m.term; });
+    to.gauge("epoch", "The epoch of the group's incarnation; 0 if this member has not joined one.",
              [](const GroupMetrics& m) { return m.epoch; });
-    to.gauge("commit_index", "The last log entry that is agreed on.",
+    to.gauge("commit_index", "Index of the last committed log entry.",
              [](const GroupMetrics& m) { return m.commit_index; });
-    to.gauge("log_entries", "Entries of the log that are held in memory.",
+    to.gauge("log_entries", "Number of log entries held in memory.",
              [](const GroupMetrics& m) { return m.log_entries; });
-    to.gauge("members", "Members in the agreed roster.",
+    to.gauge("members", "Number of members in the group's roster.",
              [](const GroupMetrics& m) { return m.members; });
-    to.gauge("members_alive", "Of those, the ones heard lately, as far as this member can tell.",
+    to.gauge("members_alive", "Number of members in the roster that this member considers alive.",
              [](const GroupMetrics& m) { return m.alive; });
 }
 
 void describe_leadership(Describer& to) {
-    to.labelled("leader_changes_total", "Leaders seen elected, by what set the election off.",
+    to.labelled("leader_changes_total",
+                "Number of leader changes that this member has seen, by the election's trigger.",
                 MetricType::Counter, [](FamilyBuilder& family, const NamedMetrics& of) {
                     for (std::size_t i = 0; i < election_triggers; ++i) {
                         const auto trigger = static_cast<ElectionTrigger>(i);
@@ -137,32 +138,38 @@ void describe_leadership(Describer& to) {
                     }
                 });
     to.histogram(
-        "election_duration_seconds", "From missing a leader to knowing the next one.",
+        "election_duration_seconds",
+        "Time from detecting the loss of a leader to learning of the next leader.",
         [](const GroupMetrics& m) -> const DurationHistogram& { return m.election_duration; });
-    to.counter("heartbeats_missed_total", "The leader's signs of life that failed to come in time.",
+    to.counter("heartbeats_missed_total",
+               "Number of heartbeats from the leader that did not arrive in time.",
                [](const GroupMetrics& m) { return m.heartbeats_missed; });
     to.histogram(
-        "commit_latency_seconds", "At the leader: from appending an entry to its commit.",
+        "commit_latency_seconds",
+        "Time from appending a log entry to committing it, measured on the leader.",
         [](const GroupMetrics& m) -> const DurationHistogram& { return m.commit_latency; });
-    to.histogram("disk_sync_seconds", "Writing to the log, until it is on the disk.",
+    to.histogram("disk_sync_seconds", "Time taken to write to the log and sync it to disk.",
                  [](const GroupMetrics& m) -> const DurationHistogram& { return m.disk_syncs; });
 }
 
 void describe_worker(Describer& to) {
-    to.histogram("loop_lateness_seconds", "How late the worker's turns began.",
+    to.histogram("loop_lateness_seconds",
+                 "How long after their deadlines the worker's loop iterations began.",
                  [](const GroupMetrics& m) -> const DurationHistogram& { return m.loop_lateness; });
     to.histogram(
-        "action_lateness_seconds", "How late timed actions were fired.",
+        "action_lateness_seconds", "How long after their scheduled times timed actions fired.",
         [](const GroupMetrics& m) -> const DurationHistogram& { return m.actions.lateness; });
-    to.counter("actions_missed_total", "Timed actions that could not be fired in time.",
+    to.counter("actions_missed_total", "Number of timed actions that could not be fired in time.",
                [](const GroupMetrics& m) { return m.actions.missed; });
-    to.gauge("mailbox_commands", "The component's requests that wait for the worker.",
+    to.gauge("mailbox_commands",
+             "Number of requests from the component that are queued for the worker thread.",
              [](const GroupMetrics& m) { return m.commands_waiting; });
-    to.gauge("mailbox_events", "Events that wait for the component.",
+    to.gauge("mailbox_events", "Number of events that are queued for the component.",
              [](const GroupMetrics& m) { return m.events_waiting; });
-    to.counter("events_lost_total", "Events that found the mailbox full.",
+    to.counter("events_lost_total",
+               "Number of events dropped because the component's event queue was full.",
                [](const GroupMetrics& m) { return m.events_lost; });
-    to.labelled("frames_dropped_total", "Frames that did not get where they were meant to.",
+    to.labelled("frames_dropped_total", "Number of network frames dropped, by cause.",
                 MetricType::Counter, [](FamilyBuilder& family, const NamedMetrics& of) {
                     for (std::size_t i = 0; i < drop_causes; ++i) {
                         const auto cause = static_cast<DropCause>(i);
@@ -177,15 +184,15 @@ void describe_peers(Describer& to) {
         return FamilyBuilder::Labels{{"peer", peer.name}, {"id", peer.id.hex()}};
     };
     to.labelled("peer_round_trip_seconds",
-                "At a leader: from a request to the peer's answer, smoothed.", MetricType::Gauge,
-                [&](FamilyBuilder& family, const NamedMetrics& of) {
+                "Smoothed round-trip time from the leader to the peer; only the leader reports it.",
+                MetricType::Gauge, [&](FamilyBuilder& family, const NamedMetrics& of) {
                     for (const PeerMetrics& peer : of.metrics.peers) {
                         if (peer.round_trip == Duration::zero()) continue;  // not measured
                         family.add(of, in_seconds(peer.round_trip), label(peer));
                     }
                 });
-    to.labelled("peer_silence_seconds", "Since anything was heard of the peer.", MetricType::Gauge,
-                [&](FamilyBuilder& family, const NamedMetrics& of) {
+    to.labelled("peer_silence_seconds", "Time since this member last heard from the peer.",
+                MetricType::Gauge, [&](FamilyBuilder& family, const NamedMetrics& of) {
                     for (const PeerMetrics& peer : of.metrics.peers) {
                         family.add(of, in_seconds(peer.silence), label(peer));
                     }

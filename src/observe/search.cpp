@@ -87,9 +87,10 @@ Result<> Search::ask(const Candidate& candidate) {
         if (!transport) return transport.error();
         // As members do, dial an announced endpoint only if the announced key is authorized.
         if (!*candidate.key || !(*transport)->lets_in(*candidate.key)) {
-            return Error{ErrorCode::no_answer,
-                         "the member at " + candidate.endpoint + " has none of the keys in " +
-                             options_.security.authorized_keys + " (Security::authorized_keys)"};
+            return Error{ErrorCode::no_answer, "the member at " + candidate.endpoint +
+                                                   " does not announce a key that is in " +
+                                                   options_.security.authorized_keys +
+                                                   " (Security::authorized_keys)"};
         }
         (*transport)->learn_key(candidate.endpoint, *candidate.key);
     }
@@ -149,19 +150,19 @@ Result<std::string> Search::run() {
 Error Search::nobody() const {
     if (!heard_.empty() && failure_) {
         return {ErrorCode::no_answer,
-                options_.group + " runs, but no member answers: " + failure_->message};
+                options_.group + " is running, but no member responds: " + failure_->message};
     }
     std::string why;
     if (!listener_.problem().empty()) {
         why = listener_.problem();
     } else if (!options_.beacon.empty()) {
-        why = "none was heard on the beacon " + options_.beacon + " within " +
+        why = "no member announced itself on the beacon " + options_.beacon + " within " +
               base::in_milliseconds(options_.search_time) + " ms";
-        const char* before = ", only ";
+        const char* before = "; other groups found: ";
         for (const std::string& group : other_groups_) why += std::exchange(before, ", ") + group;
         why +=
-            ". Name its members' beacon (InspectorOptions::beacon), or a member "
-            "(InspectorOptions::seeds)";
+            "; specify the beacon that its members use (InspectorOptions::beacon) or a member's "
+            "endpoint (InspectorOptions::seeds)";
     }
     if (failure_) why += (why.empty() ? "" : "; ") + failure_->message;
     return {ErrorCode::no_answer, "no member of " + options_.group + " was found: " + why};
@@ -175,17 +176,20 @@ std::optional<Error> find_problem_in(const InspectorOptions& options) {
     };
     if (!options.endpoint.empty() && !base::is_dialable(options.endpoint)) {
         return bad(
-            "InspectorOptions::endpoint takes tcp://HOST:PORT with a port other than 0, not \"" +
+            "InspectorOptions::endpoint must be tcp://HOST:PORT with a port other than 0, not \"" +
             options.endpoint + "\"");
     }
     if (!options.group.empty() && !base::is_group_name(options.group)) {
-        return bad("InspectorOptions::group takes TYPE.INSTANCE, not \"" + options.group + "\"");
+        return bad("InspectorOptions::group must be TYPE.INSTANCE, not \"" + options.group + "\"");
     }
     if (options.endpoint.empty() && options.beacon.empty() && options.seeds.empty()) {
-        return bad("without a beacon nobody is found: name a member (InspectorOptions::seeds)");
+        return bad(
+            "cannot search for members with the beacon off: specify a member's endpoint "
+            "(InspectorOptions::seeds)");
     }
     if (options.search_time <= Duration{0} || options.search_time > std::chrono::hours(1)) {
-        return bad("InspectorOptions::search_time must be more than 0, and at most an hour");
+        return bad("InspectorOptions::search_time must be greater than 0 and at most 1 hour, not " +
+                   base::in_milliseconds(options.search_time) + " ms");
     }
     MemberOptions alike;
     alike.seeds = options.seeds;
