@@ -1,4 +1,4 @@
-// Traffic and latency statistics, as reported by the four-letter commands (words.h) and metrics.
+// Traffic and latency statistics, as reported by the four-letter commands and the metrics.
 #pragma once
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // The table of watches. Each watch belongs to a connection and is indexed by its path.
 //
 //   watches.add("/config", connection, Watches::data);
-//   watches.trigger(change, tell);      // tell(connection, Event::data_changed, "/config")
+//   watches.trigger(change, callback);  // callback(connection, Event::data_changed, "/config")
 #pragma once
 
 #include <cstddef>
