@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <exception>
 #include <iostream>
@@ -19,11 +20,22 @@ namespace quorate::apps {
 namespace {
 
 void print_usage(std::ostream& out) {
-    out << "usage: quorate SUBCOMMAND [OPTION...]\n\n";
+    out << "usage: quorate SUBCOMMAND [OPTION...]\n"
+           "       quorate --help | --version\n\n"
+           "Quorate coordinates groups of processes with Raft: membership, leader election,\n"
+           "messaging, voting and a replicated registry.\n";
+    std::size_t width = 0;
     for (const Subcommand& subcommand : subcommands()) {
-        out << "  " << subcommand.name << "  " << subcommand.summary << '\n';
+        width = std::max(width, subcommand.name.size());
     }
-    out << "\nquorate SUBCOMMAND --help tells more; quorate --version, which this is.\n"
+    std::string_view heading;
+    for (const Subcommand& subcommand : subcommands()) {
+        if (subcommand.heading != heading) out << '\n' << subcommand.heading << ":\n";
+        heading = subcommand.heading;
+        const std::string padding(width - subcommand.name.size() + 2, ' ');
+        out << "  " << subcommand.name << padding << subcommand.summary << '\n';
+    }
+    out << "\nRun quorate SUBCOMMAND --help for a subcommand's options and examples.\n"
            "\nExit status:\n"
         << list_exit_statuses({std::begin(exit_statuses), std::end(exit_statuses)});
 }

@@ -11,6 +11,8 @@
 namespace quorate::apps {
 
 struct Subcommand {
+    /// The heading under which --help lists the subcommand. Entries that share it are adjacent.
+    std::string_view heading;
     std::string_view name;
     std::string_view summary;
     int (*run)(const Arguments&);

@@ -4,6 +4,8 @@
 #include <iomanip>
 #include <sstream>
 
+#include "apps/common/screen.h"
+
 namespace quorate::apps {
 
 namespace po = boost::program_options;
@@ -44,9 +46,11 @@ std::vector<ExitStatus> exit_statuses_of(const Manual& manual) {
 }
 
 std::string list_exit_statuses(const std::vector<ExitStatus>& statuses) {
+    constexpr Screen screen{.columns = 80};  // the width to which Boost wraps the options
+    constexpr std::size_t margin = 6;
     std::ostringstream list;
     for (const ExitStatus& status : statuses) {
-        list << "  " << std::setw(2) << status.code << "  " << status.meaning << '\n';
+        list << "  " << std::setw(2) << status.code << "  " << screen.wrap(status.meaning, margin);
     }
     return list.str();
 }

@@ -25,6 +25,10 @@ std::string plain(std::string_view text) {
             escaped += "\\-";
         } else if (c == '\\') {
             escaped += "\\e";
+        } else if (c == '\'') {
+            escaped += "\\(aq";
+        } else if (c == '`') {
+            escaped += "\\(ga";
         } else {
             escaped += c;
         }
@@ -84,7 +88,10 @@ std::string overview_page() {
          << ".SH SYNOPSIS\n.B quorate\n.I SUBCOMMAND\n[\\fIOPTION\\fR...]\n.br\n"
             ".B quorate \\-\\-help\n.br\n.B quorate \\-\\-version\n"
             ".SH SUBCOMMANDS\nEach subcommand has its own manual page.\n";
+    std::string_view heading;
     for (const Subcommand& subcommand : subcommands()) {
+        if (subcommand.heading != heading) page << ".SS " << plain(subcommand.heading) << '\n';
+        heading = subcommand.heading;
         page << ".TP\n.BR quorate\\-" << subcommand.name << " (1)\n"
              << plain(subcommand.summary) << '\n';
     }

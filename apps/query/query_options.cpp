@@ -269,7 +269,7 @@ std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
 namespace {
 
 constexpr const char* start_example_member =
-    "  # Start a member in the background, and wait until it leads:\n"
+    "  # Start a member in the background (stop it later with kill $!):\n"
     "  quorate member --group plant.A --size 1 --hold >/dev/null & sleep 3\n";
 
 Manual query_manual(const std::string& name, const std::string& about,
