@@ -10,7 +10,7 @@ add_custom_command(
   COMMAND Python3::Interpreter -B -m generate ${PROJECT_SOURCE_DIR}/include/quorate ${generated}
   COMMAND ${CMAKE_COMMAND} -E copy ${generated}/__init__.py ${generated}/__init__.pyi ${package}
   DEPENDS ${headers} ${generator} by_hand.py
-  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMENT "Writing the Python package from the headers" VERBATIM)
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMENT "Generating the Python package from the headers" VERBATIM)
 
 file(GLOB_RECURSE modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} quorate/*.py quorate/*.pyi quorate/py.typed)
 foreach(module IN LISTS modules)

@@ -16,7 +16,7 @@ import zipfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-ADVICE = "quorate can't be built here. On Debian, script/bootstrap installs what that needs (docs/how-to/python.md)."
+ADVICE = "cannot build quorate: on Debian, script/bootstrap installs the build dependencies (docs/how-to/python.md)"
 
 
 def _cmake(*arguments: object) -> None:

@@ -57,7 +57,7 @@ def _first_that_fits(functions: Sequence[Callable[..., Any]], given: Sequence[An
             return function(*given, **named)
         except TypeError as problem:
             problems.append(str(problem))
-    raise TypeError("the arguments fit no form of this function: " + "; ".join(problems))
+    raise TypeError("the arguments match no overload of this function: " + "; ".join(problems))
 
 
 async def _readable(descriptor: int, longest: float) -> None:
@@ -132,10 +132,10 @@ class _Object:
     _handle: object
 
     def __init__(self) -> None:
-        raise TypeError(f"the library makes each {type(self).__name__}; programs don't")
+        raise TypeError(f"cannot construct a {type(self).__name__} directly: only the library creates these objects")
 
     def __reduce__(self) -> NoReturn:
-        raise TypeError(f"a {type(self).__name__} can't be copied, nor be given to another process")
+        raise TypeError(f"cannot copy or pickle a {type(self).__name__}")
 
 
 class _Closing(_Object):
@@ -220,7 +220,7 @@ class Coordinator(_Closing):
         deadline = time.monotonic() + wait
         while not condition():
             if _native.is_in_handler(self):
-                raise Error(ErrorCode.bad_argument, "a handler can't wait for this: nothing is dispatched meanwhile")
+                raise Error(ErrorCode.bad_argument, "cannot wait inside a handler: it would block event dispatch")
             left = deadline - time.monotonic()
             # Sleep only briefly, because another thread may dispatch the event that makes the condition true.
             _native.dispatch(self, min(left, _SHORT_SLEEP), None, self._longest_sleep, True)
@@ -264,7 +264,7 @@ class Group(_Object):
         outcome first.
         """
         if getattr(request, "_asked", self) is not self:
-            raise Error(ErrorCode.bad_argument, "this request was made in another group")
+            raise Error(ErrorCode.bad_argument, f"request {request} belongs to another group, not to {self._name}")
         return _native.wait(self, request, timeout)
 
     def set_actuator(self, actuator: Callable[[ActionDue], object] | None) -> None:
@@ -274,7 +274,7 @@ class Group(_Object):
         quickly, and may call only the group's send and query methods. Its exceptions go to sys.unraisablehook.
         """
         if inspect.iscoroutinefunction(actuator):
-            raise TypeError("nobody awaits an actuator: it can't be a coroutine")
+            raise TypeError("the actuator cannot be a coroutine function, because it is never awaited")
         _native.Group_set_actuator(self, actuator)
 
     def pull_events(self) -> None:
@@ -400,7 +400,7 @@ class DurationHistogram(_Object):
         return isinstance(other, DurationHistogram) and (self.sum(), *self) == (other.sum(), *other)
 
     def __repr__(self) -> str:
-        return f"<quorate.DurationHistogram of {self.count()}, in all {self.sum():.6f} s>"
+        return f"<quorate.DurationHistogram of {self.count()} samples, total {self.sum():.6f} s>"
 
     def __deepcopy__(self, memo: object) -> DurationHistogram:
         return _native.copy_histogram(self)
@@ -434,7 +434,7 @@ class Lock(_Closing):
     def __enter__(self) -> Lock:
         me = threading.get_ident()
         if self._inside.get("thread") == me:
-            raise Error(ErrorCode.bad_argument, f"{self._path}: this thread is in the lock's `with` already")
+            raise Error(ErrorCode.bad_argument, f"{self._path}: this thread is already inside the lock's `with` block")
         try:
             self._group._coordinator._dispatch_until(lambda: self._inside.setdefault("thread", me) == me, math.inf)
             return self._within(math.inf)
@@ -453,7 +453,10 @@ class Lock(_Closing):
     def _within(self, wait: float) -> Lock:
         coordinator, name = self._group._coordinator, self._group._name
         if name in coordinator._pulled:
-            raise Error(ErrorCode.bad_argument, "dispatch() tells a pulled group's locks nothing: use on_granted()")
+            raise Error(
+                ErrorCode.bad_argument,
+                f"{self._path}: cannot wait for a lock because group {name} uses pull_events(): use on_granted()",
+            )
         refusals: list[Error] = []
 
         def is_held() -> bool:
@@ -467,7 +470,7 @@ class Lock(_Closing):
         try:
             self.acquire()
             if not coordinator._dispatch_until(is_held, wait):
-                raise Error(ErrorCode.timeout, f"{self._path}: this lock wasn't free in time")
+                raise Error(ErrorCode.timeout, f"{self._path}: could not acquire the lock within {wait} s")
         except BaseException:
             if not _native.has_ended(self):
                 self.release()
@@ -494,7 +497,7 @@ def lock_within(
     group uses pull_events().
     """
     if dispatcher is not registry._group._coordinator:
-        raise Error(ErrorCode.bad_argument, "the registry is another Coordinator's")
+        raise Error(ErrorCode.bad_argument, "the registry belongs to a different Coordinator than `dispatcher`")
     return Lock(registry, path, options, **fields)._within(wait)
 
 

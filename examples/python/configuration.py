@@ -38,7 +38,7 @@ def show(now: quorate.Change) -> None:
 
 def check(done: quorate.RequestDone) -> None:
     if done.error:
-        say(f"not taken: {done.error.message}")
+        say(f"update failed: {done.error.message}")
 
 
 def take_part(me: quorate.Coordinator) -> None:

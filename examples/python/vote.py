@@ -38,7 +38,7 @@ def take_part(me: quorate.Coordinator, file: Path) -> None:
 
     def check(done: quorate.RequestDone) -> None:
         if done.error:  # the request was accepted but failed later, for example because the leader was lost
-            say(f"that failed: {done.error.message}")
+            say(f"request failed: {done.error.message}")
 
     group.on_leader_elected(lambda elected: say(f"{elected.name} leads, term {elected.term}"))
     group.on_vote_request(vote)
@@ -54,7 +54,7 @@ def take_part(me: quorate.Coordinator, file: Path) -> None:
             try:
                 group.request_vote(file.read_bytes(), kind=quorate.Voting.consensus, timeout=5.0)
             except quorate.Error as error:  # rejected immediately, for example because the topic exceeds 64 KiB
-                say(f"can't ask: {error.message}")
+                say(f"cannot request a vote: {error.message}")
 
 
 if __name__ == "__main__":

@@ -24,4 +24,4 @@ if __name__ == "__main__":
     try:
         main(Path(sys.argv[1]), Path(sys.argv[2]))
     except headers.Unknown as problem:
-        sys.exit(f"{problem}\nIf Python is not to have it, python/generate/table.py says why.")
+        sys.exit(f"{problem}\nto exclude the declaration from Python, add it to LEFT_OUT in python/generate/table.py")

@@ -126,7 +126,7 @@ def split(text: str) -> list[str]:
 def _variable(code: str, doc: str = "") -> Variable:
     found = re.fullmatch(r"(.+?[ &*])(\w+)(?: = (.+)|(\{\}))?", code)
     if not found:
-        raise Unknown(f"what is `{code}`?")
+        raise Unknown(f"cannot parse `{code}` as a field, parameter or constant")
     return Variable(found[2], found[1].strip(), found[3] or found[4], doc)
 
 
@@ -140,7 +140,7 @@ def _function(scope: Scope, code: str, doc: str) -> Function | None:
         return None
     found = _FUNCTION.fullmatch(re.sub(r"^template <[^>]*> | = default$| : \w+\(.*", "", code))
     if not found:
-        raise Unknown(f"what is `{code}`?")
+        raise Unknown(f"cannot parse `{code}` as a function declaration")
     parameters = [_variable(each) for each in split(found[3])]
     returns = found[1].removeprefix("static ").strip()
     return Function(found[2], returns, parameters, doc, found[1].startswith("static "), bool(found[4]))

@@ -2,19 +2,19 @@
 
 # Headers, classes and functions that are not bound, each with the reason.
 LEFT_OUT = {
-    "typed.h": "templates for Cap'n Proto's C++ code; pycapnp makes and reads the same bytes",
+    "typed.h": "templates for Cap'n Proto's generated C++; pycapnp reads and writes the same encoding",
     "bytes.h": "C++ views of bytes; Python passes bytes or str",
-    "ensemble.h": "needs Apache's C library; Python programs reach an ensemble by kazoo",
-    "registry_copy.h": "runs for minutes, where Ctrl-C couldn't reach it; `quorate registry copy` does it",
-    "zookeeper_servers.h": "reads zoo.cfg for `quorate serve`",
-    "log_to_stderr.h": "a sink is any function of a line, such as print",
-    "safety.h": "a process that aborts can't wait for the interpreter's lock; faulthandler tells where it was",
-    "Payload": "is bytes",
-    "Result": "an error is raised",
-    "JoinResult": "an error is raised",
-    "Done": "is None",
-    "Node::Children": "is a list",
-    "Queue::Priority": "is a number",
+    "ensemble.h": "needs the ZooKeeper C client; Python programs can use kazoo instead",
+    "registry_copy.h": "blocks for minutes and Ctrl-C could not interrupt it; use `quorate registry copy` instead",
+    "zookeeper_servers.h": "only parses zoo.cfg for `quorate serve`",
+    "log_to_stderr.h": "any callable that takes a log line, such as print, can be the log sink",
+    "safety.h": "an aborting process cannot wait for the GIL; use faulthandler to get a traceback",
+    "Payload": "mapped to bytes",
+    "Result": "errors are raised as exceptions",
+    "JoinResult": "errors are raised as exceptions",
+    "Done": "mapped to None",
+    "Node::Children": "mapped to a list",
+    "Queue::Priority": "mapped to an int",
 }
 
 # Classes that by_hand.py defines as subclasses of built-in types: Exception, int and str.

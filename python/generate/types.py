@@ -106,7 +106,7 @@ class Types:
             return f"{python_name(name)} | str" + " | None" * (name in self.ids)
         if name in self.scopes or name in self.aliases:
             return python_name(name)
-        raise Unknown(f"what is {name} in Python? Tell python/generate/types.py and python/native/convert.h")
+        raise Unknown(f"no Python type for {name}: add it to python/generate/types.py and python/native/convert.h")
 
     def default(self, variable: Variable, scope: Scope) -> str:
         """Returns the C++ default value of `variable` as a Python expression."""

@@ -65,7 +65,7 @@ std::shared_ptr<Component> Component::current() {
 }
 
 std::shared_ptr<Component> Component::make() {
-    if (exiting_thread != std::thread::id()) raise_ended("the interpreter is ending");
+    if (exiting_thread != std::thread::id()) raise_ended("the Python interpreter is shutting down");
     auto* const made = new Component;
     all_components().insert(made);
     return {made, [](Component* component) {
@@ -161,7 +161,8 @@ void Component::destroy_objects() {
 }
 
 void Component::check_open() const {
-    if (forked_) raise_ended("this process was forked from the member's: make a Coordinator here");
+    if (forked_)
+        raise_ended("cannot use a Coordinator after fork(): create a new one in the child process");
     if (closed_) raise_ended("the Coordinator is closed");
 }
 
@@ -181,11 +182,11 @@ Turn::Turn(Need need, std::initializer_list<py::handle> objects) : outer_(innerm
     if (need_ == needed) {
         if (Component::in_actuator) {
             raise({ErrorCode::bad_argument,
-                   "an actuator may only send, and ask its group's queries"});
+                   "an actuator may only send and query its group: make this call from a handler"});
         }
         if (!component_->enter()) {
             raise({ErrorCode::would_block,
-                   "handlers on two threads wait for each other's Coordinator"});
+                   "deadlock: handlers on different threads wait for each other's Coordinator"});
         }
         if (component_->has_ended()) component_->leave();
         component_->check_open();
@@ -227,7 +228,8 @@ void Handle::warn_if_unused() const {
     if (has_ended() || made_after_ != component_->dispatches_) return;
     const int failed =
         PyErr_WarnFormat(PyExc_RuntimeWarning, 1,
-                         "a %s has ended unused: keep it in a variable as long as it is needed",
+                         "a %s was garbage-collected before it was used: keep it in a variable "
+                         "for as long as it is needed",
                          is_view ? "View" : "Presence");
     if (failed != 0) PyErr_WriteUnraisable(nullptr);
 }

@@ -236,7 +236,7 @@ void read(py::handle from, double& value, const char* what) {
 
 py::int_ whole_number(py::handle from, const py::int_& least, const py::int_& most,
                       const char* what) {
-    if (PyIndex_Check(from.ptr()) == 0) wrong_type(from, what, "a whole number");
+    if (PyIndex_Check(from.ptr()) == 0) wrong_type(from, what, "an integer");
     py::int_ number = checked(PyNumber_Index(from.ptr()));
     if (least <= number && number <= most) return number;
     throw py::value_error(py::str("{} must be from {} to {}").format(what, least, most));
@@ -351,7 +351,8 @@ py::object run_handler(const Kept& handler, std::initializer_list<py::handle> ar
     if (PyCoro_CheckExact(result.ptr())) {
         result.attr("close")();
         throw py::type_error(
-            "nobody awaits a handler: use `async for event in group`, or let it make a task");
+            "a handler cannot be a coroutine function: use `async for event in group`, "
+            "or create a task in a regular function");
     }
     return result;
 }

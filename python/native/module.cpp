@@ -111,8 +111,9 @@ py::object wait(py::handle self, py::handle request, py::handle timeout) {
         }
         check_signals();
         if (Clock::now() >= deadline) {
-            raise({ErrorCode::unknown_outcome,
-                   "no outcome within the timeout: it comes as an event later"});
+            raise({ErrorCode::unknown_outcome, "timed out waiting for request " +
+                                                   std::to_string(number) +
+                                                   ": its outcome will be delivered as an event"});
         }
     }
 }

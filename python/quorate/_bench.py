@@ -33,7 +33,7 @@ class Component:
         while not done():
             self.coordinator.dispatch(1.0)
             if monotonic_ns() > deadline:
-                sys.exit("quorate bench: a member in Python: no answer within 10 s")
+                sys.exit("quorate bench: the Python member received no response within 10 s")
 
     def status(self) -> list[object]:
         now = self.group.status()

@@ -51,7 +51,7 @@ def places_served_at(address: str) -> list[str]:
     if host == "0.0.0.0":
         return [place_of(f"{each}:{port}") for each in _interfaces()]
     if not host.startswith("127.") and host not in _interfaces():
-        raise core.InvalidAddressError(address, None, "only an address of this machine can be served here")
+        raise core.InvalidAddressError(address, None, "cannot listen or publish on another machine's address")
     return [place_of(address)]
 
 

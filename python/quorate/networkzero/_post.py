@@ -28,7 +28,7 @@ _TIMING = quorate.Timing(heartbeat=0.1, election_min=0.5, election_max=1.0, peer
 _PIECE = 512 << 10
 _PIECE_HEAD = struct.Struct("!QQ")  # chunk header: the chunk's offset in its letter, and the letter's total length
 _TICK = 0.5
-_ENDING = "this program is ending"
+_ENDING = "this program is shutting down"
 
 _log = logging.getLogger("quorate.networkzero")
 
@@ -50,7 +50,7 @@ class Post:
             self._coordinator = quorate.Coordinator(options)
             self._group = self._coordinator.join_group("networkzero", "1", kind="membership", timing=_TIMING)
         except quorate.Error as error:
-            raise NetworkZeroError(f"{error.message} (see the environment variables QUORATE_...)") from None
+            raise NetworkZeroError(f"{error.message} (check the QUORATE_* environment variables)") from None
         self.beacon = options.beacon
         self.me: str = self._group.id()
         self.others: set[str] = set()
@@ -74,7 +74,9 @@ class Post:
     def send(self, to: str, head: list[Any], body: bytes = b"", may_be_lost: bool = False) -> None:
         """Queues a letter for the member `to`, without blocking. The caller must hold the lock."""
         if len(body) > _network.LONGEST_MESSAGE:
-            raise NetworkZeroError(f"a message has at most {_network.LONGEST_MESSAGE} bytes: send it in parts")
+            raise NetworkZeroError(
+                f"message of {len(body)} bytes exceeds the limit of {_network.LONGEST_MESSAGE} bytes: send it in parts"
+            )
         letter = json.dumps(head).encode() + b"\n" + body
         self._outbox.extend(
             (to, _PIECE_HEAD.pack(at, len(letter)) + letter[at : at + _PIECE], may_be_lost)
@@ -138,7 +140,7 @@ class Post:
                     self.lock.notify_all()
         except Exception as error:
             with self.lock:
-                self._fail(f"the group's thread has ended: {error!r}")
+                self._fail(f"the dispatch thread failed: {error!r}")
 
     def _fail(self, why: str) -> None:
         self._failure = self._failure or why
@@ -179,4 +181,4 @@ class Post:
             kind, *arguments = json.loads(head)
             self.readers[kind](message.from_, body, *arguments)
         except (struct.error, ValueError, TypeError, LookupError, OverflowError, RecursionError) as error:
-            _log.debug("member %s has sent what is no letter: %r", message.from_, error)
+            _log.debug("ignoring a malformed message from member %s: %r", message.from_, error)

@@ -138,7 +138,7 @@ class Program:
             if sent.outcome == "replied":
                 return sent.reply
             if sent.outcome == "lost":
-                why = f"the program at {address} has ended or was cut off; it may have got the message"
+                why = f"the program at {address} exited or became unreachable; it may have received the message"
                 raise SocketTimedOutError(time.monotonic() - began, why)
             if sent.outcome is None:
                 break
@@ -153,7 +153,7 @@ class Program:
                 self._inboxes[place] = served
                 self.directory.tell("listens", place)
         if served.owed and seconds == math.inf:
-            raise NetworkZeroError(f"a message at {address} waits for its reply: call send_reply_to() first")
+            raise NetworkZeroError(f"the previous message at {address} has no reply yet: call send_reply_to() first")
         if not self.post.wait(lambda: served.messages and not served.owed and not self._ended, seconds):
             return None
         got = served.owed = served.messages.popleft()
@@ -163,7 +163,7 @@ class Program:
     def reply(self, address: str, body: bytes) -> None:
         served = self._serve(address)
         if not (got := served.owed):
-            raise NetworkZeroError(f"no message at {address} waits for a reply: call wait_for_message_from() first")
+            raise NetworkZeroError(f"no message to reply to at {address}: call wait_for_message_from() first")
         self.post.send(got.sender, ["reply", got.number], body)
         served.owed, got.state, got.body = None, "replied", body
         self._written_to.add(got.sender)
@@ -181,13 +181,13 @@ class Program:
                     try:
                         claim.bind(f"\0networkzero {self.post.beacon} {place.partition('@')[0]}")
                     except OSError as error:
-                        raise SocketAlreadyExistsError(f"{address} can't be served: {error.strerror}") from None
+                        raise SocketAlreadyExistsError(f"cannot serve {address}: {error.strerror}") from None
                 undo.pop_all()
             self.claims += claims
             self._served[address] = _Served(threading.current_thread(), places)
         served = self._served[address]
         if served.thread is not threading.current_thread():
-            raise SocketAlreadyExistsError(f"{address} is served by the thread {served.thread.name}")
+            raise SocketAlreadyExistsError(f"{address} is already in use by thread {served.thread.name}")
         return served
 
     def _stand_in(self, address: str) -> None:

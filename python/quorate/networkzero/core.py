@@ -30,7 +30,7 @@ class SocketTimedOutError(NetworkZeroError):
         self.n_seconds = n_seconds
 
     def __str__(self) -> str:
-        return self.args[1] or f"no reply came within {self.n_seconds} s"
+        return self.args[1] or f"no reply within {self.n_seconds} s"
 
 
 class SocketInterruptedError(NetworkZeroError):
@@ -59,13 +59,13 @@ class NoAddressFoundError(AddressError):
 class InvalidAddressError(AddressError):
     """The address is malformed, has an unknown host, or cannot be used for this call."""
 
-    def __init__(self, address: object, errno: int | None = None, why: str = "it is not HOST:PORT") -> None:
+    def __init__(self, address: object, errno: int | None = None, why: str = "expected HOST:PORT") -> None:
         super().__init__(address, errno, why)
         self.address = address
         self.errno = errno
 
     def __str__(self) -> str:
-        return f"the address {self.address} is unusable: {self.args[2]}"
+        return f"invalid address {self.address}: {self.args[2]}"
 
 
 _ports_given: set[int] = set()
@@ -97,7 +97,7 @@ def _host_in_digits(host: str) -> str:
     try:
         return socket.gethostbyname(host)
     except (OSError, UnicodeError) as error:
-        raise InvalidAddressError(host, getattr(error, "errno", None), "no such host is known") from None
+        raise InvalidAddressError(host, getattr(error, "errno", None), "cannot resolve the host name") from None
 
 
 def address(address: Address | None = None) -> str:
@@ -110,7 +110,7 @@ def address(address: Address | None = None) -> str:
     given = str(address or "").strip()
     host, _, port = ("", "", given) if given.isdecimal() else given.partition(":")
     if port and not (port.isdecimal() and int(port) < 65536):
-        raise InvalidAddressError(given, None, "a port is a number up to 65535")
+        raise InvalidAddressError(given, None, "the port must be a number from 0 to 65535")
     return f"{_host_in_digits(host)}:{int(port) if port else _new_port()}"
 
 

@@ -27,7 +27,7 @@ def _one(address: core.Address | None) -> str:
     an address that no program uses.
     """
     if not isinstance(address, str | int) or not address:
-        raise core.InvalidAddressError(repr(address), None, "this call takes one address, as discover() finds it")
+        raise core.InvalidAddressError(repr(address), None, "expected a single address, such as discover() returns")
     return core.address(address)
 
 

@@ -27,21 +27,23 @@ def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser("python3 -m quorate.riaps", description=__doc__, allow_abbrev=False,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    add("file", type=Path, help="a model, with its components' files beside it; or one such file, TYPE.py")
-    add("words", nargs="*", metavar="WORD", help="the model's actor; then parameters, as NAME=VALUE")
+    add("file", type=Path, help="a .riaps model in the same directory as its components, or one component, TYPE.py")
+    add("words", nargs="*", metavar="WORD", help="the actor to run (for a model), then parameters as NAME=VALUE")
     add("--size", action="append", default=[], metavar="[TYPE=]N",
-        help="how many members all groups are deployed with, or those of one type (default: 3)")
-    add("--timer", action="append", default=[], metavar="NAME[=MS]", help="a timer; sporadic without a period")
-    add("--profile", choices=["rt", "lan", "wan", "riaps"], default="lan", help="timing, unless the model has one")
+        help="planned number of members for all groups, or for groups of one TYPE (default: 3)")
+    add("--timer", action="append", default=[], metavar="NAME[=MS]",
+        help="set the period of timer NAME in milliseconds; without MS, the timer is sporadic")
+    add("--profile", choices=["rt", "lan", "wan", "riaps"], default="lan",
+        help="timing profile for groups whose timing the model does not set (default: lan)")
     for name in ("listen", "advertise", "beacon", "beacon-interface", "key", "authorized-keys", "token-file"):
-        add(f"--{name}", help="as for `quorate member`")
-    add("--seed", action="append", default=[], help="as for `quorate member`")
+        add(f"--{name}", help="see `quorate member --help`")
+    add("--seed", action="append", default=[], help="see `quorate member --help`")
     return parser
 
 
 def _number(option: str, word: str) -> int:
     if not word.isdecimal():
-        raise riaps.BuildError(f"{option} takes a whole number, not `{word}`")
+        raise riaps.BuildError(f"invalid value `{word}` for {option}: expected a non-negative integer")
     return int(word)
 
 
@@ -68,11 +70,11 @@ def _plan(asked: argparse.Namespace) -> tuple[list[Instance], dict[str, Any]]:
     given = {name: value_of(value) for name, is_pair, value in (word.partition("=") for word in asked.words) if is_pair}
     if asked.file.suffix == ".py":
         if actors:
-            raise riaps.BuildError(f"a parameter is NAME=VALUE, not `{actors[0]}`")
+            raise riaps.BuildError(f"invalid parameter `{actors[0]}`: expected NAME=VALUE")
         instances, settings = [Instance(asked.file.stem, asked.file.stem, given)], _settings(asked, {})
     else:
         if len(actors) != 1:
-            raise riaps.BuildError("name one actor of the model")
+            raise riaps.BuildError(f"expected exactly one actor name after the model file, got {len(actors)}")
         model = Model(asked.file.read_text(errors="replace"))
         instances = model.instances(actors[0], given)
         settings = {**_settings(asked, dict(model.groups)), "app": model.app, "actor": actors[0]}
@@ -99,7 +101,7 @@ def _stand_in_for_riaps() -> None:
 def _make(directory: Path, name: str, arguments: dict[str, object]) -> riaps.Component:
     file = directory / f"{name}.py"
     if not file.is_file():
-        raise riaps.BuildError(f"there is no file {file}")
+        raise riaps.BuildError(f"cannot find the component file {file}")
     found = getattr(importlib.import_module(name), name, None)
     if not (isinstance(found, type) and issubclass(found, riaps.Component)):
         raise riaps.BuildError(f"{file} has no class {name} that derives from Component")

@@ -196,7 +196,7 @@ def start(component: Component, *, timers: Mapping[str, float | None] | None = N
     """
     life = component._riaps
     if life.active:
-        raise BuildError("the component was started already")
+        raise BuildError("the component has already been started")
     try:
         life.loop.do(lambda: life.activate(timers or {}, publishes or {}, subscribes or {}))
     except BaseException:

@@ -46,7 +46,7 @@ class FSM(Component):
     def __init__(self, initial: Enum | None = None) -> None:
         super().__init__()
         if not isinstance(initial, self.states):
-            raise BuildError(f"the initial state {initial!r} is not one of `states`")
+            raise BuildError(f"the initial state {initial!r} is not a member of the class's `states` enum")
         self.state: Enum = initial
         for event in self.events:
             setattr(self, f"on_{event.name}", partial(self.__step, event))
@@ -72,10 +72,10 @@ class FSM(Component):
         self.logger.info("no state has a transition for %s", event)
 
     def handleUnhandledEvent(self, event: Enum, state: Enum) -> None:
-        self.logger.info("%s has no transition for %s", state, event)
+        self.logger.info("state %s has no transition for %s", state, event)
 
     def handleNondeterminism(self, event: Enum, state: Enum) -> None:
-        self.logger.error("%s has several transitions for %s, and took the first", state, event)
+        self.logger.error("state %s has several enabled transitions for %s; took the first", state, event)
 
     def __step(self, event: Enum) -> None:
         if event not in _transitions:

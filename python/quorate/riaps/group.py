@@ -124,7 +124,7 @@ class Group(Inbox):
             return False
         self.identity = identity or self.identity
         if self.identity is None:
-            raise PortError("no member has written to the leader yet: say whom the message is for")
+            raise PortError("no recipient: pass `identity`, because no member has sent a message to this leader yet")
         return self._send(self.core.send_to_member, self.identity.hex(), checked(msg))
 
     def sendToMember_pyobj(self, msg: Any, identity: bytes | None = None) -> bool:
@@ -151,7 +151,7 @@ class Group(Inbox):
             # The vote must end at least one heartbeat interval before the action's scheduled time.
             room = when - time.time() - self.core.spec().timing.heartbeat
             if room < 0.001:
-                self._loop.logger.warning("%s: no vote: the action's moment is too near, or past", self._name)
+                self._loop.logger.warning("%s: cannot request a vote: the action time is too soon or past", self._name)
                 return None
             options = quorate.ActionOptions(kind=quorate.Voting(kind), timeout=min(room, self._seconds(timeout)))
             return self.core.request_action(checked(action), when, options)
@@ -178,12 +178,12 @@ class Group(Inbox):
 
     def _check_joined(self) -> None:
         if self._last_id:
-            raise PortError(f"{self._name} was left", PortError.ETERM)
+            raise PortError(f"this component has left group {self._name}", PortError.ETERM)
 
     def _is_led(self) -> bool:
         self._check_joined()
         if not self.coordinated:
-            raise PortError(f"{self._name} is a group without a leader", PortError.EPROTO)
+            raise PortError(f"cannot use leader messages or votes in leaderless group {self._name}", PortError.EPROTO)
         return self.hasLeader()
 
     def _send(self, request: Callable[..., int], *arguments: object) -> bool:
@@ -204,7 +204,7 @@ class Group(Inbox):
         try:
             return None if number is None else str(self.core.wait(number).poll)
         except quorate.Error as error:
-            self._loop.logger.warning("%s: no vote: %s", self._name, error.message)
+            self._loop.logger.warning("%s: vote request failed: %s", self._name, error.message)
             return None
 
     def _retire(self) -> None:

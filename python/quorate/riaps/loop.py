@@ -51,7 +51,7 @@ class Loop:
         try:
             group = self.coordinator.join_group(type_, instance, spec)
         except quorate.Error as error:
-            raise BuildError(f"can't join {type_}.{instance}: {error.message}") from error
+            raise BuildError(f"cannot join {type_}.{instance}: {error.message}") from error
         group.pull_events()
         return group
 
@@ -75,7 +75,7 @@ class Loop:
         try:
             handler(*arguments)
         except Exception:
-            self.logger.exception("a handler has failed")
+            self.logger.exception("a handler raised an exception")
 
     def do(self, job: Callable[[], None]) -> None:
         """Runs `job` on the component's thread, waits for it, and re-raises its exception."""
@@ -167,7 +167,7 @@ class Loop:
         """Logs the events that have no RIAPS handler, and stops the loop if the group refuses this component."""
         match event:
             case quorate.Refused():
-                self.failure = BuildError(f"{group.name()} refuses this component: {event.reason}")
+                self.failure = BuildError(f"group {group.name()} refused this component: {event.reason}")
                 self.logger.error("%s", self.failure)
                 self.stop()
             case quorate.SecurityNotice():
@@ -177,4 +177,4 @@ class Loop:
             case quorate.RequestDone() if event.error is not None:
                 # too_late is routine: it occurs whenever a majority decides before this member's vote arrives.
                 level = logging.DEBUG if event.error.code == "too_late" else logging.WARNING
-                self.logger.log(level, "%s: not sent: %s", group.name(), event.error.message)
+                self.logger.log(level, "%s: request failed: %s", group.name(), event.error.message)

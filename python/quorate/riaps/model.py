@@ -50,7 +50,7 @@ class Model:
         self._text = re.sub(rf"({_STRING})|//[^\n]*|/\*.*?\*/", self._set_aside, text, flags=re.DOTALL)
         apps = re.findall(r"\bapp\s+(\w+)\s*\{", self._text)
         if len(apps) != 1:
-            raise BuildError(f"a model has one app, and this has {len(apps)}")
+            raise BuildError(f"expected exactly one app in the model, found {len(apps)}")
         self.app: str = apps[0]
         self.groups = {name: _group_type(bool(kind), rest) for name, kind, rest in re.findall(
             r"\bgroup\s+(\w+)\s+(with\s+\w+\s+)?using\b([^;]*);", self._text)}
@@ -70,7 +70,7 @@ class Model:
     def _instance(self, name: str, type_: str, given: Mapping[str, object], scopes: Mapping[str, str]) -> Instance:
         formals, head, body = self._block("component|device", type_)
         if re.search(r"\bin\s+[cC]", head):
-            raise BuildError(f"{type_} is written in C++: only components in Python run here")
+            raise BuildError(f"{type_} is written in C++: only Python components are supported")
         instance = Instance(name, type_, self._bind(type_, formals, given))
         for port in filter(None, map(str.strip, body.split(";"))):
             if timer := re.match(r"timer\s+(\w+)\s*(\d*)\s*(msec|sec|min|)", port):
@@ -79,7 +79,7 @@ class Model:
                 ports = instance.publishes if news[1] == "pub" else instance.subscribes
                 ports[news[2]] = news[3] + scopes.get(news[3], "")
             else:
-                raise BuildError(f"{type_} has the port `{port}`: only timer, pub and sub are here")
+                raise BuildError(f"unsupported port `{port}` in {type_}: only timer, pub and sub ports are supported")
         return instance
 
     def _set_aside(self, found: re.Match[str]) -> str:
@@ -101,7 +101,7 @@ class Model:
             depth += {"{": 1, "}": -1}.get(self._text[at], 0)
             if depth == 0:
                 return head[2] or "", head[3], self._text[head.end():at]
-        raise BuildError(f"the braces of {name} don't close")
+        raise BuildError(f"missing closing brace in the definition of {name}")
 
     def _arguments(self, text: str, known: Mapping[str, object]) -> dict[str, object]:
         values: dict[str, object] = {}
@@ -111,7 +111,7 @@ class Model:
             elif word in known:
                 values[name] = known[word]
             elif isinstance(value := value_of(word), str):
-                raise BuildError(f"{name}={word}: that is neither a value nor a parameter of the actor")
+                raise BuildError(f"invalid argument {name}={word}: expected a literal or a parameter of the actor")
             else:
                 values[name] = value
         return values

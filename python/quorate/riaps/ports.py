@@ -16,7 +16,7 @@ from .loop import Loop
 
 def checked(message: bytes) -> bytes:
     if not isinstance(message, (bytes, bytearray, memoryview)):
-        raise TypeError(f"a message is bytes, not {type(message).__name__}: the calls that end in _pyobj take objects")
+        raise TypeError(f"a message must be bytes, not {type(message).__name__}: use a *_pyobj method to send objects")
     return bytes(message)
 
 
@@ -88,7 +88,7 @@ class Timer(Inbox):
     def setPeriod(self, period: float) -> None:
         """Sets the period, which takes effect after the next firing."""
         if self._period is None:
-            raise OperationError("this timer is sporadic: it has a delay, and no period")
+            raise OperationError("cannot set the period of a sporadic timer: use setDelay()")
         self._period = _positive(period)
 
     def getDelay(self) -> float | None:
@@ -131,7 +131,7 @@ class Timer(Inbox):
 
 def _positive(seconds: float) -> float:
     if not (isinstance(seconds, (int, float)) and 0 < seconds < math.inf):
-        raise OperationError(f"a timer takes seconds above 0, not {seconds!r}")
+        raise OperationError(f"invalid timer period or delay {seconds!r}: expected a positive number of seconds")
     return seconds
 
 

@@ -58,5 +58,5 @@ def configure(*, size: int | None = None, timing: quorate.Timing | None = None,
     """
     global current
     if quorate.CoordinatorOptions(**options).clock != "realtime":
-        raise BuildError("the moment of an action is a time.time(), so the clock must be realtime")
+        raise BuildError("`clock` must be realtime, because RIAPS action times are time.time() values")
     current = Settings(size, timing, dict(groups or {}), app, actor, name, options)

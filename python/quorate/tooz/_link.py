@@ -40,7 +40,8 @@ class _Member:
         self.group.on_disk_changed(lambda disk: setattr(self, "why_out", disk.sentence))
         self.group.on_left(lambda _: setattr(self, "is_out", True))
         self.group.on_security_notice(lambda notice: LOG.warning("%s", notice.sentence))
-        self.group.on_split(lambda _: LOG.error("%s has split: more members run than its size", self.group.name()))
+        self.group.on_split(lambda _: LOG.error("group %s has split: more members are running than its size allows",
+                                                self.group.name()))
 
     def join(self) -> quorate.Group:
         self.is_out = False
@@ -117,16 +118,16 @@ class Link:
         except Exception as error:
             self.failure = str(error)
         finally:
-            self.failure = self.failure or "the process ends"
+            self.failure = self.failure or "the process is shutting down"
             for member in (self._own, *self._spares):
                 member.close()
 
     def _go_on_as_observer(self) -> None:
         if not (self._own.place and self._own.why_out.startswith("group_full")):
-            self.failure = self._own.why_out or "the member has left"
+            self.failure = self._own.why_out or "the member has left the group"
             return
-        LOG.warning("%s is full, so %s observes. Give it role=observer: a group can split if more members start "
-                    "than its size", self.group.name(), self._name)
+        LOG.warning("group %s is full, so %s joins as an observer; set role=observer in its URL, because a group can "
+                    "split if more members start than its size allows", self.group.name(), self._name)
         self._was_refused = True
         self._own.give_up_place()
         self._own.join()
@@ -135,7 +136,7 @@ class Link:
         for spare in list(self._spares):
             spare.coordinator.dispatch()
             if spare.is_out:
-                LOG.warning("%s got no place in %s: %s", self._name, self.group.name(), spare.why_out)
+                LOG.warning("%s was not admitted to group %s: %s", self._name, self.group.name(), spare.why_out)
                 self._was_refused = True
                 self._spares.remove(spare)
                 spare.close()
@@ -150,7 +151,7 @@ class Link:
                 self._was_refused = False
         except (quorate.Error, OSError) as error:
             # Do not fail the link, which would lose its locks. A port may be released slightly later than its slot.
-            LOG.debug("%s can't be a member of %s now: %s", self._name, self.group.name(), error)
+            LOG.debug("%s cannot join group %s as a member yet: %s", self._name, self.group.name(), error)
 
     def _sees_free_place(self) -> bool:
         members = sum(each.role != quorate.Role.observer for each in self.group.members())

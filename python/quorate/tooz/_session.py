@@ -31,7 +31,7 @@ _VOID = (ErrorCode.lost, ErrorCode.left, ErrorCode.too_late, ErrorCode.rolled_ba
 def to_name(id_: bytes | str) -> str:
     """Encodes an arbitrary tooz id as a valid node name."""
     if not id_:
-        raise coordination.ToozError("an id can't be empty")
+        raise coordination.ToozError("a group, member or lock id cannot be empty")
     name = urllib.parse.quote(id_, safe=":@")
     return name if name.strip(".") else name.replace(".", "%2E")
 
@@ -126,10 +126,11 @@ class Session:
         if self.holds_by(deadline, condition):
             return
         if self.group.has_quorum():
-            raise coordination.OperationTimedOut(f"{self.group.name()} did not answer in time")
+            raise coordination.OperationTimedOut(f"timed out waiting for a response from group {self.group.name()}")
         spec = self.settings.spec
         raise coordination.ToozConnectionError(
-            f"{self.group.name()} has no quorum: {spec.founders()} of its {spec.size} members must run and meet")
+            f"group {self.group.name()} has no quorum: "
+            f"at least {spec.founders()} of its {spec.size} members must be running and able to reach each other")
 
     def ask(self, deadline: float, request: Callable[..., int], *arguments: object, **options: object) -> None:
         """Executes `request` exactly once, retrying across elections and new incarnations of the group.

@@ -47,32 +47,32 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
     # could create a second group.
     for name in urllib.parse.parse_qs(url.query, keep_blank_values=True):
         if name not in OPTIONS:
-            raise ValueError(f"the URL has no option {name}, only {', '.join(OPTIONS)}")
+            raise ValueError(f"unknown URL option {name}: expected one of {', '.join(OPTIONS)}")
         if name not in given:
-            raise ValueError(f"{name} has no value")
+            raise ValueError(f"URL option {name} has no value")
     if url.path.strip("/") or ":" in url.netloc or not url.netloc:
-        raise ValueError("the URL names a group and no server: quorate://GROUP?size=3&seed=tcp://HOST:PORT")
+        raise ValueError("the URL must name a group, not a server: quorate://GROUP?size=3&seed=tcp://HOST:PORT")
 
     def text(name: str, default: object = "") -> str:
         return str(given[name][-1] if name in given else default)
 
     def count(name: str) -> int:
         if not text(name, 1).isdecimal() or len(text(name)) > 9:
-            raise ValueError(f"{name} is a whole number, not {text(name)}")
+            raise ValueError(f"invalid {name} `{text(name)}`: expected a non-negative integer of at most 9 digits")
         return int(text(name, 1))
 
     timing = quorate.find_timing(text("profile", "lan"))
     if timing is None:
-        raise ValueError(f"profile is rt, lan, wan or riaps, not {text('profile')}")
+        raise ValueError(f"invalid profile `{text('profile')}`: expected rt, lan, wan or riaps")
     timing = dataclasses.replace(timing, **{name[:-3]: count(name) / 1000 for name in TIMES if name in given})
     if text("role", "member") not in ("member", "observer"):
-        raise ValueError(f"role is member or observer, not {text('role')}")
+        raise ValueError(f"invalid role `{text('role')}`: expected member or observer")
     try:
         timeout = float(text("timeout", 30))
     except ValueError:
         timeout = math.nan
     if not timeout > 0:
-        raise ValueError(f"timeout is a number of seconds above 0, not {text('timeout')}")
+        raise ValueError(f"invalid timeout `{text('timeout')}`: expected a positive number of seconds")
 
     spec = quorate.GroupSpec(size=count("size"), timing=timing, durable="data_dir" in given)
     if spec.size > spec.max_voters:
@@ -100,6 +100,6 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
         if problem:
             raise problem
     if spec.size == 1 and options.role == quorate.Role.member and not settings.one_host:
-        raise ValueError("a group that listens beyond the loopback needs a size of 2 or more: "
-                         "with size 1, each host would make a group of its own")
+        raise ValueError("a group that listens on a non-loopback address needs a size of 2 or more: "
+                         "with size 1, each host would form a separate group")
     return settings
