@@ -74,7 +74,7 @@ private:
     bool connected_ = false;
     /// True once the session's first connection has started the initial read.
     bool begun_ = false;
-    bool open_ = false;  ///< True while the session is confirmed and requests can be sent.
+    bool open_ = false;  ///< True if the connection has completed a sync and accepts requests.
     bool over_ = false;  ///< True if the session is lost and end_session() has yet to run.
     bool left_ = false;
     bool ends_ = false;
