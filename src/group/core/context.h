@@ -26,7 +26,7 @@ inline constexpr base::Nanos request_timeout = std::chrono::milliseconds(4800);
 
 /// The error message for a request that is made while this member is not in the roster.
 inline constexpr const char* not_in_the_group =
-    "this member is not in the group yet: wait for joined";
+    "this member has not joined the group: wait for the joined event";
 
 struct Context {
     Context(LoopOptions its_options, io::Clock& its_clock, io::Mailbox& mailbox)
