@@ -13,7 +13,7 @@ constexpr std::size_t max_newcomers = 1024;
 
 std::string why_left_behind(const std::string& group) {
     return "the group " + group +
-           " has moved on to what only newer versions understand: update this member";
+           " uses a newer protocol level than this member supports: upgrade this member";
 }
 
 Admission::Admission(Context& context, const GroupState& group, Post& post, Detection& detection,
@@ -103,12 +103,12 @@ void Admission::consider(MemberId id, std::uint64_t run, const wire::JoinRequest
     reply.answer = wire::JoinReply::Answer::pending;
     if (const auto difference = find_difference_in(request.spec)) {
         refuse(group + std::string(other_specification) + *difference);
-        context_.story("refuses " + request.self.name + ": " + reply.reason);
+        context_.story("refused to admit " + request.self.name + ": " + reply.reason);
         return;
     }
     if (request.self.level < group_.machine->level()) {
         refuse(why_left_behind(context_.options.group));
-        context_.story("refuses " + request.self.name + ": " + reply.reason);
+        context_.story("refused to admit " + request.self.name + ": " + reply.reason);
         return;
     }
     if (group_.has(id, run) || !group_.raft->established()) return;
@@ -126,9 +126,10 @@ void Admission::consider(MemberId id, std::uint64_t run, const wire::JoinRequest
         if (witnesses >= most) {
             if (all_heard_since(must_be_heard_since,
                                 [](Role role) { return role == Role::witness; })) {
-                refuse(group + " has " + std::to_string(witnesses) + " witnesses, and of " +
-                       std::to_string(spec.size) + " members at most " + std::to_string(most) +
-                       " may be: start this one as a member");
+                refuse(group + " has " + std::to_string(witnesses) +
+                       " witnesses, and its size of " + std::to_string(spec.size) +
+                       " allows at most " + std::to_string(most) +
+                       ": start this process as a full member instead");
             }
             return;
         }
@@ -137,8 +138,8 @@ void Admission::consider(MemberId id, std::uint64_t run, const wire::JoinRequest
     if (counts && group_.machine->deployed() >= group_.machine->places()) {
         if (all_heard_since(must_be_heard_since,
                             [](Role role) { return role != Role::observer; })) {
-            refuse(std::string(group_full) + group + " is deployed with " +
-                   std::to_string(spec.size) + " members and all of them are alive");
+            refuse(std::string(group_full) + group + " has size " + std::to_string(spec.size) +
+                   " and all of its members are alive: stop a member or resize the group");
         }
         return;
     }
@@ -179,7 +180,8 @@ void Admission::on_heartbeat() {
         Nanos& again_at = evicting_[member.id];
         if (context_.now() < again_at) continue;
         again_at = context_.now() + context_.timing().election_max;
-        context_.story("evicts " + member.name + (silent ? ": silent" : ": proven dead"));
+        context_.story("evicting member " + member.name +
+                       (silent ? ": peer timeout expired" : ": declared dead"));
         propose_(consensus::Leave{member.id, Departure::lost});
     }
     for (const MemberRecord& member : group_.roster()) note_move(member);

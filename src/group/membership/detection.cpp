@@ -50,7 +50,7 @@ void Detection::probe_answered(const io::ProbeAnswered& answer) {
         if (answer.answer == io::ProbeAnswered::Answer::refused && known) refused.push_back(id);
     }
     if (!context_.options.member.trust_refusals) return;
-    for (const MemberId& id : refused) prove_dead(id, "its endpoint refuses connections");
+    for (const MemberId& id : refused) prove_dead(id, "connection refused");
 }
 
 void Detection::prove_dead(MemberId id, const std::string& how, raft::Proof proof) {
@@ -65,7 +65,7 @@ void Detection::prove_dead(MemberId id, const std::string& how, raft::Proof proo
     died_(id);
     if (!group_.raft) return;
     if (group_.raft->configuration().contains(id)) {
-        context_.story("holds " + id.hex().substr(0, 8) + " dead: " + how);
+        context_.story("declared member " + id.hex().substr(0, 8) + " dead: " + how);
     }
     group_.raft->declare_dead(context_.time, id, proof);
 }
@@ -97,7 +97,7 @@ void Detection::reconsider() {
 void Detection::lift(MemberId id) {
     peers_.revive(id);
     context_.status_changed();
-    context_.story("finds that " + id.hex().substr(0, 8) + " lives");
+    context_.story("member " + id.hex().substr(0, 8) + " is no longer considered dead");
 }
 
 bool Detection::is_silent(MemberId id, Nanos since) {

@@ -97,8 +97,8 @@ void Founding::propose(const std::vector<MemberId>& invited) {
     body.spec = options.spec;
     body.sent = own.sent;
     for (const MemberId& id : invited) body.invited.push_back({id, post_.endpoint_of(id)});
-    context_.story("proposes to found " + own.id.hex().substr(0, 8) + " with " +
-                       std::to_string(invited.size()) + " others",
+    context_.story("proposed to found incarnation " + own.id.hex().substr(0, 8) + " with " +
+                       std::to_string(invited.size()) + " other members",
                    LogModule::discovery);
     for (const MemberId& id : invited) post_.send_to(id, body);
     own_ = std::move(own);
@@ -151,7 +151,7 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
 void Founding::on_turn() {
     const Nanos age = context_.time.elapsed - own_->sent;
     if (age >= age_limit()) {
-        abandon("too few accepted it in time");
+        abandon("too few members accepted in time");
         return;
     }
     const Nanos patience = context_.timing().election_min / 2;
@@ -163,7 +163,7 @@ void Founding::on_turn() {
     if (by_all || (waited && roster.size() >= context_.options.spec.founders() && self_counts)) {
         found(std::move(roster), by_all);
     } else if (all_answered) {
-        abandon("too few accepted it");
+        abandon("too few members accepted");
     } else {
         context_.look_again_at(context_.now() + (waited ? age_limit() : patience) - age);
     }
@@ -181,7 +181,7 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
         [](const MemberRecord& member) { return member.level >= consensus::level_of_retiming; });
     if (all_count_retimings) done.founding.retimings = context_.retimed.count;
     const std::vector<MemberRecord>& founders = done.founding.roster;
-    context_.story("founds " + own_->id.hex().substr(0, 8) + " with " +
+    context_.story("founded incarnation " + own_->id.hex().substr(0, 8) + " with " +
                    std::to_string(founders.size()) + " members, epoch " +
                    std::to_string(done.founding.epoch));
     if (group_.inheritance) {
@@ -219,7 +219,7 @@ std::vector<MemberRecord> Founding::choose_roster(bool by_all) {
 }
 
 void Founding::abandon(const std::string& why) {
-    context_.story("gives its founding up: " + why, LogModule::discovery);
+    context_.story("abandoned the proposal to found the group: " + why, LogModule::discovery);
     own_.reset();
     retry_at_ = context_.now() + some_time();
 }

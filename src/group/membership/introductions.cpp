@@ -94,8 +94,8 @@ bool Introductions::is_known(MemberId id) const {
 }
 
 void Introductions::tell_of_move() {
-    context_.story("moves from " + told_endpoint_ + " to " + post_.own_endpoint() +
-                   ": the addresses of its host have changed");
+    context_.story("endpoint changed from " + told_endpoint_ + " to " + post_.own_endpoint() +
+                   " because the host's addresses changed");
     told_endpoint_ = post_.own_endpoint();
     context_.membership_changed();
     announce_at_ = context_.now();
@@ -117,8 +117,8 @@ bool Introductions::says_it_has_moved(const wire::Header& from,
 /// Switches to the new endpoint of `id`, after the member has answered a Hello sent there.
 void Introductions::follow(MemberId id, const std::string& endpoint, Nanos asked_at) {
     if (!peers_.found(id, asked_at) || post_.endpoint_of(id) == endpoint) return;
-    context_.story("finds " + post_.name_of(id) + " at " + endpoint + ", no longer at " +
-                   post_.endpoint_of(id));
+    context_.story("member " + post_.name_of(id) + " moved from " + post_.endpoint_of(id) + " to " +
+                   endpoint);
     peers_.vacate(post_.endpoint_of(id), id);
     post_.found_elsewhere(id, endpoint);
     context_.membership_changed();
@@ -310,7 +310,7 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     }
     if (!greeting->answered && context_.logs(LogModule::discovery, LogLevel::debug)) {
         context_.log(LogModule::discovery, LogLevel::debug,
-                     "meets " + reply.self.name + " at " + endpoint);
+                     "discovered peer " + reply.self.name + " at " + endpoint);
     }
     greeting->answered = true;
     greeting->owner = from.sender;

@@ -20,7 +20,7 @@ bool Joining::on_turn() {
         const wire::Standing& standing = best->standing;
         ask(standing.incarnation,
             standing.leader_endpoint.empty() ? best->intro.endpoint : standing.leader_endpoint);
-        context_.story("asks to join " + standing.incarnation.hex().substr(0, 8),
+        context_.story("requesting to join incarnation " + standing.incarnation.hex().substr(0, 8),
                        LogModule::discovery);
     }
     if (context_.now() >= target_->ask_at) {
@@ -148,7 +148,8 @@ bool Joining::waits_after(const std::string& refusal) {
     if (!refusal.starts_with(group_full)) {
         return wanted_size_ != 0 && refusal.find(other_specification) != std::string::npos;
     }
-    if (!std::exchange(target_->waits, true)) context_.story("waits for a place: " + refusal);
+    if (!std::exchange(target_->waits, true))
+        context_.story("waiting for a vacancy in the group: " + refusal);
     return true;
 }
 

@@ -56,7 +56,7 @@ bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
     peers_.keep(from.sender, true);  // Non-members must not displace it from the table.
     members.push_back({from.sender, peer.intro.name, peer.intro.endpoint, peer.intro.role});
     context_.status_changed();
-    context_.story("meets " + peer.intro.name);
+    context_.story("member " + peer.intro.name + " joined");
     context_.outbox.post(MemberJoined{from.sender, peer.intro.name, peer.intro.role});
     show(members.back(), peer.properties);
     return true;
@@ -74,7 +74,7 @@ void LeaderlessGroup::part_with(MemberId id, Departure reason) {
     peers_.keep(id, false);
     peers_.shows(id, {});  // The member resends its properties when it rejoins.
     context_.status_changed();
-    context_.story("misses " + member.name);
+    context_.story("member " + member.name + (reason == Departure::left ? " left" : " was lost"));
     if (!dead && out_of_touch_.size() < max_out_of_touch) {
         out_of_touch_[member.endpoint] = {id, context_.now()};
     }

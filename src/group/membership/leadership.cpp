@@ -14,8 +14,9 @@ Nanos Leadership::hung_at() const {
 void Leadership::on_turn() {
     if (const bool hung = context_.now() >= hung_at(); hung != hung_) {
         hung_ = hung;
-        context_.story(hung ? "its component is silent: it declines to lead"
-                            : "its component shows life again");
+        context_.story(
+            hung ? "declining leadership: the component has been unresponsive for component_timeout"
+                 : "the component is responsive again");
     }
     declines_ = hung_ || context_.now() < resigned_until_;
     tell();  // The lease may have expired.

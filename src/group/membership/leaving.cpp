@@ -12,7 +12,7 @@ void Leaving::begin(RequestId request, bool stays_member) {
                           .stays_member = stays_member,
                           .deadline = context_.now() + longest_leave,
                           .ask_at = context_.now()};
-    context_.story(stays_member ? "is stopped" : "wants to leave");
+    context_.story(stays_member ? "stopping without giving up membership" : "leaving the group");
 }
 
 /// Broadcasts the commit index. Returns true once all followers have acknowledged it, or after two

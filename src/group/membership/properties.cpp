@@ -17,7 +17,8 @@ void Properties::set(const io::SetProperty& command) {
     } else if (!wanted.value.empty()) {
         if (own_.size() == consensus::max_properties) {
             context_.failed(command.request, ErrorCode::too_large,
-                            "a member has at most 16 properties");
+                            "cannot set property \"" + wanted.name +
+                                "\": a member can have at most 16 properties");
             return;
         }
         own_.insert(at, wanted);

@@ -57,7 +57,8 @@ MemberId QuorumWatch::tell_leader() {
     if (!leader || !context_.joined) return {};
     seen_.told_leader = leader;
     seen_.told_term = term;
-    context_.story("follows " + leader.hex().substr(0, 8) + " in term " + std::to_string(term));
+    context_.story("member " + leader.hex().substr(0, 8) + " is the leader in term " +
+                   std::to_string(term));
     const ElectionTrigger trigger = why_elected_(leader, term);
     context_.outbox.post(LeaderElected{leader, post_.name_of(leader), term, group_.epoch(),
                                        group_.incarnation(), trigger});
@@ -128,7 +129,7 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     if (seen_.has_quorum) seen_.quorum_at = context_.now();
     if (seen_.has_quorum != had) {
         context_.status_changed();
-        context_.story(seen_.has_quorum ? "has a quorum again" : "has lost its quorum");
+        context_.story(seen_.has_quorum ? "quorum regained" : "quorum lost");
     }
     tell_quorum();
     std::optional<std::string> why = why_hopeless();
@@ -138,7 +139,7 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     // those members are waiting for its registry.
     const std::size_t others_needed = context_.options.spec.founders() - (why ? 1 : 0);
     if (count_founders(context_, peers_) < others_needed) return std::nullopt;
-    return "enough members are there to found the next one, with its registry";
+    return "enough members are available to found a new incarnation that keeps the registry";
 }
 
 std::optional<std::string> QuorumWatch::why_hopeless() const {
@@ -149,9 +150,9 @@ std::optional<std::string> QuorumWatch::why_hopeless() const {
         // A quorum can lack an electable member: entries that the last leader committed with a
         // witness may be missing from every member that could lead.
         if (seen_.leader_heard_at + *refound_after > context_.now()) return std::nullopt;
-        return "a quorum, and nobody to lead it, for " + in_ms(*refound_after);
+        return "no leader for " + in_ms(*refound_after) + " despite a quorum";
     }
-    if (!is_possible()) return "too many of its voters are proven dead";
+    if (!is_possible()) return "too many voters were declared dead to form a quorum";
     if (seen_.quorum_at + *refound_after > context_.now()) return std::nullopt;
     return "no quorum for " + in_ms(*refound_after);
 }
@@ -229,8 +230,8 @@ std::optional<std::string> QuorumWatch::met_other_incarnation(MemberId id, const
     const bool split =
         seen_.has_quorum && (we_lead || (theirs_is_older && decides_for_long(theirs)));
     if (split && told_splits_.insert(theirs.incarnation).second) {
-        context_.story("meets another incarnation that decides: " +
-                       theirs.incarnation.hex().substr(0, 8));
+        context_.story("split detected: incarnation " + theirs.incarnation.hex().substr(0, 8) +
+                       " of this group also has a quorum");
         context_.outbox.post(Split{ours, theirs.incarnation});
     }
     // A durable member never abandons committed data. It need not check for commits that it has not
@@ -238,7 +239,8 @@ std::optional<std::string> QuorumWatch::met_other_incarnation(MemberId id, const
     const bool keeps = context_.options.spec.durable && context_.run > 0;
     if (keeps && was_used(group_.raft->commit_index())) return std::nullopt;
     if (seen_.has_quorum && !(split && theirs_is_older)) return std::nullopt;
-    return "another incarnation decides: " + theirs.incarnation.hex().substr(0, 8);
+    return "another incarnation (" + theirs.incarnation.hex().substr(0, 8) +
+           ") has a leader and a quorum";
 }
 
 }  // namespace quorate::group

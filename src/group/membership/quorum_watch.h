@@ -116,7 +116,7 @@ public:
 
     /// Starts tracking a transfer that Raft has begun. `deadline` is set if the request was queued.
     void begin(RequestId request, MemberId to, Nanos deadline = base::never) {
-        fail("another transfer was asked for");
+        fail("this leadership transfer was superseded by a later request");
         request_ = request;
         to_ = to;
         deadline_ = std::min(deadline, context_.now() + Nanos(request_timeout) / 2);
@@ -129,7 +129,9 @@ public:
     }
     void on_heartbeat() {
         if (request_ && context_.now() >= deadline_) {
-            fail("the member has not taken over in time; see who leads before asking again");
+            fail(
+                "the leadership transfer timed out: check which member is the leader before "
+                "retrying");
         }
     }
     void fail(const char* why) {

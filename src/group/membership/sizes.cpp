@@ -21,7 +21,7 @@ void Sizes::agreed(std::uint32_t size) {
     context_.set_size(size);
     inside_.finish_again_at = base::long_ago;
     context_.membership_changed();
-    context_.story("the group has size " + std::to_string(size));
+    context_.story("group size is now " + std::to_string(size));
 }
 
 std::optional<consensus::FinishResize> Sizes::finish() {
@@ -88,8 +88,7 @@ void Sizes::consider_greater(const wire::HelloReply& reply) {
     if (reply.spec.size <= size || former_) return;
     go_with_greater(reply.spec.size);
     context_.status_changed();
-    context_.story("takes size " + std::to_string(reply.spec.size) +
-                   ", as others of its group have it");
+    context_.story("adopted group size " + std::to_string(reply.spec.size) + " from a peer");
 }
 
 void Sizes::consider_former(MemberId from, const wire::HelloReply& reply) {
@@ -102,7 +101,8 @@ void Sizes::consider_former(MemberId from, const wire::HelloReply& reply) {
     context_.set_size(size);
     former_.reset();
     context_.status_changed();
-    context_.story("returns to size " + std::to_string(size) + ", which the leader requires");
+    context_.story("reverted to group size " + std::to_string(size) +
+                   ", which the leader requires");
 }
 
 }  // namespace quorate::group

@@ -77,9 +77,9 @@ bool Timings::take(const Timing& timing, std::uint32_t retimings) {
     context_.retimed.at = context_.now();
     context_.look_again_at(context_.now());
     context_.status_changed();
-    context_.story("goes by heartbeat " + base::in_milliseconds(timing.heartbeat) + ", election " +
-                   base::in_milliseconds(timing.election_min) + " to " +
-                   base::in_milliseconds(timing.election_max) + ", peer timeout " +
+    context_.story("timing changed: heartbeat " + base::in_milliseconds(timing.heartbeat) +
+                   " ms, election timeout " + base::in_milliseconds(timing.election_min) + " to " +
+                   base::in_milliseconds(timing.election_max) + " ms, peer timeout " +
                    base::in_milliseconds(timing.peer_timeout) + " ms");
     changed_();
     return true;
