@@ -66,7 +66,10 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
     if (const auto* change = std::get_if<consensus::ChangeRegistry>(&command)) {
         for (const registry::Part& part : change->parts) {
             if (!consensus::is_known_at(group_.machine->level(), part)) {
-                return Error{ErrorCode::refused, "not all members could read that: update them"};
+                return Error{
+                    ErrorCode::refused,
+                    "this registry change needs a higher protocol level than the group's (" +
+                        std::to_string(group_.machine->level()) + "): upgrade all members"};
             }
         }
     }
@@ -94,7 +97,9 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     const bool asks = std::holds_alternative<consensus::OpenPoll>(command);
     if (asks && polls_.is_full()) {
         return Error{ErrorCode::would_block,
-                     "as many votes and actions are open as may be: wait for results"};
+                     "too many open votes and actions (open_polls is " +
+                         std::to_string(context_.options.member.open_polls) +
+                         "): retry when one has finished"};
     }
     if (put_time_on(command) || bytes.size() == 0) {
         bytes = context_.copy_budget.charged(consensus::encode(command));
@@ -118,7 +123,7 @@ bool Appender::put_time_on(consensus::Command& command) const {
 std::optional<Error> Appender::put_in(const consensus::Command& command, Payload bytes) {
     if (group_.raft->handing_on()) {
         return Error{ErrorCode::no_leader,
-                     "leadership is being handed on: wait for leader_elected, or try again"};
+                     "a leadership transfer is in progress: retry after the leader_elected event"};
     }
     const Result<raft::Index> index =
         group_.raft->propose(context_.time, std::move(bytes), kind_of(command));

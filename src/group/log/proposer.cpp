@@ -10,14 +10,15 @@ namespace quorate::group {
 namespace {
 
 Error no_leader() {
-    return {ErrorCode::no_leader, "the group has no leader now: wait for leader_elected"};
+    return {ErrorCode::no_leader, "the group has no leader: wait for the leader_elected event"};
 }
 
 }  // namespace
 
 void Proposer::finished() {
-    fail_all("this member left before the outcome was known");
-    fail_changes(ErrorCode::left, "this member left before a leader could be asked");
+    fail_all("this member left the group before the request's outcome was known");
+    fail_changes(ErrorCode::left,
+                 "this member left the group before the request was sent to a leader");
 }
 
 void Proposer::fail_changes(ErrorCode code, const char* why) {
@@ -28,15 +29,16 @@ void Proposer::fail_changes(ErrorCode code, const char* why) {
 
 void Proposer::left() {
     fail_changes(ErrorCode::no_quorum,
-                 "the incarnation was given up before a leader could be asked");
+                 "the group was reset before the request was sent to a leader");
     inside_ = {};
 }
 
 std::optional<Error> Proposer::no_way_to_decide() const {
     if (!group_.raft || !context_.joined) return Error{ErrorCode::no_quorum, not_in_the_group};
     if (!watch_.has_quorum()) {
-        return Error{ErrorCode::no_quorum,
-                     "too few members are heard to decide: wait for quorum_regained"};
+        return Error{
+            ErrorCode::no_quorum,
+            "too few members are reachable for a quorum: wait for the quorum_regained event"};
     }
     if (!group_.leader()) return no_leader();
     return std::nullopt;
@@ -126,10 +128,9 @@ Payload Proposer::message_to_retry(RequestId request) const {
 void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     const std::optional<RequestId> serial = inside_.retries.find(again.of);
     if (!serial) {
-        context_.failed(
-            again.request, ErrorCode::too_late,
-            "nothing is kept of that request: its outcome was told, its incarnation is gone, or "
-            "it is too long ago");
+        context_.failed(again.request, ErrorCode::too_late,
+                        "cannot retry the request: its outcome was already reported, the group was "
+                        "reset, or the request is too old");
         return;
     }
     const Retries::Unknown& unknown = inside_.retries.at(*serial);
@@ -165,14 +166,16 @@ std::optional<Error> Proposer::propose(const Asker& asker, consensus::Command co
         if (auto error = no_way_to_decide()) return error;
         if (requests_.size() >= context_.options.member.mailbox_commands) {
             return Error{ErrorCode::would_block,
-                         "too many requests are under way: wait for outcomes, then try again"};
+                         "too many pending requests (mailbox_commands is " +
+                             std::to_string(context_.options.member.mailbox_commands) +
+                             "): retry when some have completed"};
         }
     }
     if (!group_.leader()) return no_leader();
     const bool leads = group_.leads();
     if (asker.as_leader && !leads) {
         return Error{ErrorCode::not_leader,
-                     "only the leader may say this, and this member does not lead"};
+                     "cannot send the message as the leader: this member is not the leader"};
     }
     const Nanos deadline = std::min(asker.deadline, context_.now() + request_timeout);
     Requests::Pending pending{
@@ -204,7 +207,7 @@ void Proposer::stuck(RequestId serial) {
     const auto ended = requests_.end(serial);
     if (!ended) return;
     refuse(serial, *ended, ErrorCode::would_block,
-           "the link to the leader is full: wait for outcomes, then try again");
+           "the send queue to the leader is full: retry when pending requests have completed");
 }
 
 void Proposer::refused(const wire::ProposalReply& reply) {
@@ -219,9 +222,9 @@ void Proposer::refused(const wire::ProposalReply& reply) {
         inside_.refused_until = context_.now() + context_.timing().election_max;
     }
     refuse(reply.request, *ended, full ? ErrorCode::would_block : ErrorCode::no_leader,
-           full ? "the leader has too much uncommitted, or too many votes open: try again soon"
-                : "the member asked does not lead any more, or hands leadership on: wait for "
-                  "leader_elected, or try again");
+           full ? "the leader has too many uncommitted entries or open votes: retry shortly"
+                : "the leader has stepped down or is transferring leadership: retry after the "
+                  "leader_elected event");
 }
 
 /// Fails a request whose latest attempt was rejected. A retry stays retryable, because the outcome
@@ -258,20 +261,22 @@ void Proposer::applied(RequestDone done) {
 
 void Proposer::too_old(RequestId serial) {
     if (const auto ended = requests_.end(serial)) {
-        context_.failed(ended->component_request, ErrorCode::too_late,
-                        "it is too long ago for anybody to know whether it was applied before");
+        context_.failed(
+            ended->component_request, ErrorCode::too_late,
+            "the retried request is too old: the group no longer knows whether it was applied");
     }
 }
 
 void Proposer::term_began(raft::Term term) {
     fail_all(requests_.end_before_term(term),
-             "leadership changed under the request; see what the group agreed on before asking "
-             "again");
+             "the leader changed while the request was pending: check whether it took effect "
+             "before repeating it");
 }
 
 void Proposer::on_heartbeat() {
     inside_.retries.expire(context_.now());
-    fail_all(requests_.end_due(context_.now()), "the group did not answer within 5 s");
+    fail_all(requests_.end_due(context_.now()),
+             "the request timed out after 5 s: it may still take effect");
 }
 
 void Proposer::fail_all(std::vector<Requests::Ended> requests, std::string_view why) {

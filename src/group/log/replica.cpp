@@ -179,19 +179,19 @@ void Writes::done(base::Moment now, const io::Written& written) {
 
 bool DiskWatch::take(const io::Written& written) {
     if (written.failure) {
-        tell(DiskState::failed, "can't write to its disk: " + written.failure->message);
+        tell(DiskState::failed, "cannot write to the data directory: " + written.failure->message);
         return false;
     }
     if (std::exchange(is_full_, written.full) == written.full) return true;
     context_.status_changed();
     if (!written.full) {
-        tell(DiskState::usable, "its disk can be written to again");
+        tell(DiskState::usable, "the data directory is writable again");
     } else if (written.no_descriptor) {
         tell(DiskState::full,
-             "its process has no file descriptor free, which its disk needs: it takes part again "
-             "once there is one");
+             "cannot write to the data directory: the process has no free file descriptor; this "
+             "member resumes when one is available");
     } else {
-        tell(DiskState::full, "its disk is full: it takes part again once there is room");
+        tell(DiskState::full, "the disk is full: this member resumes when space is available");
     }
     return true;
 }

@@ -12,8 +12,9 @@ void Syncs::ask(RequestId request, Nanos deadline) {
 void Syncs::on_turn() {
     const Nanos now = context_.now();
     while (!waiting_.empty() && waiting_.front().deadline <= now) {
-        context_.failed(waiting_.front().request, ErrorCode::no_quorum,
-                        "no leader could say within 5 s what is decided: try again");
+        context_.failed(
+            waiting_.front().request, ErrorCode::no_quorum,
+            "sync timed out after 5 s waiting for the leader's commit index: try again");
         waiting_.erase(waiting_.begin());
     }
     const bool new_ones = !waiting_.empty() && waiting_.back().round == 0;
