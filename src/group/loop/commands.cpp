@@ -73,8 +73,7 @@ struct GroupLoop::Impl::Commands {
     void operator()(io::SendOrdered& command) const {
         if (context.options.member.role == Role::witness) {
             context.failed(command.request, ErrorCode::bad_argument,
-                           "a witness keeps no application messages, and so sends none through the "
-                           "log");
+                           "a witness cannot send ordered messages: it stores no application data");
             return;
         }
         loop.proposer_.send_ordered(command, deadline, staged);
@@ -92,7 +91,7 @@ struct GroupLoop::Impl::Commands {
         const MemberId to = command.to ? command.to : loop.messages_.last_direct_from();
         if (!to) {
             context.failed(command.request, ErrorCode::unknown_member,
-                           "no direct message has arrived yet whose sender could be meant");
+                           "no receiver was given, and there is no direct message to reply to");
             return;
         }
         if (const auto error = loop.messages_.why_not_to(to)) {
@@ -121,8 +120,9 @@ struct GroupLoop::Impl::Commands {
 
     void operator()(io::SendTransaction& command) const {
         if (context.options.member.role == Role::witness) {
-            context.failed(command.request, ErrorCode::bad_argument,
-                           "a witness holds no registry, and so changes none");
+            context.failed(
+                command.request, ErrorCode::bad_argument,
+                "a witness cannot change the registry: it stores no copy of the registry");
             return;
         }
         loop.proposer_.change_registry(command);
@@ -160,7 +160,8 @@ struct GroupLoop::Impl::Commands {
         }
         if (command.at <= loop.action_clocks_.read(clock) + command.timeout) {
             context.failed(command.request, ErrorCode::too_late,
-                           "the moment comes before the vote's timeout: ask for a later one");
+                           "the action is scheduled before its vote times out: use a later time or "
+                           "a shorter timeout");
             return;
         }
         loop.proposer_.ask(command.request, poll, deadline);
@@ -177,7 +178,9 @@ struct GroupLoop::Impl::Commands {
         if (peers < 2 * std::size_t{command.size}) {
             context.failed(command.request, ErrorCode::bad_argument,
                            "peers (" + std::to_string(peers) +
-                               ") must be at least twice the size: join with more of them first");
+                               ") must be at least twice the requested size (" +
+                               std::to_string(command.size) +
+                               "): rejoin with a larger value of peers first");
             return;
         }
         loop.proposer_.ask(command.request,
@@ -206,8 +209,9 @@ struct GroupLoop::Impl::Commands {
 
     void operator()(io::TransferLeadership& command) const {
         if (!loop.group_.leads()) {
-            context.failed(command.request, ErrorCode::not_leader,
-                           "only the leader can hand leadership on: ask there");
+            context.failed(
+                command.request, ErrorCode::not_leader,
+                "only the leader can transfer leadership: make the request on the leader");
             return;
         }
         if (command.to == context.self) {
@@ -217,7 +221,8 @@ struct GroupLoop::Impl::Commands {
         Raft& raft = *loop.group_.raft;
         if (!loop.group_.has(command.to) || !raft.configuration().is_voter(command.to)) {
             context.failed(command.request, ErrorCode::unknown_member,
-                           "no member with a seat has that id: see members for who has");
+                           "cannot transfer leadership to " + command.to.hex() +
+                               ": not a voting member of the group");
             return;
         }
         const auto started = raft.transfer_leadership(context.time, command.to);
@@ -251,7 +256,8 @@ struct GroupLoop::Impl::Commands {
         loop.leaving_.begin(command.request, command.stays_member && loop.store_ != nullptr);
         loop.leadership_.release();
         if (loop.inside_) loop.inside_->session_lease.withdraw();
-        if (loop.founding_.is_under_way()) loop.founding_.abandon("this member leaves");
+        if (loop.founding_.is_under_way())
+            loop.founding_.abandon("this member is leaving the group");
         loop.joining_.stop();
     }
 
@@ -329,8 +335,8 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     }
     if (context_.is_leaderless() && needs_a_leader(command)) {
         context_.failed(request_of(command), ErrorCode::not_coordinated,
-                        "a group of kind membership has no leader and decides nothing: "
-                        "Kind::coordinated has one");
+                        "this request needs a leader, and a group of kind membership has none: use "
+                        "Kind::coordinated");
         return;
     }
     const bool waits = !early_requests_.empty() || is_on_its_way_in();

@@ -20,7 +20,8 @@ RequestDone outcome_of(const consensus::RegistryChanged& effect) {
         done.parts.push_back({{}, std::string(part.path), part.version, part.created_at});
     }
     if (!outcome.error) return done;
-    done.parts.assign(outcome.count, {Error{ErrorCode::rolled_back, "another part failed"}});
+    done.parts.assign(outcome.count,
+                      {Error{ErrorCode::rolled_back, "another part of the transaction failed"}});
     done.parts[outcome.failed].error = outcome.error;
     return done;
 }
@@ -61,7 +62,7 @@ struct GroupLoop::Impl::Effects {
         if (member.id == context.self) {
             context.joined = false;
             if (context.leaving) return;
-            context.story("learns that it was evicted");
+            context.story("evicted from the group");
             context.outbox.post(Evicted{loop.group_.incarnation()});
             return;
         }
@@ -93,8 +94,8 @@ struct GroupLoop::Impl::Effects {
             loop.proposer_.applied(
                 RequestDone{effect.request,
                             Error{ErrorCode::rolled_back,
-                                  "it was decided the first time, and refused; nobody "
-                                  "remembers why: ask anew"},
+                                  "the original request was rejected, and the reason is no longer "
+                                  "known: submit a new request"},
                             effect.index,
                             {}});
         } else if (effect.index != 0) {
@@ -257,9 +258,10 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     own_votes.restored();
     inside_->admission.restored();
     for (const MemberRecord& member : machine.roster()) meet(member);
-    proposer_.fail_all("this member was too far behind to see what became of it");
+    proposer_.fail_all(
+        "the request's outcome is unknown: this member fell behind and caught up from a snapshot");
     context_.membership_changed();
-    context_.story("is given the state at " + std::to_string(snapshot.index));
+    context_.story("installed a snapshot at index " + std::to_string(snapshot.index));
     if (!group_.has(context_.self)) {
         context_.joined = false;
         if (was_in) context_.outbox.post(Evicted{group_.incarnation()});

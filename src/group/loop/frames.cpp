@@ -190,7 +190,8 @@ void GroupLoop::Impl::hand_out(const wire::Header& from, const wire::Body& body)
             if (m.clean) loop.peers_.mark_left(from.sender);
             if (loop.context_.is_leaderless())
                 loop.leaderless_.part_with(from.sender, Departure::left);
-            loop.detection_.prove_dead(from.sender, "it said farewell", raft::Proof::farewell);
+            loop.detection_.prove_dead(from.sender, "it sent a leave message",
+                                       raft::Proof::farewell);
         }
         void operator()(const wire::Beacon&) {}           // Handled in take_datagram().
         void operator()(const wire::OtherDeployment&) {}  // Handled in Access.
@@ -210,15 +211,16 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     if (peer == nullptr) return;
     if (is_outdated_copy(from)) {
         return refuse(
-            "its data directory is a copy of an earlier day: the others know of more than it "
-            "holds, and this member would vote twice. Start it from the latest one, or run "
+            "the data directory is an outdated copy: the group has seen newer state from this "
+            "member, which could now vote twice. Start from the latest data directory, or run "
             "`quorate repair` on this one",
             from.sender);
     }
     const GroupSpec& ours = context_.options.spec;
     if (introductions_.gives_way(from.sender, *peer, reply.spec)) {
-        refuse("the group " + context_.options.group +
-               " is used with another specification: " + *find_difference(reply.spec, ours));
+        refuse(
+            "the group " + context_.options.group +
+            " is already in use with another specification: " + *find_difference(reply.spec, ours));
         return;
     }
     if (context_.is_leaderless()) {
@@ -280,8 +282,8 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
     } else {
         observation_.arrived(from.sender, message);
         if (group_.leads() && inside_->lost_entries.are_shown_by(from, message, *group_.raft)) {
-            context_.story("finds that " + post_.name_of(from.sender) +
-                           " lacks what it had acknowledged");
+            context_.story("member " + post_.name_of(from.sender) +
+                           " has lost log entries that it had acknowledged");
             // Mark the sender's run as outdated. Its frames are then dropped, and the reply to its
             // next Hello makes it exit.
             return peers_.set_run(from.sender, from.run + 1);

@@ -196,12 +196,13 @@ void GroupLoop::Impl::notice_lateness() {
     if (group_.raft) group_.raft->stalled(time, late);
     if (late < context_.timing().election_min) return;
     // This member was stalled, so its peers' silence during that time does not indicate a failure.
-    context_.story("was late by " + std::to_string(late.count() / 1000000) + " ms");
+    context_.story("the group's thread stalled for " + std::to_string(late.count() / 1000000) +
+                   " ms");
     context_.stall_ended_at = now();
     context_.status_changed();  // The published status may be out of date.
     context_.measurements.on_local_stall();
     watch_.on_local_stall();
-    if (founding_.is_under_way()) founding_.abandon("this member was stopped meanwhile");
+    if (founding_.is_under_way()) founding_.abandon("this member stalled");
     founding_.look_anew();
 }
 
@@ -265,7 +266,7 @@ void GroupLoop::Impl::notice_leader() {
 void GroupLoop::Impl::on_other_timing() {
     messages_.on_other_timing();
     // The members that accepted the proposal made their promises under the previous timing.
-    if (!group_.raft && founding_.is_under_way()) founding_.abandon("its timing is another one");
+    if (!group_.raft && founding_.is_under_way()) founding_.abandon("the timing changed");
 }
 
 void GroupLoop::Impl::look_for_group() {

@@ -56,7 +56,8 @@ void GroupLoop::Impl::come_back(io::LogStore::Stored stored) {
     // Events delivered before the restart are not redelivered, except as requested by replay_from.
     const MemberOptions& member = context_.options.member;
     ReplayedLog again = replay_log(stored, member.role, member.replay_from);
-    context_.story("comes back, run " + std::to_string(context_.run) + ", applied " +
+    context_.story("recovered from the data directory: start number " +
+                   std::to_string(context_.run) + ", applied index " +
                    std::to_string(stored.applied));
     sizes_.came_back(again.machine->coming_size());
     armed_actions_.acted_before(stored.acted);
@@ -152,7 +153,8 @@ void GroupLoop::Impl::tell_joined() {
     sizes_.joined();
     if (group_.raft) timings_.wait_out_former_life();
     joining_.stop();
-    context_.story("is in, " + std::to_string(group_.roster().size()) + " members");
+    context_.story("joined the group, which has " + std::to_string(group_.roster().size()) +
+                   " members");
     context_.outbox.post(Joined{group_.incarnation(), board_.status().members});
     if (!context_.is_leaderless()) watch_.tell_quorum();
     messages_.admit_waiting();
@@ -161,7 +163,7 @@ void GroupLoop::Impl::tell_joined() {
 /// The member takes a new id, but its lease grants remain binding in the next incarnation.
 void GroupLoop::Impl::give_up(const std::string& why) {
     if (context_.options.probe.gives_up) context_.options.probe.gives_up();
-    context_.story("gives its incarnation up: " + why);
+    context_.story("resetting the group (abandoning its incarnation): " + why);
     const IncarnationId previous = group_.incarnation();
     promises_.back(previous, promised_until());
     withdraw_leases();
@@ -174,16 +176,16 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     watch_.tell_leader_lost();
     observation_.elections().left(now());
     inside_->own_votes.fail_early(ErrorCode::lost,
-                                  "the incarnation was given up, and its polls with it");
-    inside_->syncs.fail_all(ErrorCode::no_quorum, "the incarnation was given up: ask the next one");
+                                  "the group was reset, and its open polls were lost");
+    inside_->syncs.fail_all(ErrorCode::no_quorum,
+                            "the group was reset: retry after the next joined event");
     for (const auto& [id, poll] : group_.machine->open_polls()) inside_->own_votes.tell_lost(poll);
-    armed_actions_.disarm_all("the incarnation that agreed on it was given up");
-    proposer_.fail_all("the incarnation was given up, and what it had not agreed on");
+    armed_actions_.disarm_all("the group was reset after the action was agreed");
+    proposer_.fail_all("the group was reset before the request's outcome was known");
     fail_early_requests(ErrorCode::no_quorum,
-                        "the incarnation was given up before a leader could be asked");
-    inside_->leadership_transfer.fail("the incarnation was given up");
-    questions_.end_all(ErrorCode::lost,
-                       "the incarnation was given up, and with it this member's id");
+                        "the group was reset before the request was sent to a leader");
+    inside_->leadership_transfer.fail("the group was reset during the leadership transfer");
+    questions_.end_all(ErrorCode::lost, "the group was reset, and this member has a new id");
     leave_incarnation();
     become_another();
     joining_.stop();
@@ -243,18 +245,18 @@ bool GroupLoop::Impl::is_overruled() {
 /// Stops or resets this member because the group continues without entries that it knows to be
 /// committed. That takes a member restored from disk, so it happens only in durable groups.
 void GroupLoop::Impl::give_way_to(MemberId leader) {
-    if (context_.run == 0) return give_up("its leader contradicts what was agreed");
+    if (context_.run == 0) return give_up("the leader's log conflicts with committed entries");
     refuse(
-        "what its data directory holds as agreed contradicts the group: directories were put back "
-        "from copies of an earlier day, this one or those of the others. Run `quorate repair` on "
-        "this one, and it gets what the others have",
+        "committed entries in the data directory conflict with the group's log: this member or the "
+        "others were restored from an outdated copy. Run `quorate repair` on this data directory "
+        "to adopt the group's state",
         leader);
 }
 
 /// Reports that the group has permanently refused this member, and stops the member.
 void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
-    const std::string who = by ? " by " + by.hex().substr(0, 8) : "";
-    context_.story("is refused" + who + ": " + why);
+    const std::string who = by ? " by member " + by.hex().substr(0, 8) : "";
+    context_.story("refused" + who + ": " + why);
     context_.outbox.post(Refused{why});
     finish();
 }
@@ -264,19 +266,23 @@ void GroupLoop::Impl::finish() {
     withdraw_leases();
     say_farewell();
     if (inside_) watch_.tell_leader_lost();
-    armed_actions_.disarm_all("this member has left");
+    armed_actions_.disarm_all("this member has left the group");
     proposer_.finished();
     if (inside_) {
         inside_->own_votes.fail_early(ErrorCode::left,
-                                      "this member left, and knew no poll of that id");
-        inside_->leadership_transfer.fail("this member left before it was known");
+                                      "this member left the group before it learned of the poll");
+        inside_->leadership_transfer.fail(
+            "this member left the group before the leadership transfer completed");
     }
-    questions_.end_all(ErrorCode::left, "this member left before it was answered");
-    fail_early_requests(ErrorCode::left, "this member left before a leader could be asked");
+    questions_.end_all(ErrorCode::left,
+                       "this member left the group before the question was answered");
+    fail_early_requests(ErrorCode::left,
+                        "this member left the group before the request was sent to a leader");
     if (leaving_.request() != 0) context_.done(leaving_.request());
-    context_.story("is out");
+    context_.story("this member has stopped");
     if (inside_) {
-        inside_->syncs.fail_all(ErrorCode::left, "this member left before it was up to date");
+        inside_->syncs.fail_all(ErrorCode::left,
+                                "this member left the group before the sync completed");
         inside_->replica.note_told();
     }
     leave_incarnation();
