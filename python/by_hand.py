@@ -46,7 +46,7 @@ def _with(kind: Callable[..., _T], given: _T | None, fields: dict[str, Any]) -> 
     return replace(given, **fields) if fields else given
 
 
-def _first_that_fits(functions: Sequence[Callable[..., Any]], given: Sequence[Any], named: dict[str, Any]) -> Any:
+def _call_overload(functions: Sequence[Callable[..., Any]], given: Sequence[Any], named: dict[str, Any]) -> Any:
     """Calls each C++ overload in turn, and returns the result of the first that accepts the arguments.
 
     No overloaded function runs a handler, so a TypeError always means that the arguments do not match.
@@ -192,7 +192,7 @@ class Coordinator(_Closing):
             # Each wake-up of dispatch() resets the component timeout, so wake up well before it expires.
             self._longest_sleep = min(self._longest_sleep, options.component_timeout / 4)
         joined = self._groups.setdefault(joined._name, joined)
-        joined._was_told_left = False
+        joined._received_left = False
         return joined
 
     def get_group(self, type: str, instance: str) -> Group | None:
@@ -240,7 +240,7 @@ class Group(_Object):
 
     _coordinator: Coordinator
     _name: str
-    _was_told_left: bool
+    _received_left: bool
     _registry: Registry | None = None
 
     def __repr__(self) -> str:
@@ -300,13 +300,13 @@ class _Events(AsyncIterator["Event"]):
 
     async def __anext__(self) -> Event:
         group = self._group
-        while not _native.has_ended(group) and not group._was_told_left:
+        while not _native.has_ended(group) and not group._received_left:
             if self._in_a_row == 0:
-                _native.tell_log(group)
+                _native.deliver_log(group)
             self._in_a_row += 1
             # Yield to other asyncio tasks after a long run of events.
             if self._in_a_row < 256 and (event := group.next_event()):
-                group._was_told_left = isinstance(event, Left)
+                group._received_left = isinstance(event, Left)
                 return event
             self._in_a_row = 0
             await _readable(group.descriptor(), _LONGEST_SLEEP)

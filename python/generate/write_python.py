@@ -134,7 +134,7 @@ class PythonWriter:
         texts = [self._function(call, own) for own, call in forms.items()]
         texts += [f"@overload\n{self._head(call, name)} ..." for call in calls]
         has_self = calls[0].has_self
-        tried = f"_first_that_fits(({', '.join('self.' * has_self + own for own in forms)}), given, named)"
+        tried = f"_call_overload(({', '.join('self.' * has_self + own for own in forms)}), given, named)"
         body = f"None:\n {tried}" if calls[0].is_constructor else f"Any:\n return {tried}"
         return _parsed("\n".join([*texts, f"def {name}({'self, ' * has_self}*given: Any, **named: Any) -> {body}"]))
 

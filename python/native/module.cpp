@@ -145,7 +145,7 @@ PYBIND11_MODULE(_native, module) {
     module.def("close", [](py::handle object) {
         if (Handle* found = Handle::of(object)) found->close();
     });
-    module.def("tell_log", [](py::handle object) {
+    module.def("deliver_log", [](py::handle object) {
         const Turn turn(Turn::needed, {object});
         turn.component().count_dispatch();
         tell_log(turn.component());

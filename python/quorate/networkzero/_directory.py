@@ -11,8 +11,8 @@ from typing import Any
 
 from ._post import Post
 
-_MEETING = 0.5  # seconds to wait for running programs to respond to a new program's beacon
-_TELLING = 2.0  # seconds after start-up to wait for those programs to send their facts
+_BEACON_WAIT = 0.5  # seconds to wait for running programs to respond to a new program's beacon
+_FACTS_WAIT = 2.0  # seconds after start-up to wait for those programs to send their facts
 
 
 @dataclass
@@ -29,7 +29,7 @@ class Directory:
         self.own = Facts()
         self.programs = {post.me: self.own}
         # Adverts that outlive their program: name -> (expiry time, address). They are passed on to new programs too.
-        self._bequests: dict[str, tuple[float, str]] = {}
+        self._orphans: dict[str, tuple[float, str]] = {}
         post.readers["facts"] = lambda sender, body, *facts: self._learn(sender, facts)
         post.on_left.append(self.forget)
 
@@ -44,7 +44,7 @@ class Directory:
         facts += [("listens", place) for place in self.own.listens]
         facts += [("reads", place, prefix) for place, prefixes in self.own.reads.items() for prefix in prefixes]
         now = time.monotonic()
-        facts += [("bequest", name, until - now, address) for name, (until, address) in self._bequeathed().items()]
+        facts += [("bequest", name, until - now, address) for name, (until, address) in self._live_orphans().items()]
         self._post.send(member, ["facts", *facts])
 
     def forget(self, member: str) -> None:
@@ -53,8 +53,8 @@ class Directory:
 
     def settle(self) -> None:
         """Waits until a newly started program has received the other programs' facts. Later calls return at once."""
-        self._post.wait(lambda: False, self._began + _MEETING - time.monotonic())
-        self._post.wait(lambda: self._post.others <= self.programs.keys(), self._began + _TELLING - time.monotonic())
+        self._post.wait(lambda: False, self._began + _BEACON_WAIT - time.monotonic())
+        self._post.wait(lambda: self._post.others <= self.programs.keys(), self._began + _FACTS_WAIT - time.monotonic())
 
     def advertise(self, name: str, address: str) -> None:
         # The newest advert of a name wins. Use a later time than any existing advert, in case this machine's clock is
@@ -65,11 +65,11 @@ class Directory:
         return [facts.adverts[name] for facts in self.programs.values() if name in facts.adverts]
 
     def find(self, name: str) -> str | None:
-        advert = max(self.living(name), default=None) or self._bequeathed().get(name)
+        advert = max(self.living(name), default=None) or self._live_orphans().get(name)
         return advert[1] if advert else None
 
     def find_all(self) -> list[tuple[str, str]]:
-        names = set(self._bequeathed()).union(*(facts.adverts for facts in self.programs.values()))
+        names = set(self._live_orphans()).union(*(facts.adverts for facts in self.programs.values()))
         return [(name, address) for name in sorted(names) if (address := self.find(name))]
 
     def advertiser(self, address: str) -> str | None:
@@ -82,11 +82,11 @@ class Directory:
     def listener(self, place: str) -> str | None:
         return next((member for member, facts in self.programs.items() if place in facts.listens), None)
 
-    def _bequeathed(self) -> dict[str, tuple[float, str]]:
+    def _live_orphans(self) -> dict[str, tuple[float, str]]:
         now = time.monotonic()
-        if any(until <= now for until, _ in self._bequests.values()):
-            self._bequests = {name: bequest for name, bequest in self._bequests.items() if bequest[0] > now}
-        return self._bequests
+        if any(until <= now for until, _ in self._orphans.values()):
+            self._orphans = {name: bequest for name, bequest in self._orphans.items() if bequest[0] > now}
+        return self._orphans
 
     def _learn(self, member: str, told: tuple[Any, ...]) -> None:
         facts = self.programs.setdefault(member, Facts())
@@ -94,11 +94,11 @@ class Directory:
             match fact:
                 case ["advert", str(name), float(since), str(address)]:
                     facts.adverts[name] = (since, address)
-                    self._bequests.pop(name, None)
+                    self._orphans.pop(name, None)
                 case ["listens", str(place)]:
                     facts.listens.add(place)
                 case ["reads", str(place), str(prefix)]:
                     facts.reads.setdefault(place, set()).add(prefix)
                 case ["bequest", str(name), float(seconds), str(address)]:
                     bequest = (time.monotonic() + seconds, address)
-                    self._bequests[name] = max(bequest, self._bequests.get(name, bequest))
+                    self._orphans[name] = max(bequest, self._orphans.get(name, bequest))

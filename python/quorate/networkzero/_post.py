@@ -25,8 +25,8 @@ T = TypeVar("T")
 
 # Tuned for a classroom: tens of programs on a wireless network that may drop out for several seconds.
 _TIMING = quorate.Timing(heartbeat=0.1, election_min=0.5, election_max=1.0, peer_timeout=10.0)
-_PIECE = 512 << 10
-_PIECE_HEAD = struct.Struct("!QQ")  # chunk header: the chunk's offset in its letter, and the letter's total length
+_CHUNK = 512 << 10
+_CHUNK_HEADER = struct.Struct("!QQ")  # chunk header: the chunk's offset in its letter, and the letter's total length
 _TICK = 0.5
 _ENDING = "this program is shutting down"
 
@@ -43,7 +43,7 @@ class Post:
         self.on_left: list[Callable[[str], None]] = []  # callbacks for a member that has left
         self._outbox: deque[tuple[str, bytes, bool]] = deque()
         self._arriving: dict[str, bytearray] = {}
-        self._unsure: set[str] = set()  # members to send another hello to; used only by the dispatch thread
+        self._needs_hello: set[str] = set()  # members to send another hello to; used only by the dispatch thread
         self._failure = ""
         try:
             options = _network.options()
@@ -60,8 +60,8 @@ class Post:
         self._group.on_member_joined(lambda event: self._locked(self._met, event.id))
         self._group.on_member_left(lambda event: self._locked(self._left, event.id))
         self._group.on_message_to_member(lambda event: self._locked(self._arrived, event))
-        self._group.on_messages_lost(lambda event: self._unsure.add(event.from_))
-        self._group.on_events_lost(lambda event: self._locked(self._look_anew, event))
+        self._group.on_messages_lost(lambda event: self._needs_hello.add(event.from_))
+        self._group.on_events_lost(lambda event: self._locked(self._reload_members, event))
         self._group.on_refused(lambda event: self._locked(self._fail, event.reason))
         self._group.on_security_notice(lambda event: _log.warning("%s", event.sentence))
         threading.Thread(target=self._run, name="quorate.networkzero", daemon=True).start()
@@ -79,8 +79,8 @@ class Post:
             )
         letter = json.dumps(head).encode() + b"\n" + body
         self._outbox.extend(
-            (to, _PIECE_HEAD.pack(at, len(letter)) + letter[at : at + _PIECE], may_be_lost)
-            for at in range(0, len(letter), _PIECE)
+            (to, _CHUNK_HEADER.pack(at, len(letter)) + letter[at : at + _CHUNK], may_be_lost)
+            for at in range(0, len(letter), _CHUNK)
         )
         self._empty_outbox()
 
@@ -108,14 +108,14 @@ class Post:
         while self._outbox and not self._failure:
             to, piece, may_be_lost = next_out = self._outbox.popleft()
             try:
-                self._group.send_to_member(to, piece, done=None if may_be_lost else self._doubt_if_failed(to))
+                self._group.send_to_member(to, piece, done=None if may_be_lost else self._hello_if_failed(to))
             except quorate.Error as error:
                 if error.code != "would_block":
                     return self._fail(error.message)
                 return self._outbox.appendleft(next_out)  # retry after the next dispatch() has freed capacity
 
-    def _doubt_if_failed(self, to: str) -> Callable[[quorate.RequestDone], None]:
-        return lambda done: self._unsure.add(to) if done.error else None
+    def _hello_if_failed(self, to: str) -> Callable[[quorate.RequestDone], None]:
+        return lambda done: self._needs_hello.add(to) if done.error else None
 
     def _locked(self, handler: Callable[[T], None], argument: T) -> None:
         with self.lock:
@@ -131,8 +131,8 @@ class Post:
                     # loop.
                     if time.monotonic() >= next_tick:
                         next_tick = time.monotonic() + _TICK
-                        while self._unsure:
-                            if (member := self._unsure.pop()) in self.others:
+                        while self._needs_hello:
+                            if (member := self._needs_hello.pop()) in self.others:
                                 self._met(member)
                         if (now := self._group.status().beacon_problem) and now != problem:
                             _log.warning("%s", problem := now)
@@ -158,7 +158,7 @@ class Post:
         for tell in self.on_left:
             tell(member)
 
-    def _look_anew(self, lost: quorate.EventsLost) -> None:
+    def _reload_members(self, lost: quorate.EventsLost) -> None:
         present = {member.id for member in self._group.members()}
         for member in self.others - present:
             self._left(member)
@@ -167,13 +167,13 @@ class Post:
 
     def _arrived(self, message: quorate.MessageToMember) -> None:
         try:
-            at, length = _PIECE_HEAD.unpack_from(message.data)
+            at, length = _CHUNK_HEADER.unpack_from(message.data)
             letter = self._arriving.pop(message.from_, bytearray())
             if at == 0:
                 letter.clear()
             if at != len(letter):
                 return  # an earlier chunk was lost
-            letter += memoryview(message.data)[_PIECE_HEAD.size :]
+            letter += memoryview(message.data)[_CHUNK_HEADER.size :]
             if len(letter) < length:
                 self._arriving[message.from_] = letter
                 return

@@ -35,7 +35,7 @@ _Outcome = Literal["replied", "returned", "lost"]
 
 
 @dataclass
-class _Got:
+class _Received:
     """A received message. It is kept for as long as its sender may query its outcome."""
 
     sender: str
@@ -50,8 +50,8 @@ class _Served:
 
     thread: threading.Thread
     places: list[str]
-    messages: deque[_Got] = field(default_factory=deque)
-    owed: _Got | None = None  # the consumed message that still needs a reply
+    messages: deque[_Received] = field(default_factory=deque)
+    owed: _Received | None = None  # the consumed message that still needs a reply
     has_published: bool = False
 
 
@@ -92,9 +92,9 @@ class Program:
         self._advertised_at = -math.inf
         self._served: dict[str, _Served] = {}  # keyed by address
         self._inboxes: dict[str, _Served] = {}  # keyed by the address's group-wide name (see place_of())
-        self._followed: set[str] = set()  # own addresses that are cluster masters; see _stand_in()
+        self._followed: set[str] = set()  # own addresses that are cluster masters; see _alias_master()
         self._sent: dict[int, _Sent] = {}
-        self._got: dict[str, dict[int, _Got]] = {}  # keyed by sender, then by message number
+        self._got: dict[str, dict[int, _Received]] = {}  # keyed by sender, then by message number
         self._numbers = itertools.count()
         self._written_to: set[str] = set()
         self._of_thread = threading.local()
@@ -146,7 +146,7 @@ class Program:
 
     def take(self, address: str, seconds: float) -> bytes | None:
         if address not in self._served:
-            self._stand_in(address)
+            self._alias_master(address)
         served = self._serve(address)
         for place in served.places:
             if place not in self._inboxes:
@@ -190,7 +190,7 @@ class Program:
             raise SocketAlreadyExistsError(f"{address} is already in use by thread {served.thread.name}")
         return served
 
-    def _stand_in(self, address: str) -> None:
+    def _alias_master(self, address: str) -> None:
         """Makes a cluster master's address an alias for an address that this program has advertised.
 
         The nodes in networkzero's cluster example wait for messages "from" their master's address, but mean messages
@@ -204,7 +204,7 @@ class Program:
             self.post.send(master, ["follows", address])
 
     def _on_message(self, sender: str, body: bytes, place: str, number: int, *awaited: int) -> None:
-        got = _Got(sender, number, body)
+        got = _Received(sender, number, body)
         self._inboxes[place].messages.append(got)
         earlier = self._got.get(sender, {})
         self._got[sender] = {each: earlier[each] for each in awaited if each in earlier} | {number: got}
@@ -331,7 +331,7 @@ class Program:
 
 
 _program: Program | None = None
-_making = threading.Lock()
+_creation_lock = threading.Lock()
 
 
 @contextlib.contextmanager
@@ -340,7 +340,7 @@ def program() -> Iterator[Program]:
     global _program
     began = time.monotonic()
     try:
-        with _making:
+        with _creation_lock:
             if not _program:
                 _program = Program()
                 if "multiprocessing" in sys.modules and sys.modules["multiprocessing"].parent_process():
@@ -366,14 +366,14 @@ def _end_last() -> None:
     _end()
 
 
-def _begin_anew() -> None:
-    global _program, _making
+def _reset_in_child() -> None:
+    global _program, _creation_lock
     for claim in _program.claims if _program else ():
         claim.close()
-    _program, _making = None, threading.Lock()
+    _program, _creation_lock = None, threading.Lock()
 
 
-os.register_at_fork(after_in_child=_begin_anew)
+os.register_at_fork(after_in_child=_reset_in_child)
 
 
 def seconds_in(wait: float | None) -> float:

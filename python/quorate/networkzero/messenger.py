@@ -16,7 +16,7 @@ from .config import EVERYTHING, FOREVER
 
 EMPTY = None
 
-_TWICE = 2.0  # a second Ctrl-C within this many seconds raises SocketInterruptedError
+_SECOND_INTERRUPT = 2.0  # a second Ctrl-C within this many seconds raises SocketInterruptedError
 _interrupted_at = -math.inf
 
 
@@ -100,7 +100,7 @@ def wait_for_news_from(
             news = me.read(sources, prefixes, seconds_in(wait_for_s))
     except core.SocketInterruptedError:
         before, _interrupted_at = _interrupted_at, time.monotonic()
-        if _interrupted_at < before + _TWICE:
+        if _interrupted_at < before + _SECOND_INTERRUPT:
             raise
         news = None
     if not news:

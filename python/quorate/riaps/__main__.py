@@ -89,7 +89,7 @@ def _plan(asked: argparse.Namespace) -> tuple[list[Instance], dict[str, Any]]:
     return instances, settings
 
 
-def _stand_in_for_riaps() -> None:
+def _alias_riaps_modules() -> None:
     """Registers this package under the RIAPS module names, so that component files can keep their imports."""
     top, run = types.ModuleType("riaps"), types.ModuleType("riaps.run")
     vars(top).update(run=run)
@@ -123,7 +123,7 @@ def main() -> int:
     except SystemExit as end:
         return USAGE if end.code else 0
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    _stand_in_for_riaps()
+    _alias_riaps_modules()
     sys.path.insert(0, str(asked.file.parent.resolve()))
     try:
         instances, settings = _plan(asked)

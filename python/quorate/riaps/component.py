@@ -65,7 +65,7 @@ class _Threaded(ABCMeta):
         return component
 
 
-class _Life:
+class _Runtime:
     """A component's internal state. It is stored in a single attribute to avoid name clashes with subclasses."""
 
     def __init__(self, component: "Component") -> None:
@@ -122,7 +122,7 @@ class Component(GroupHandlers, metaclass=_Threaded):
     GROUP_PRIORITY_MIN = 256
 
     def __init__(self) -> None:
-        self._riaps = _Life(self)
+        self._riaps = _Runtime(self)
         self.logger = self._riaps.loop.logger
 
     def getName(self) -> str:
@@ -244,11 +244,11 @@ def _stop_all() -> None:
         loop.stop()
 
 
-def _become_another_actor() -> None:
+def _reset_in_child() -> None:
     global _actor
     _actor = uuid.uuid4()
     while _running:
         _running.pop().leave_to_parent()
 
 
-os.register_at_fork(after_in_child=_become_another_actor)
+os.register_at_fork(after_in_child=_reset_in_child)

@@ -73,7 +73,7 @@ class Group(Inbox):
         self._component = component
         self._loop = loop
         self._vote_timeout = vote_timeout
-        self._told: list[str] = []  # ids of the members that have been reported to the component
+        self._reported: list[str] = []  # ids of the members that have been reported to the component
         # This member's id, saved when it leaves, because another Group may rejoin through the same `core`. None until
         # then.
         self._last_id: bytes | None = None
@@ -219,13 +219,13 @@ class Group(Inbox):
         component = self._component
         match event:
             case quorate.Started() | quorate.GroupReset():
-                self._tell_members([event.id])
+                self._report_members([event.id])
             case quorate.Joined() | quorate.StateRestored():
-                self._tell_members([member.id for member in event.members])
-            case quorate.MemberJoined() if event.id not in self._told:
-                self._tell_members([*self._told, event.id])
+                self._report_members([member.id for member in event.members])
+            case quorate.MemberJoined() if event.id not in self._reported:
+                self._report_members([*self._reported, event.id])
             case quorate.MemberLeft():
-                self._tell_members([member for member in self._told if member != event.id])
+                self._report_members([member for member in self._reported if member != event.id])
             case quorate.LeaderElected():
                 component.handleLeaderElected(self, bytes.fromhex(event.leader))
             case quorate.LeaderLost():
@@ -250,12 +250,12 @@ class Group(Inbox):
                 outcome = "timeout" if event.outcome == "lost" else event.outcome.value
                 component.handleVoteResult(self, str(event.poll), outcome)
 
-    def _tell_members(self, members: list[str]) -> None:
+    def _report_members(self, members: list[str]) -> None:
         """Reports the differences between `members` and the last reported list to the component's handlers.
 
         RIAPS reports each member exactly once, including this member and those that joined before it.
         """
-        before, self._told = self._told, members
+        before, self._reported = self._reported, members
         changes = [(self._component.handleMemberLeft, member) for member in before if member not in members]
         changes += [(self._component.handleMemberJoined, member) for member in members if member not in before]
         for handler, member in changes:

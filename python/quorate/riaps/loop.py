@@ -43,7 +43,7 @@ class Loop:
         self._jobs: deque[tuple[Callable[[], None], Future[None]]] = deque()
         self._stopping = False
         self._longest_sleep = options.get("component_timeout", 0) / 4 or 3600.0
-        self._bell = open(os.eventfd(0, os.EFD_CLOEXEC), "r+b", buffering=0)  # type: ignore[attr-defined]
+        self._wakeup = open(os.eventfd(0, os.EFD_CLOEXEC), "r+b", buffering=0)  # type: ignore[attr-defined]
         self.thread = _Thread(target=self._run, name=logger.name, daemon=True)
 
     def join(self, type_: str, instance: str, spec: quorate.GroupSpec) -> quorate.Group:
@@ -91,8 +91,8 @@ class Loop:
 
     def wake(self) -> None:
         with self.lock:
-            if not self._bell.closed:
-                self._bell.write((1).to_bytes(8, sys.byteorder))
+            if not self._wakeup.closed:
+                self._wakeup.write((1).to_bytes(8, sys.byteorder))
 
     def stop(self) -> None:
         """Stops the loop and waits for it to end.
@@ -109,7 +109,7 @@ class Loop:
         with self.lock:
             self._stopping = True
             self.groups.clear()
-            self._bell.close()
+            self._wakeup.close()
             for _, outcome in self._jobs:
                 outcome.set_exception(BuildError("the component has stopped"))
         self.coordinator.close()
@@ -121,20 +121,20 @@ class Loop:
         """Marks the loop as ended in a forked child, where its thread does not exist and may have held the lock."""
         self.lock = threading.RLock()
         self._stopping = self.ended = True
-        self._bell.close()
+        self._wakeup.close()
 
     def _run(self) -> None:
         waiting = select.poll()
         waiting.register(self.coordinator.descriptor(), select.POLLIN)
-        waiting.register(self._bell, select.POLLIN)
+        waiting.register(self._wakeup, select.POLLIN)
         try:
             while not self._stopping:
                 self._do_jobs()
                 self._handle_events()
                 due = [moment for timer in self.timers if not self._stopping and (moment := timer()) is not None]
                 sleep = min([self._longest_sleep, *(moment - time.monotonic() for moment in due)])
-                if any(ready == self._bell.fileno() for ready, _ in waiting.poll(max(0.0, sleep) * 1000)):
-                    self._bell.read(8)
+                if any(ready == self._wakeup.fileno() for ready, _ in waiting.poll(max(0.0, sleep) * 1000)):
+                    self._wakeup.read(8)
         finally:
             self.call(self._last)
             self.close()

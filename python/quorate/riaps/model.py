@@ -47,7 +47,7 @@ def value_of(word: str) -> object:
 class Model:
     def __init__(self, text: str) -> None:
         self._strings: list[str] = []
-        self._text = re.sub(rf"({_STRING})|//[^\n]*|/\*.*?\*/", self._set_aside, text, flags=re.DOTALL)
+        self._text = re.sub(rf"({_STRING})|//[^\n]*|/\*.*?\*/", self._mask, text, flags=re.DOTALL)
         apps = re.findall(r"\bapp\s+(\w+)\s*\{", self._text)
         if len(apps) != 1:
             raise BuildError(f"expected exactly one app in the model, found {len(apps)}")
@@ -82,7 +82,7 @@ class Model:
                 raise BuildError(f"unsupported port `{port}` in {type_}: only timer, pub and sub ports are supported")
         return instance
 
-    def _set_aside(self, found: re.Match[str]) -> str:
+    def _mask(self, found: re.Match[str]) -> str:
         """Removes a comment, or replaces a string literal with $INDEX, so that later patterns cannot match inside it.
         """
         if not found[1]:

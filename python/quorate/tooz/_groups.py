@@ -25,8 +25,8 @@ class _Membership:
         self._refusal: quorate.Error | None = None
         self._made_at = 0
         self.closed = False
-        self._presence = session.registry.announce(path, capabilities, told=self._told)
-        self._view = session.registry.watch(path, self._obey_dismissal)
+        self._presence = session.registry.announce(path, capabilities, told=self._on_result)
+        self._view = session.registry.watch(path, self._close_if_dismissed)
         session.holdings.add(self)
 
     def shows(self, capabilities: bytes) -> bool:
@@ -47,11 +47,11 @@ class _Membership:
         node = self._session.registry.find(self.path)
         return not node or node.created_at() != self._made_at
 
-    def _told(self, made: quorate.PartDone) -> None:
+    def _on_result(self, made: quorate.PartDone) -> None:
         self._refusal = made.error
         self._made_at = made.created_at or self._made_at
 
-    def _obey_dismissal(self, change: quorate.Change) -> None:
+    def _close_if_dismissed(self, change: quorate.Change) -> None:
         if change.node.data().startswith(DISMISSED) and change.node.created_at() == self._made_at:
             self.close()
 

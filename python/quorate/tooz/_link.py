@@ -108,10 +108,10 @@ class Link:
                 now = time.monotonic()
                 self.no_quorum_since = None if self.group.has_quorum() else self.no_quorum_since or now
                 if self._own.is_out and not self._closing:
-                    self._go_on_as_observer()
+                    self._rejoin_as_observer()
                 if now >= look_at and not self._closing:
                     look_at = now + PERIOD
-                    self._tend_spares()
+                    self._maintain_spares()
                 with self._dispatched:
                     self.dispatches += 1
                     self._dispatched.notify_all()
@@ -122,7 +122,7 @@ class Link:
             for member in (self._own, *self._spares):
                 member.close()
 
-    def _go_on_as_observer(self) -> None:
+    def _rejoin_as_observer(self) -> None:
         if not (self._own.place and self._own.why_out.startswith("group_full")):
             self.failure = self._own.why_out or "the member has left the group"
             return
@@ -132,7 +132,7 @@ class Link:
         self._own.give_up_place()
         self._own.join()
 
-    def _tend_spares(self) -> None:
+    def _maintain_spares(self) -> None:
         for spare in list(self._spares):
             spare.coordinator.dispatch()
             if spare.is_out:

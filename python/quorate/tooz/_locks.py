@@ -28,7 +28,7 @@ class Turn:
         self._refusal: quorate.Error | None = None
         self._closed = False
         self._lock = quorate.Lock(session.registry, path, shared=shared, name=self._name)
-        self._view = session.registry.watch(path, self._obey_dismissal)
+        self._view = session.registry.watch(path, self._close_if_dismissed)
         self._lock.on_granted(self._granted_again)
         self._lock.on_refused(lambda error: setattr(self, "_refusal", error))
         session.holdings.add(self)
@@ -115,7 +115,7 @@ class Turn:
         if (incarnation, token) != self._granted:
             self.close()
 
-    def _obey_dismissal(self, change: quorate.Change) -> None:
+    def _close_if_dismissed(self, change: quorate.Change) -> None:
         dismissed = DISMISSED + self._name.encode()
         if any(change.node.child(name).data() == dismissed for name in (*change.joined, *change.changed)):
             self.close()

@@ -23,9 +23,9 @@ from ._url import Settings
 DISMISSED = b"dismissed:"
 
 _UNKNOWN = (ErrorCode.unknown_outcome, ErrorCode.no_leader)
-_FOR_NOW = (*_UNKNOWN, ErrorCode.no_quorum, ErrorCode.would_block)
+_RETRYABLE = (*_UNKNOWN, ErrorCode.no_quorum, ErrorCode.would_block)
 # Errors after which the request has no lasting effect, so it can be submitted again.
-_VOID = (ErrorCode.lost, ErrorCode.left, ErrorCode.too_late, ErrorCode.rolled_back, ErrorCode.session_lost)
+_NO_EFFECT = (ErrorCode.lost, ErrorCode.left, ErrorCode.too_late, ErrorCode.rolled_back, ErrorCode.session_lost)
 
 
 def to_name(id_: bytes | str) -> str:
@@ -153,9 +153,9 @@ class Session:
                     unknown = unknown or told[0].request
                 raise told[0].error
             except quorate.Error as error:
-                if error.code in _VOID:
+                if error.code in _NO_EFFECT:
                     unknown = 0
-                elif error.code not in _FOR_NOW:
+                elif error.code not in _RETRYABLE:
                     raise
             self.pause(deadline)
             self.wait(deadline, lambda: time.monotonic() < deadline)
