@@ -69,7 +69,7 @@ void GroupSession::tell(const Event& event) {
         if (output_.style() == Style::readable) output_.write_text(what_it_waits_for(options_));
     } else if (const auto* refused = std::get_if<Refused>(&event)) {
         refused_ = true;
-        complain("the group refused this member: " + refused->reason);
+        complain("this member was refused: " + refused->reason);
     } else if (const auto* notice = std::get_if<SecurityNotice>(&event)) {
         complain(notice->sentence);
     } else if (const auto* disk = std::get_if<DiskChanged>(&event)) {

@@ -242,7 +242,7 @@ constexpr Command command_table[] = {
     {{"cancel", "POLL", "cancel a scheduled action"}, parse_cancel},
     {{"vote", "[POLL] yes|no", "vote in POLL (default: the latest open poll)"}, parse_vote},
     {{"status", "", "print this member's view of its group"}, parse_plain<command::Status>},
-    {{"sync", "", "wait until this member has applied all committed entries"},
+    {{"sync", "", "wait until this member has applied all entries committed so far"},
      parse_plain<command::Sync>},
     {{"transfer", "MEMBER", "transfer leadership to MEMBER"}, parse_transfer},
     {{"resize", "N", "change the group's size to N members"}, parse_resize},

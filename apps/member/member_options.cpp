@@ -44,10 +44,10 @@ OptionGroups member_options() {
         ("replay-from", none(), "at startup, redeliver the ordered messages from this log index (1 or more) onwards; requires --data-dir");
     all.add("Timing").add_options()
         ("profile", text("lan"), "timing preset: rt, lan, wan or riaps; the next four options override it")
-        ("heartbeat-ms", text("50"), "interval between the leader's heartbeats, in ms; less than --election-min-ms")
+        ("heartbeat-ms", text("50"), "interval between the leader's heartbeats, in ms; at least 1 and less than --election-min-ms")
         ("election-min-ms", text("150"), "minimum election timeout, in ms; less than --election-max-ms")
         ("election-max-ms", text("300"), "maximum election timeout, in ms; less than --peer-timeout-ms")
-        ("peer-timeout-ms", text("1000"), "evict a member after this many ms without a message from it")
+        ("peer-timeout-ms", text("1000"), "evict a member after this many ms without a message from it, up to 86400000")
         ("refound-after-ms", text("10000"), "without --data-dir: found the group again after this many ms without a quorum; at least --election-max-ms, or never");
     all.add("Timed actions and real time").add_options()
         ("clock", text("realtime"), "clock for timed actions: realtime, tai, monotonic (one host only), or group (the group's own timeline)")

@@ -51,7 +51,7 @@ void RegistryDesk::tell_session() {
 Result<Json> RegistryDesk::get(const std::string& path) const {
     if (auto why = registry_.problem()) return *why;
     const Node node = registry_.find(path);
-    if (!node) return Error{ErrorCode::no_node, path + ": no such node"};
+    if (!node) return Error{ErrorCode::no_node, path + ": there is no such node"};
     return Json{{"data", describe_bytes(node.data())},
                 {"version", node.version()},
                 {"children", names_of(node)},

@@ -31,7 +31,7 @@ Result<> remove_all_of(const std::vector<InspectedNode>& nodes, Inspector& inspe
 
 Result<> remove_with_all_below(Inspector& inspector, const InspectCommandOptions& options,
                                const std::string& path) {
-    Result<> removed = Error{ErrorCode::no_node, path + ": no such node"};
+    Result<> removed = Error{ErrorCode::no_node, path + ": there is no such node"};
     for (int looks = 0; looks < most_looks; ++looks) {
         const auto there = inspector.registry(path, all_levels);
         if (!there) return there.error();

@@ -26,7 +26,7 @@ struct Tool {
 };
 
 Error no_node(const std::string& path) {
-    return {ErrorCode::no_node, path + ": no such node"};
+    return {ErrorCode::no_node, path + ": there is no such node"};
 }
 
 Error no_access(const std::string& path) {
