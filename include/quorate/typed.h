@@ -160,7 +160,8 @@ template <class Schema, class Read>
 Result<> read_typed(std::string_view data, Read&& read) {
     constexpr std::size_t word = sizeof(capnp::word);
     if (data.empty() || data.size() % word != 0) {
-        return Error{ErrorCode::bad_argument, "the message is not in Cap'n Proto's framing"};
+        return Error{ErrorCode::bad_argument, "invalid Cap'n Proto message of " + std::to_string(data.size()) +
+                                                  " bytes: expected a nonzero multiple of 8 bytes"};
     }
     const char* bytes = data.data();
     std::unique_ptr<std::uint64_t[]> aligned;
@@ -179,14 +180,14 @@ Result<> read_typed(std::string_view data, Read&& read) {
         options.traversalLimitInWords = 2 * words.size() + room;
         capnp::FlatArrayMessageReader once(words, options);
         if (!detail::follow_all(once.getRoot<capnp::AnyStruct>().getPointerSection(), room)) {
-            return Error{ErrorCode::bad_argument, "the message claims elements without any bytes"};
+            return Error{ErrorCode::bad_argument, "invalid Cap'n Proto message: too many zero-sized list elements"};
         }
         options.traversalLimitInWords = ~std::uint64_t{0};
         capnp::FlatArrayMessageReader reader(words, options);
         read(reader.template getRoot<Schema>());
     } catch (const kj::Exception& exception) {
         return Error{ErrorCode::bad_argument,
-                     std::string("the message is malformed: ") + exception.getDescription().cStr()};
+                     std::string("invalid Cap'n Proto message: ") + exception.getDescription().cStr()};
     }
     return Done{};
 }

@@ -37,11 +37,15 @@ Result<Lock> lock_within(Dispatcher& dispatcher, Registry& registry, const std::
     while (!lock.held()) {
         if (refused) return *refused;
         const Duration left = deadline - std::chrono::steady_clock::now();
-        if (left <= Duration::zero()) return Error{ErrorCode::timeout, path + ": this lock wasn't free in time"};
+        if (left <= Duration::zero()) return Error{ErrorCode::timeout, path + ": timed out waiting for the lock"};
         // dispatch() returns 0 immediately if it cannot run handlers. A signal has the same effect,
         // but not a thousand times in a row.
         in_vain = dispatcher.dispatch(left) == 0 ? in_vain + 1 : 0;
-        if (in_vain > 1000) return Error{ErrorCode::bad_argument, path + ": dispatch() runs no handlers here"};
+        if (in_vain > 1000) {
+            return Error{ErrorCode::bad_argument,
+                         path + ": cannot wait for the lock inside a handler or with pull_events(), "
+                                "where dispatch() runs no handlers"};
+        }
     }
     lock.on_granted({});
     lock.on_refused({});
