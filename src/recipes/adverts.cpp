@@ -26,7 +26,7 @@ Request advertise(Group& group, const std::string& name, std::string address,
                   const AdvertOptions& options) {
     const auto known = options.fail_if_exists ? discover(group, name) : std::nullopt;
     if (known) {
-        return Error{ErrorCode::node_exists, name + " is advertised already, at " + known->address};
+        return Error{ErrorCode::node_exists, name + " is already advertised at " + known->address};
     }
     return advertise(group, name, std::move(address));
 }

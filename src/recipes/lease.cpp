@@ -40,10 +40,13 @@ public:
 
     void begin() {
         if (options_.holder.empty() || options_.holder.find('/') != std::string::npos) {
-            return end(Error{ErrorCode::bad_argument, "a lease's holder has a name, without /"});
+            return end(
+                Error{ErrorCode::bad_argument, "invalid lease holder \"" + options_.holder +
+                                                   "\": expected a non-empty name without /"});
         }
         if (options_.length <= Duration::zero()) {
-            return end(Error{ErrorCode::bad_argument, "a lease's length is above 0"});
+            return end(Error{ErrorCode::bad_argument,
+                             "invalid lease length: expected a duration above 0"});
         }
         // The local replica may be stale and still show an expired lease. A check through the log
         // brings it up to date first.

@@ -75,7 +75,8 @@ const std::string& Queue::Held::data() const {
 }
 void Queue::Held::finish(const Completion& done) {
     if (!work_) {
-        const Error gone{ErrorCode::bad_argument, "this work was finished, or handed on"};
+        const Error gone{ErrorCode::bad_argument,
+                         "cannot finish this queue item: it was already finished or moved from"};
         if (done) done({0, gone, 0, {}});
         return;
     }
@@ -254,7 +255,9 @@ Request Queue::put(std::string data, Completion done) {
 
 Request Queue::put(std::string data, Priority priority, Completion done) {
     if (priority.number > last_priority) {
-        return Error{ErrorCode::bad_argument, "a priority is 0 to 999"};
+        return Error{
+            ErrorCode::bad_argument,
+            "invalid queue priority " + std::to_string(priority.number) + ": expected 0 to 999"};
     }
     return state_->registry.create(state_->path + "/" + prefix_of(priority.number), std::move(data),
                                    {.sequential = true, .make_parents = true}, std::move(done));

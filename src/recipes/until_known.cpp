@@ -78,8 +78,9 @@ private:
         const bool over = is_for_now(done) || (done.error && done.error->code == ErrorCode::left);
         const bool forgotten = done.error && done.error->code == ErrorCode::too_late;
         if (forgotten || (over && unknown_)) {
-            told.error = Error{ErrorCode::unknown_outcome,
-                               "nobody can tell whether it was done: see what is there"};
+            told.error =
+                Error{ErrorCode::unknown_outcome,
+                      "the change may or may not have been applied: read the registry to check"};
         }
         if (done_) done_(told);
     }

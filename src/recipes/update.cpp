@@ -58,7 +58,8 @@ void add(Registry& registry, const std::string& path, std::int64_t amount,
         if (outcome.error) return done(*outcome.error);
         if (!*sum)
             return done(Error{ErrorCode::bad_argument,
-                              path + " holds no whole number, or the sum takes over 64 bits"});
+                              "cannot add to " + path +
+                                  ": its data is not an integer, or the sum overflows 64 bits"});
         done(**sum);
     });
 }
