@@ -38,27 +38,27 @@ std::optional<Error> find_problem_in_join(const std::string& component, const st
     if (auto problem = find_problem(spec)) return problem;
     if (spec.kind == Kind::membership && options.role == Role::witness) {
         return Error{ErrorCode::bad_argument,
-                     "Role::witness: a group of kind membership has no "
-                     "seats: use member or observer"};
+                     "cannot use Role::witness in a group of kind membership, which has no seats: "
+                     "use the role member or observer"};
     }
     if (options.peers < 2 * std::size_t{spec.size}) {
-        return Error{ErrorCode::bad_argument, "peers (" + std::to_string(options.peers) +
-                                                  ") must be at least twice the size (" +
-                                                  std::to_string(spec.size) +
-                                                  "): members are among them, and who comes next"};
+        return Error{ErrorCode::bad_argument,
+                     "peers (" + std::to_string(options.peers) +
+                         ") must be at least twice the size (" + std::to_string(spec.size) +
+                         "), to track both the members and their replacements"};
     }
     const bool keeps = !options.data_dir.empty();
     if (spec.durable != keeps && !(spec.durable && options.role == Role::observer)) {
         return Error{ErrorCode::bad_argument,
-                     spec.durable
-                         ? "a durable group needs a data directory for each member that is "
-                           "no observer: data_dir"
-                         : "data_dir is for durable groups: set durable in the spec"};
+                     spec.durable ? "data_dir is not set: in a durable group, every member except "
+                                    "an observer needs a data directory"
+                                  : "data_dir requires a durable group: set durable in the "
+                                    "GroupSpec, or remove data_dir"};
     }
     if (options.waits_for_place && !spec.durable) {
         // A volatile member founds anew by the size that it came with (rule 1).
         return Error{ErrorCode::bad_argument,
-                     "waits_for_place is for durable groups: set durable in the spec"};
+                     "waits_for_place requires a durable group: set durable in the GroupSpec"};
     }
     return find_problem(options);
 }
@@ -67,7 +67,7 @@ Result<std::uint64_t> draw_seed() {
     std::uint64_t seed = 0;
     if (getrandom(&seed, sizeof seed, 0) == sizeof seed) return seed;
     return Error{ErrorCode::not_permitted,
-                 "ids must be unique, and this machine gives no randomness: let getrandom(2) pass"};
+                 "cannot generate unique ids because getrandom(2) failed: allow that system call"};
 }
 
 }  // namespace
@@ -145,12 +145,14 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
         case Group::Impl::Stage::inside: {
             const auto difference = group.impl_->find_difference_in(spec);
             if (!difference) return group;
-            return Error{ErrorCode::bad_argument,
-                         name + " is joined already with another spec: " + *difference};
+            return Error{
+                ErrorCode::bad_argument,
+                "group " + name + " is already joined with a different spec: " + *difference};
         }
         case Group::Impl::Stage::leaving:
-            return Error{ErrorCode::left,
-                         name + " is being left: join it again after its Left event"};
+            return Error{
+                ErrorCode::left,
+                "cannot join " + name + " while still leaving it: join again after the Left event"};
         case Group::Impl::Stage::outside:
             break;
     }

@@ -61,45 +61,44 @@ std::string kernels_own_clock(const std::filesystem::path& clocks) {
 
 Finding examine_clock(const MemberOptions& member, const KernelClock& kernel) {
     const char* why =
-        "Timed actions by this clock are refused with clock_unsynchronised; everything else works.";
+        "Timed actions on this clock fail with clock_unsynchronised. Everything else works.";
     const char* instead =
-        " Or let actions go by the group's own clock, which needs no time service "
-        "(ActionClock::group), or on one host by ActionClock::monotonic.";
+        " Alternatively, time actions with the group's own clock (ActionClock::group), which needs "
+        "no time service, or with ActionClock::monotonic if all members run on one host.";
     if (member.clock == ActionClock::group) {
         return {"clock", Verdict::ok,
-                "actions go by the group's own clock: no time service is needed", "", ""};
+                "timed actions use the group's own clock, so no time service is needed", "", ""};
     }
     if (member.clock == ActionClock::monotonic) {
         return {"clock", Verdict::ok,
-                "actions go by CLOCK_MONOTONIC, which members of one host share", "", ""};
+                "timed actions use CLOCK_MONOTONIC, which all members on one host share", "", ""};
     }
     if (const auto bound = KeptBound().of(kernel)) {
         return {"clock", Verdict::ok,
-                "the clock is synchronised; the kernel vouches for it to within " +
+                "the clock is synchronised; the kernel reports a maximum error of " +
                     std::to_string(bound->count() / 1000) + " us",
                 "", ""};
     }
     if (member.clock_error) {
-        return {"clock", Verdict::ok, "the bound on the clock's error is the one that is stated",
+        return {"clock", Verdict::ok, "timed actions use the configured bound on the clock's error",
                 "", ""};
     }
     if (kernel.is_synchronised()) {
         return {
             "clock", Verdict::warning,
-            "the clock is synchronised, but the kernel was given no bound on its error: "
-            "systemd-timesyncd and phc2sys set it to 0",
+            "the clock is synchronised, but the kernel has no valid bound on its error "
+            "(systemd-timesyncd and phc2sys set the bound to 0)",
             why,
             std::string(
-                "State the bound that your time service keeps (MemberOptions::clock_error), "
-                "or run chrony with the line \"rtcsync\" in its chrony.conf. If it runs so, ask "
-                "again later: one of its bounds in 500 looks like theirs.") +
+                "Specify your time service's maximum error (MemberOptions::clock_error), or run "
+                "chrony with \"rtcsync\" in chrony.conf. If chrony already runs that way, repeat "
+                "this check later: 1 in 500 of its bounds is mistaken for a bound of 0.") +
                 instead};
     }
-    return {"clock", Verdict::warning, "the kernel does not vouch for the clock: unsynchronised",
-            why,
-            std::string("Where chrony runs, add the line \"rtcsync\" to its chrony.conf, and the "
-                        "kernel is told the bound that chrony knows; else run it, or ptp4l with "
-                        "phc2sys and MemberOptions::clock_error.") +
+    return {"clock", Verdict::warning, "the kernel reports that the clock is unsynchronised", why,
+            std::string("Run chrony with \"rtcsync\" in chrony.conf, so that it reports its error "
+                        "bound to the kernel, or run ptp4l with phc2sys and set "
+                        "MemberOptions::clock_error.") +
                 instead};
 }
 
@@ -107,45 +106,47 @@ Finding examine_suspension(const std::filesystem::path& sys, base::Nanos slept) 
     // No suspension is as short; less is only that the clocks were not read at one moment.
     constexpr base::Nanos shortest = std::chrono::milliseconds(1);
     if (word_in(sys / "power/state").empty()) {
-        return {"suspension", Verdict::ok, "this machine can't be suspended", "", ""};
+        return {"suspension", Verdict::ok, "this machine cannot be suspended", "", ""};
     }
     if (slept >= shortest) {
-        return {"suspension", Verdict::ok, "the time of an earlier suspension was counted", "", ""};
+        return {"suspension", Verdict::ok, "the kernel counted the time of an earlier suspend", "",
+                ""};
     }
     const std::string suspended = word_in(sys / "power/suspend_stats/success");
     const bool was_suspended = !suspended.empty() && suspended != "0";
     // A kernel that took the time from a clock at its start measures suspensions by it.
     const std::string measures = was_suspended ? "" : kernels_own_clock(sys / "class/rtc");
     if (!measures.empty()) {
-        return {"suspension", Verdict::ok, "the kernel measures suspensions by " + measures, "",
+        return {"suspension", Verdict::ok, "the kernel measures suspend time with " + measures, "",
                 ""};
     }
     return {"suspension", Verdict::warning,
             was_suspended
-                ? "this machine was suspended, and its kernel has not counted the time"
-                : "this machine can be suspended, and nothing shows that its kernel would "
-                  "count the time",
-            "A leader or the holder of a lock that wakes up may go on as such for a moment, beside "
-            "the next one.",
-            "Rule suspension out (systemctl mask sleep.target suspend.target), or give the machine "
-            "a clock with a battery. If it may have one, suspend it for some seconds, and ask "
-            "again: then this is known."};
+                ? "this machine has been suspended, and the kernel did not count the suspended time"
+                : "this machine can be suspended, and the kernel may not count the suspended time",
+            "After a resume, a leader or lock holder may briefly keep acting although it has been "
+            "replaced.",
+            "Disable suspend (systemctl mask sleep.target suspend.target), or add a battery-backed "
+            "clock (RTC). If the machine may already have such a clock, suspend it for a few "
+            "seconds and repeat this check."};
 }
 
 Finding examine_descriptors() {
     const rlimit limit = limit_of(RLIMIT_NOFILE);
-    const std::string what = "a process may have " + text_of(limit.rlim_cur) +
-                             " file descriptors, and raise that to " + text_of(limit.rlim_max);
+    const std::string what = "the file descriptor limit is " + text_of(limit.rlim_cur) +
+                             " (hard limit " + text_of(limit.rlim_max) + ")";
     if (limit.rlim_max >= few_descriptors) return {"descriptors", Verdict::ok, what, "", ""};
-    return {"descriptors", Verdict::warning, what, "Each other member that it talks to takes two.",
+    return {"descriptors", Verdict::warning, what,
+            "A member needs two file descriptors for each peer.",
             "Raise the hard limit (ulimit -Hn, LimitNOFILE=) for groups of hundreds of members."};
 }
 
 Finding examine_scheduling(const RealTime& wanted) {
-    const char* why = "A member with these options is not started: join fails with not_permitted.";
+    const char* why = "A member with these options cannot start: join fails with not_permitted.";
     if (const auto any = try_thread({}, "group"); !any) {
         return {"real_time", Verdict::failed, any.error().message, why,
-                "Raise the limit that the sentence names, or end what has so many threads."};
+                "Raise the limit that the message names, or stop the processes that use up the "
+                "threads."};
     }
     if (const auto context = InprocContext::open("a group"); !context) {
         return {"real_time", Verdict::failed, context.error().message,
@@ -160,17 +161,16 @@ Finding examine_scheduling(const RealTime& wanted) {
         const auto tried = try_scheduling(options, thread);
         if (tried) continue;
         return {"real_time", Verdict::failed, tried.error().message, why,
-                "Grant it as the sentence says, or leave the option out."};
+                "Grant the permission that the message names, or remove the option."};
     }
     const ThreadOptions nothing;
     if (wanted.group != nothing || wanted.io != nothing || wanted.action != nothing) {
-        return {"real_time", Verdict::ok, "the threads get the scheduling that is asked for", "",
-                ""};
+        return {"real_time", Verdict::ok, "the requested thread scheduling is permitted", "", ""};
     }
     const bool could = try_scheduling({.policy = Scheduling::fifo, .priority = 1}, "group").ok();
     return {"real_time", Verdict::ok,
-            std::string("no real-time scheduling is asked for; this process could ") +
-                (could ? "" : "not ") + "have it",
+            std::string("real-time scheduling is not requested; it would ") +
+                (could ? "" : "not ") + "be permitted",
             "", ""};
 }
 
@@ -178,13 +178,13 @@ Finding examine_memory(const RealTime& wanted) {
     const rlimit limit = limit_of(RLIMIT_MEMLOCK);
     const bool could = has_capability(cap_ipc_lock) || limit.rlim_cur == RLIM_INFINITY;
     const std::string what =
-        could ? "memory could be locked without a bound"
-              : "at most " + text_of(limit.rlim_cur) + " bytes of memory could be locked";
+        could ? "this process may lock any amount of memory"
+              : "this process may lock at most " + text_of(limit.rlim_cur) + " bytes of memory";
     if (!wanted.lock_memory) return {"memory", Verdict::ok, what, "", ""};
     if (could) return {"memory", Verdict::ok, what, "", ""};
     return {"memory", Verdict::failed, what,
-            "RealTime::lock_memory locks every page of the process, and where the bound is reached "
-            "join fails, or later allocations do.",
+            "RealTime::lock_memory locks every page of the process. If that exceeds the limit, "
+            "join or a later allocation fails.",
             "Grant the process CAP_IPC_LOCK, or lift the limit (ulimit -l unlimited, "
             "LimitMEMLOCK=infinity)."};
 }

@@ -13,7 +13,7 @@ namespace quorate {
 namespace {
 
 Error left_before_done() {
-    return {ErrorCode::left, "this member left the group before the request was done"};
+    return {ErrorCode::left, "this member left the group before the request completed"};
 }
 
 Result<std::unique_ptr<group::OutstandingRequests>> reserve_requests(std::size_t capacity) {
@@ -213,7 +213,8 @@ std::optional<Completion> Group::Impl::take_completion(RequestId request, PollId
 VoteCallback Group::Impl::take_vote_callback(RequestId request) {
     std::lock_guard lock(mutex_);
     auto* const entry = outstanding_->find(request);
-    QUORATE_CHECK(entry != nullptr && entry->answered, "one result follows a vote's outcome");
+    QUORATE_CHECK(entry != nullptr && entry->answered,
+                  "a vote's result must be delivered once, after the outcome of its request");
     VoteCallback on_result = std::exchange(entry->on_result, nullptr);
     outstanding_->erase(*entry);
     return on_result;
@@ -234,7 +235,8 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
         std::lock_guard lock(mutex_);
         const auto* const entry = outstanding_ ? outstanding_->find(*request) : nullptr;
         if (entry == nullptr || entry->answered) {
-            return Error{ErrorCode::bad_argument, "the outcome of this request was told already"};
+            return Error{ErrorCode::bad_argument,
+                         "cannot wait for this request: its outcome has already been delivered"};
         }
     }
     const base::Nanos deadline =
@@ -256,7 +258,8 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
         const group::Woken woken = events_wait_.wait(deadline);
         if (woken == group::Woken::timeout) {
             return Error{ErrorCode::unknown_outcome,
-                         "no outcome within the timeout: it comes as an event later"};
+                         "timed out waiting for the request: its outcome will be delivered later "
+                         "as an event"};
         }
     }
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
 #include "consensus/state_machine.h"
 #include "group/component/group_impl.h"
 #include "registry/limits.h"
@@ -16,17 +17,22 @@ constexpr Duration shortest_wait = std::chrono::milliseconds(1);
 std::optional<Error> find_problem_in_topic(std::string_view topic) {
     constexpr std::size_t longest = group::OutstandingRequests::max_news_topic_bytes;
     if (topic.size() <= longest && topic.find('\0') == topic.npos) return std::nullopt;
-    return Error{ErrorCode::bad_argument, "a topic has at most 1024 bytes, and no zero byte"};
+    return Error{ErrorCode::bad_argument,
+                 "invalid topic of " + std::to_string(topic.size()) +
+                     " bytes: expected at most 1024 bytes and no zero byte"};
 }
 
 std::optional<Error> find_problem_in_vote(std::string_view topic, Duration timeout) {
     constexpr std::size_t longest = consensus::StateMachine::max_topic_bytes;
     if (topic.size() > longest) {
-        return Error{ErrorCode::too_large,
-                     "a topic is at most " + std::to_string(longest) + " bytes"};
+        return Error{ErrorCode::too_large, "topic of " + std::to_string(topic.size()) +
+                                               " bytes exceeds the limit of " +
+                                               std::to_string(longest) + " bytes"};
     }
     if (timeout < shortest_wait || timeout > longest_wait) {
-        return Error{ErrorCode::bad_argument, "a vote's timeout is 1 ms to 24 h"};
+        return Error{ErrorCode::bad_argument, "invalid vote timeout " +
+                                                  base::in_milliseconds(timeout) +
+                                                  " ms: expected 1 ms to 24 h"};
     }
     return std::nullopt;
 }
@@ -37,12 +43,17 @@ std::optional<Error> find_problem_in_action(std::string_view topic, Duration at,
     constexpr Duration longest = std::chrono::hours(1);
     if (options.tolerance <= Duration::zero() || options.tolerance > longest ||
         options.margin < Duration::zero() || options.margin > longest) {
-        return Error{ErrorCode::bad_argument,
-                     "an action's tolerance is above 0 and up to 1 h, its margin 0 to 1 h"};
+        return Error{
+            ErrorCode::bad_argument,
+            "invalid action tolerance (" + base::in_milliseconds(options.tolerance) +
+                " ms) or margin (" + base::in_milliseconds(options.margin) +
+                " ms): expected a tolerance above 0 and up to 1 h, and a margin of 0 to 1 h"};
     }
     if (at <= now + options.timeout || at >= base::never) {
-        return Error{ErrorCode::bad_argument,
-                     "an action's moment comes after its vote's timeout: later than that from now"};
+        return Error{
+            ErrorCode::bad_argument,
+            "invalid action time: expected a finite time later than now plus the vote's timeout (" +
+                base::in_milliseconds(options.timeout) + " ms)"};
     }
     return std::nullopt;
 }
@@ -58,26 +69,28 @@ std::optional<Error> find_problem_in_identities(const std::vector<std::string>& 
         [](const std::string& each) { return each.size() <= registry::max_identity_bytes; });
     if (short_enough && identities.size() <= consensus::max_identities) return std::nullopt;
     return Error{ErrorCode::bad_argument,
-                 "a component has at most 16 identities, of at most 1024 bytes each"};
+                 "invalid list of " + std::to_string(identities.size()) +
+                     " identities: expected at most 16 identities of at most 1024 bytes each"};
 }
 
 Error no_member() {
-    return {ErrorCode::unknown_member, "no member was named"};
+    return {ErrorCode::unknown_member, "the member id is empty"};
 }
 Error no_poll() {
-    return {ErrorCode::unknown_poll, "no poll was named"};
+    return {ErrorCode::unknown_poll, "the poll id is empty"};
 }
 
 }  // namespace
 
 Error Group::Impl::has_left() {
-    return {ErrorCode::left, "this member has left the group, or is leaving: join it again"};
+    return {ErrorCode::left,
+            "this member has left the group or is leaving it: join the group again"};
 }
 
 Error Group::Impl::forked() {
-    return {ErrorCode::left,
-            "this process was forked from the member and is none itself: make a Coordinator of its "
-            "own after fork()"};
+    return {
+        ErrorCode::left,
+        "a forked process cannot use its parent's group: create a new Coordinator after fork()"};
 }
 
 std::shared_ptr<const Error> Group::Impl::find_refusal(bool has_result_callback) const {
@@ -98,10 +111,11 @@ std::optional<Error> Group::Impl::find_why_never() const {
     lock.unlock();
     if (kind == Kind::membership) {
         return Error{ErrorCode::not_coordinated,
-                     "a group of kind membership agrees on nothing: that takes Kind::coordinated"};
+                     "a group of kind membership has no registry: use Kind::coordinated"};
     }
     if (role == Role::witness) {
-        return Error{ErrorCode::bad_argument, "a witness holds no registry, and so changes none"};
+        return Error{ErrorCode::bad_argument,
+                     "a witness holds no registry: use another member to read or change it"};
     }
     return std::nullopt;
 }
@@ -142,9 +156,9 @@ Request Group::Impl::issue(Command command, Completion done, std::string_view to
         const std::size_t bound = options_.message_bytes;
         if (bytes > bound) {
             lock.unlock();
-            return Error{ErrorCode::too_large, "a message of " + std::to_string(bytes) +
-                                                   " bytes is over the bound of " +
-                                                   std::to_string(bound)};
+            return Error{ErrorCode::too_large, "message of " + std::to_string(bytes) +
+                                                   " bytes exceeds the limit (message_bytes is " +
+                                                   std::to_string(bound) + ")"};
         }
         if (bytes <= preallocated_message_bytes) given_data = std::exchange(command.data, {});
     }
@@ -209,22 +223,28 @@ Request Group::send_to_leader(Payload data, Completion done) {
 Request Group::send_to_member(MemberId to, Payload data, Completion done) {
     if (!to) to = impl().last_direct_from();
     if (!to) {
-        return Error{ErrorCode::unknown_member,
-                     "no direct message was dispatched yet whose sender could be answered"};
+        return Error{
+            ErrorCode::unknown_member,
+            "cannot reply: no direct message has been dispatched yet; specify the recipient"};
     }
     return impl().issue(io::SendToMember{0, to, std::move(data)}, std::move(done));
 }
 
 Request Group::ask(MemberId member, Payload question, Duration timeout, Completion done) {
     if (timeout < shortest_wait || timeout > longest_wait) {
-        return Error{ErrorCode::bad_argument, "a question's timeout is 1 ms to 24 h"};
+        return Error{ErrorCode::bad_argument, "invalid question timeout " +
+                                                  base::in_milliseconds(timeout) +
+                                                  " ms: expected 1 ms to 24 h"};
     }
     if (!member) return no_member();
     return impl().issue(io::Ask{0, member, std::move(question), timeout}, std::move(done));
 }
 
 Request Group::answer(QuestionId question, Payload data, Completion done) {
-    if (!question) return Error{ErrorCode::too_late, "no question was named, or it is answered"};
+    if (!question) {
+        return Error{ErrorCode::too_late,
+                     "the question id is empty, or the question was already answered"};
+    }
     return impl().issue(io::Answer{0, question, std::move(data)}, std::move(done));
 }
 
@@ -249,8 +269,10 @@ Request Group::set_property(std::string name, std::string value, Completion done
     Property property{std::move(name), std::move(value)};
     if (!consensus::is_property(property)) {
         return Error{ErrorCode::bad_argument,
-                     "a property's name has 1 to 64 printable characters, its value at most 1024 "
-                     "bytes"};
+                     "invalid property: expected a name of 1 to 64 printable characters (got " +
+                         std::to_string(property.name.size()) +
+                         " bytes) and a value of at most 1024 bytes (got " +
+                         std::to_string(property.value.size()) + ")"};
     }
     return impl().issue(io::SetProperty{0, std::move(property)}, std::move(done));
 }
@@ -300,7 +322,8 @@ Request Group::sync(Completion done) {
 
 Request Group::resize(std::uint32_t size, Completion done) {
     if (size < 1 || size > GroupSpec::max_size) {
-        return Error{ErrorCode::bad_argument, "a group's size is 1 to 1000"};
+        return Error{ErrorCode::bad_argument,
+                     "invalid group size " + std::to_string(size) + ": expected 1 to 1000"};
     }
     return impl().issue(io::AskForSize{0, size}, std::move(done));
 }
@@ -311,8 +334,9 @@ Request Group::retime(const Timing& timing, Completion done) {
     if (auto problem = find_problem(wanted)) return *problem;
     // A group that can't elect can't take its timing back. Mostly seconds were meant.
     if (timing.election_min < std::chrono::milliseconds(10)) {
-        return Error{ErrorCode::bad_argument,
-                     "a living group takes no Timing::election_min below 10 ms"};
+        return Error{ErrorCode::bad_argument, "cannot set Timing::election_min to " +
+                                                  base::in_milliseconds(timing.election_min) +
+                                                  " ms in a running group: the minimum is 10 ms"};
     }
     return impl().issue(io::AskForTiming{0, timing}, std::move(done));
 }
@@ -324,7 +348,9 @@ Request Group::transfer_leadership(MemberId to, Completion done) {
 
 Request Group::resign(Duration pause, Completion done) {
     if (pause < Duration::zero() || pause > std::chrono::hours(24)) {
-        return Error{ErrorCode::bad_argument, "the pause of who resigns must be 0 to 24 h"};
+        return Error{
+            ErrorCode::bad_argument,
+            "invalid resign pause " + base::in_milliseconds(pause) + " ms: expected 0 to 24 h"};
     }
     return impl().issue(io::Resign{0, pause}, std::move(done));
 }
@@ -342,7 +368,8 @@ Request Group::Impl::retry(RequestId request, Completion done) {
     std::unique_lock lock(mutex_);
     if (outstanding_ && outstanding_->find(request) != nullptr) {
         lock.unlock();
-        return Error{ErrorCode::bad_argument, "the outcome of this request was not told yet"};
+        return Error{ErrorCode::bad_argument, "cannot retry request " + std::to_string(request) +
+                                                  ": its outcome has not been delivered yet"};
     }
     if (auto refusal = find_refusal()) return Request(std::move(refusal));
     return send_to_worker(io::RetryOrdered{0, request}, accept(std::move(done)));
@@ -358,9 +385,9 @@ Request Group::Impl::change_registry(std::vector<registry::Part> parts,
     std::unique_lock lock(mutex_);
     if (const std::size_t bound = options_.message_bytes; bytes > bound) {
         lock.unlock();
-        return Error{ErrorCode::too_large, "a transaction of " + std::to_string(bytes) +
-                                               " bytes is over the bound of a message, " +
-                                               std::to_string(bound)};
+        return Error{ErrorCode::too_large, "transaction of " + std::to_string(bytes) +
+                                               " bytes exceeds the limit (message_bytes is " +
+                                               std::to_string(bound) + ")"};
     }
     if (auto refusal = find_refusal()) return Request(std::move(refusal));
     return send_to_worker(io::SendTransaction{0, std::move(parts), std::move(identities)},

@@ -41,7 +41,7 @@ base::BlockPool& OutstandingRequests::pool_for(std::size_t bytes) {
 OutstandingRequests::Entry& OutstandingRequests::add(RequestId request, std::string_view topic,
                                                      std::string_view data) {
     const std::size_t bytes = topic.size() + data.size();
-    QUORATE_CHECK(bytes <= max_copied_bytes, "only short topics and messages are copied");
+    QUORATE_CHECK(bytes <= max_copied_bytes, "a copied topic and message must fit into one block");
     char* const block = bytes > 0 ? static_cast<char*>(pool_for(bytes).take()) : nullptr;
     Entry& entry = *new (entries_.take()) Entry;
     entry.request = request;

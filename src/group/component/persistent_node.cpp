@@ -97,7 +97,10 @@ const registry::Node* PersistentNode::find() const {
 bool PersistentNode::can_be_made() {
     // If another component holds the path, wait until its node is removed.
     const bool taken = !how_.numbered && backend_->tree().find(how_.path) != nullptr;
-    if (taken) refuse({ErrorCode::node_exists, how_.path + ": another has this path"});
+    if (taken) {
+        refuse({ErrorCode::node_exists,
+                how_.path + ": the node already exists; waiting for it to be removed"});
+    }
     return !taken;
 }
 

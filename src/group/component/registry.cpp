@@ -169,7 +169,9 @@ std::optional<Error> problem_of(const registry::Part& part) {
             if (auto problem = registry::find_problem_in_path(path)) return problem;
             if constexpr (requires { one.data.size(); }) {
                 if (one.data.size() > registry::max_data_bytes) {
-                    return Error{ErrorCode::too_large, "a node has at most 16 MiB of data"};
+                    return Error{ErrorCode::too_large,
+                                 one.path + ": data of " + std::to_string(one.data.size()) +
+                                     " bytes exceeds the limit of 16 MiB per node"};
                 }
             }
             return std::nullopt;

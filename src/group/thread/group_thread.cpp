@@ -125,10 +125,11 @@ public:
             tell_last_action();
         } catch (const std::bad_alloc&) {
             // In the middle of a turn nothing else would be sound.
-            base::check_failed(__FILE__, __LINE__, "the machine has memory for a worker",
+            base::check_failed(__FILE__, __LINE__, "the group's worker ran out of memory",
                                io::how_to_get_memory);
         } catch (const std::exception& exception) {
-            base::check_failed(__FILE__, __LINE__, "no exceptions in a worker", exception.what());
+            base::check_failed(__FILE__, __LINE__, "uncaught exception in the group's worker",
+                               exception.what());
         }
         // Before anybody can see that this member is gone.
         mailbox_.publish_lease(base::long_ago);

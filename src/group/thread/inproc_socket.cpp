@@ -71,13 +71,15 @@ InprocSocket::~InprocSocket() = default;
 void InprocSocket::send_bytes(const void* data, std::size_t size) {
     const auto sent = undisturbed(
         [&] { return socket_->send(zmq::const_buffer(data, size), zmq::send_flags::dontwait); });
-    QUORATE_CHECK(sent == size, "an inproc socket without a bound takes all");
+    QUORATE_CHECK(sent == size,
+                  "an inproc socket without a high-water mark must accept every message");
 }
 
 void InprocSocket::receive_bytes(void* data, std::size_t size) {
     const auto received = undisturbed(
         [&] { return socket_->recv(zmq::mutable_buffer(data, size), zmq::recv_flags::dontwait); });
-    QUORATE_CHECK(received && received->size == size, "what was counted was sent before");
+    QUORATE_CHECK(received && received->size == size,
+                  "a message must be sent before it is counted and received");
 }
 
 InprocContext::InprocContext(std::unique_ptr<zmq::context_t> context)

@@ -40,9 +40,9 @@ Result<> set_policy(const ThreadOptions& options, const std::string& thread, Sec
                           : EPERM;
     if (error == 0) return Done{};
     return refused(
-        "ThreadOptions::policy " + std::string(to_string(options.policy)) +
-            " with ThreadOptions::priority " + std::to_string(options.priority) +
-            " is refused for the " + thread + " thread",
+        "cannot set ThreadOptions::policy " + std::string(to_string(options.policy)) +
+            " with ThreadOptions::priority " + std::to_string(options.priority) + " for the " +
+            thread + " thread",
         error,
         "grant the process CAP_SYS_NICE, or raise its limit RLIMIT_RTPRIO (ulimit -r, "
         "LimitRTPRIO=) to that priority; a seccomp filter (SystemCallFilter=) must allow "
@@ -63,7 +63,7 @@ Result<> set_processors(const ThreadOptions& options, const std::string& thread,
                           ? pthread_setaffinity_np(pthread_self(), sizeof wanted, &wanted)
                           : EPERM;
     if (error != 0 && error != EINVAL) {
-        return refused("ThreadOptions::cpus " + list + " is refused for the " + thread + " thread",
+        return refused("cannot set ThreadOptions::cpus " + list + " for the " + thread + " thread",
                        error, "a seccomp filter (SystemCallFilter=) must allow sched_setaffinity");
     }
     // The kernel leaves processors out that it has not, or that the cpuset forbids, as long as one
@@ -75,9 +75,9 @@ Result<> set_processors(const ThreadOptions& options, const std::string& thread,
         return Done{};
     }
     return Error{ErrorCode::not_permitted,
-                 "ThreadOptions::cpus " + list + " is refused for the " + thread +
-                     " thread: not all of these processors are there for this process; choose "
-                     "among those that `taskset -p` shows for it, or widen its cpuset"};
+                 "cannot set ThreadOptions::cpus " + list + " for the " + thread +
+                     " thread: some of these CPUs are not available to this process; choose "
+                     "from those that `taskset -p` lists, or widen the process's cpuset"};
 }
 
 }  // namespace
@@ -110,7 +110,7 @@ Result<> try_scheduling(const ThreadOptions& options, const std::string& thread)
 
 Result<> lock_memory() {
     if (mlockall(MCL_CURRENT | MCL_FUTURE) == 0) return Done{};
-    return refused("RealTime::lock_memory is refused", errno,
+    return refused("cannot lock memory (RealTime::lock_memory)", errno,
                    "grant the process CAP_IPC_LOCK, or lift its limit RLIMIT_MEMLOCK (ulimit -l "
                    "unlimited, LimitMEMLOCK=infinity)");
 }

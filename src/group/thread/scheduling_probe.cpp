@@ -101,7 +101,7 @@ Result<> make_scheduling_reapplicable(const std::string& user) {
                      ": libzmq needs the system call sched_setscheduler, which is denied (" +
                      reason +
                      "); allow it in the seccomp filter (systemd: add "
-                     "SystemCallFilter=sched_setscheduler on a further line)"};
+                     "SystemCallFilter=sched_setscheduler on a separate line)"};
 }
 
 }  // namespace quorate::group

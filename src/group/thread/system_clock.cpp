@@ -30,7 +30,8 @@ Nanos still_to_slew(const KernelClock& reading) {
 
 base::Nanos read(clockid_t clock) {
     timespec time{};
-    QUORATE_CHECK(clock_gettime(clock, &time) == 0, "every Linux has this clock");
+    QUORATE_CHECK(clock_gettime(clock, &time) == 0,
+                  "cannot read a clock that Linux always provides");
     return std::chrono::seconds(time.tv_sec) + base::Nanos(time.tv_nsec);
 }
 
