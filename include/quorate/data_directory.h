@@ -23,7 +23,7 @@ namespace [[gnu::visibility("default")]] quorate {
 struct KeptFile {
     std::string name;
     std::uint64_t bytes = 0;
-        std::uint64_t last_index = 0;  ///< the last log entry in the file, or covered by the snapshot; 0 if none
+    std::uint64_t last_index = 0;  ///< the last log entry in the file, or covered by the snapshot; 0 if none
     std::uint64_t first_index = 0;  ///< the first log entry in the file; 0 if none, and for a snapshot
     std::uint64_t term = 0;         ///< the term of the entry at last_index
     std::optional<Error> damage = {};  ///< set if a checksum does not match or data is missing

@@ -279,7 +279,8 @@ public:
     // and too_large.
 
     /// Creates a node. On success, PartDone::path holds its path, including any sequence number.
-    /// Fails with node_exists if the path is taken, or with no_node if the parent is missing.
+    /// Fails with node_exists if the path is taken, or with no_node if the parent is missing and
+    /// NodeOptions::make_parents is false.
     Request create(std::string path, std::string data = {}, NodeOptions options = {},
                    Completion done = {});
     /// Replaces a node's data. On success, PartDone::version holds the new version. Fails with
