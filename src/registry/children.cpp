@@ -76,7 +76,7 @@ Branch with(const Branch& branch, const Shared<Text>& name, const Shared<Node>& 
 }
 
 Branch replaced(const Branch& branch, std::string_view name, const Shared<Node>& node) {
-    QUORATE_CHECK(branch, "what is replaced is there");
+    QUORATE_CHECK(branch, "the child to replace must exist");
     const int order = name.compare(view(branch->name));
     if (order < 0) return join(replaced(branch->before, name, node), *branch, branch->after);
     if (order > 0) return join(branch->before, *branch, replaced(branch->after, name, node));
@@ -90,7 +90,7 @@ const ChildEntry& outermost(const Branch& branch, Branch ChildEntry::*side) {
 }
 
 Branch without(const Branch& branch, std::string_view name) {
-    QUORATE_CHECK(branch, "what is taken out is there");
+    QUORATE_CHECK(branch, "the child to remove must exist");
     const int order = name.compare(view(branch->name));
     if (order < 0) return balance(without(branch->before, name), *branch, branch->after);
     if (order > 0) return balance(branch->before, *branch, without(branch->after, name));
@@ -146,7 +146,7 @@ std::size_t Children::count_before(std::string_view name) const {
 }
 
 const ChildEntry& Children::at(std::size_t index) const {
-    QUORATE_CHECK(index < size(), "there is a child of that number");
+    QUORATE_CHECK(index < size(), "the child index must be in range");
     const ChildEntry* entry = first_.get();
     while (true) {
         const std::size_t before = entry->before ? entry->before->siblings : 0;

@@ -192,7 +192,7 @@ std::uint64_t image_bytes(const Node& root) {
 void read_image(const Node& root, std::uint64_t offset, std::span<char> into) {
     Window window(offset, into);
     write_node({}, root, window);
-    QUORATE_CHECK(window.full(), "nobody asks for more of an image than there is");
+    QUORATE_CHECK(window.full(), "a read must not extend past the end of the image");
 }
 
 bool ImageReader::add(std::string_view piece) {

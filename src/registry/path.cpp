@@ -22,10 +22,11 @@ bool is_part(std::string_view name) {
 
 std::optional<Error> find_excess_in_path(std::string_view path) {
     if (path.size() > max_path_bytes) {
-        return Error{ErrorCode::bad_argument, "a path has at most 4096 bytes"};
+        return Error{ErrorCode::bad_argument,
+                     "path too long: " + std::to_string(path.size()) + " bytes, the limit is 4096"};
     }
     if (static_cast<std::size_t>(std::count(path.begin(), path.end(), '/')) > max_depth) {
-        return Error{ErrorCode::bad_argument, "a path has at most 64 parts"};
+        return Error{ErrorCode::bad_argument, "path too deep: the limit is 64 components"};
     }
     return std::nullopt;
 }
@@ -34,14 +35,15 @@ std::optional<Error> find_problem_in_path(std::string_view path) {
     const auto problem = [](const char* sentence) {
         return Error{ErrorCode::bad_argument, sentence};
     };
-    if (!path.starts_with('/')) return problem("a path begins with /");
+    if (!path.starts_with('/')) return problem("invalid path: expected a leading /");
     if (path == "/") return std::nullopt;
-    if (path.ends_with('/')) return problem("a path doesn't end with /");
+    if (path.ends_with('/')) return problem("invalid path: remove the trailing /");
     if (auto excess = find_excess_in_path(path)) return excess;
     while (!path.empty()) {
         if (!is_part(take_part(path))) {
             return problem(
-                "a part of a path is neither empty, nor . or .., and has no control characters");
+                "invalid path: each component must be non-empty UTF-8 without control or reserved "
+                "characters, and not . or ..");
         }
     }
     return std::nullopt;

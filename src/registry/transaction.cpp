@@ -19,7 +19,8 @@ bool is_other(std::int64_t wanted, std::uint32_t version) {
 }
 
 Error other_version(std::string_view path, std::uint32_t version) {
-    return problem(ErrorCode::bad_version, path, "has version " + std::to_string(version));
+    return problem(ErrorCode::bad_version, path,
+                   "version mismatch: the current version is " + std::to_string(version));
 }
 
 bool goes_with_session(Lifetime lifetime) {
@@ -33,14 +34,17 @@ Shared<AccessList> list_of(const std::vector<Access>& access) {
 
 std::optional<Error> find_problem_in(const std::vector<Access>& access) {
     if (access.size() > max_access_entries) {
-        return Error{ErrorCode::too_large, "an access list has at most 64 entries"};
+        return Error{
+            ErrorCode::too_large,
+            "access list too long: " + std::to_string(access.size()) + " entries, the limit is 64"};
     }
     for (const Access& entry : access) {
         if (entry.who.size() > max_identity_bytes || entry.who.find(':') == std::string::npos ||
             (entry.rights & ~may_do_all) != 0) {
-            return Error{ErrorCode::bad_argument,
-                         "in an access list stands SCHEME:ID, of at most 1024 bytes, with some of "
-                         "the five rights"};
+            return Error{
+                ErrorCode::bad_argument,
+                "invalid access list entry: expected an identity SCHEME:ID of at most 1024 bytes, "
+                "and no rights other than read, write, create, remove and administer"};
         }
     }
     return std::nullopt;
@@ -98,14 +102,16 @@ std::size_t bytes_of(const Part& part) {
 
 std::optional<Error> find_problem_in(std::span<const Part> parts) {
     if (parts.empty() || parts.size() > max_parts) {
-        return Error{ErrorCode::bad_argument, "a transaction has 1 to 1024 parts"};
+        return Error{ErrorCode::bad_argument,
+                     "invalid transaction: expected 1 to 1024 operations, got " +
+                         std::to_string(parts.size())};
     }
     const auto find = [](const auto& one) -> std::optional<Error> {
         if (auto excess = find_excess_in_path(one.path)) return excess;
         if constexpr (requires { one.expires_after_ms; }) {
             if (one.expires_after_ms > 0 && one.lifetime != Lifetime::expiring) {
                 return problem(ErrorCode::bad_argument, one.path,
-                               "a node with expires_after is neither ephemeral nor a container");
+                               "cannot set expires_after on an ephemeral or container node");
             }
         }
         if constexpr (requires { one.access; }) {
@@ -127,7 +133,7 @@ std::optional<Error> Transaction::look_up(std::string_view path, Right right,
     if (node == nullptr) return problem(ErrorCode::no_node, path, "there is no such node");
     const bool owns = node->session != 0 && node->session == asker_.session;
     if (permits(node->access, right, asker_.identities, owns)) return std::nullopt;
-    return problem(ErrorCode::no_access, path, "its access list does not permit that");
+    return problem(ErrorCode::no_access, path, "permission denied by the node's access list");
 }
 
 std::optional<Error> Transaction::take(const Check& part, PartDone& done) {
@@ -144,7 +150,9 @@ std::optional<Error> Transaction::take(const Set& part, PartDone& done) {
     if (is_other(part.version, node->version)) return other_version(part.path, node->version);
     if (auto excess = find_excess_in_data(part.path, part.data)) return excess;
     if (!has_room(part.data.size(), view(node->data).size())) {
-        return problem(ErrorCode::too_large, part.path, "there is no room for more data");
+        return problem(ErrorCode::too_large, part.path,
+                       "cannot store the data: the registry would exceed its size limit of " +
+                           std::to_string(max_bytes_) + " bytes");
     }
     done = {.path = {}, .version = node->version + 1, .created_at = node->created_at};
     tree_.change(part.path, [&](Node& changed) {
@@ -168,7 +176,10 @@ std::optional<Error> Transaction::take(const SetAccess& part, PartDone& done) {
     if (auto wrong = find_problem_in(part.access)) return wrong;
     Shared<AccessList> list = list_of(part.access);
     if (!has_room(access_bytes(list), access_bytes(node->access))) {
-        return problem(ErrorCode::too_large, part.path, "there is no room for a longer list");
+        return problem(
+            ErrorCode::too_large, part.path,
+            "cannot store the access list: the registry would exceed its size limit of " +
+                std::to_string(max_bytes_) + " bytes");
     }
     done = {.path = {}, .version = node->version, .created_at = node->created_at};
     tree_.change(part.path, [&](Node& changed) {
@@ -183,7 +194,9 @@ std::optional<Error> Transaction::take(const SetStat& part, PartDone& done) {
     const Node* node = nullptr;
     if (auto wrong = look_up(part.path, may_administer, node)) return wrong;
     if (part.children_ever < 0) {
-        return problem(ErrorCode::bad_argument, part.path, "children are numbered from 0 on");
+        return problem(ErrorCode::bad_argument, part.path,
+                       "invalid child sequence counter " + std::to_string(part.children_ever) +
+                           ": expected 0 or more");
     }
     done = {.path = {}, .version = part.data_version, .created_at = node->created_at};
     tree_.change(part.path, [&](Node& changed) {
@@ -200,15 +213,16 @@ std::optional<Error> Transaction::take(const SetStat& part, PartDone& done) {
 
 std::optional<Error> Transaction::take(const Remove& part, PartDone&) {
     if (auto wrong = find_problem_in_path(part.path)) return wrong;
-    if (part.path == "/") return Error{ErrorCode::bad_argument, "the root can't be removed"};
+    if (part.path == "/") return Error{ErrorCode::bad_argument, "cannot remove the root node"};
     const Node* node = tree_.find(part.path);
     if (node == nullptr) return problem(ErrorCode::no_node, part.path, "there is no such node");
     if (!permits(tree_.find(parent_of(part.path))->access, may_remove, asker_.identities)) {
-        return problem(ErrorCode::no_access, part.path, "its parent does not permit that");
+        return problem(ErrorCode::no_access, part.path,
+                       "permission denied by the parent node's access list");
     }
     if (is_other(part.version, node->version)) return other_version(part.path, node->version);
     if (!node->children.empty()) {
-        return problem(ErrorCode::not_empty, part.path, "the node has children");
+        return problem(ErrorCode::not_empty, part.path, "cannot remove a node that has children");
     }
     if (node->lifetime != Lifetime::persistent) {
         noted_.push_back({node->session, part.path, node->lifetime, false});
@@ -221,7 +235,8 @@ std::optional<Error> Transaction::take(const Remove& part, PartDone&) {
 std::optional<Error> Transaction::take(const Create& part, PartDone& done) {
     const bool owned = goes_with_session(part.lifetime);
     if (owned && asker_.session == 0) {
-        return problem(ErrorCode::session_lost, part.path, "there is no session to go with");
+        return problem(ErrorCode::session_lost, part.path,
+                       "cannot create an ephemeral or lock node without a session");
     }
     if (auto excess = find_excess_in_data(part.path, part.data)) return excess;
     if (auto wrong = find_problem_in(part.access)) return wrong;
@@ -238,10 +253,12 @@ std::optional<Error> Transaction::take(const Create& part, PartDone& done) {
 std::optional<Error> Transaction::find_excess_in_data(std::string_view path,
                                                       const Payload& data) const {
     if (data.size() <= asker_.most_data_bytes) return std::nullopt;
-    return problem(ErrorCode::too_large, path,
-                   data.size() > max_data_bytes
-                       ? "a node has at most 16 MiB"
-                       : "a node has at most 1,000,000 bytes until all members are updated");
+    return problem(
+        ErrorCode::too_large, path,
+        "data too large: " + std::to_string(data.size()) +
+            (data.size() > max_data_bytes
+                 ? " bytes, the limit is 16 MiB"
+                 : " bytes, the limit is 1,000,000 bytes until all members are updated"));
 }
 
 bool Transaction::has_room(std::size_t bytes, std::size_t former) const {
@@ -261,7 +278,7 @@ std::optional<Error> Transaction::make(std::string_view path, const Create& how,
         path = numbered;
     }
     if (auto wrong = find_problem_in_path(path)) return wrong;
-    if (path == "/") return Error{ErrorCode::node_exists, "the root is always there"};
+    if (path == "/") return Error{ErrorCode::node_exists, "the root node already exists"};
     const std::string_view above = parent_of(path);
     if (how.make_parents && tree_.find(above) == nullptr) {
         if (auto wrong = make_parents(above, how)) return wrong;
@@ -269,19 +286,24 @@ std::optional<Error> Transaction::make(std::string_view path, const Create& how,
     const Node* parent = tree_.find(above);
     if (parent == nullptr) return problem(ErrorCode::no_node, above, "there is no such node");
     if (!permits(parent->access, may_create, asker_.identities)) {
-        return problem(ErrorCode::no_access, path, "its parent does not permit that");
+        return problem(ErrorCode::no_access, path,
+                       "permission denied by the parent node's access list");
     }
     if (goes_with_session(parent->lifetime)) {
         return problem(ErrorCode::ephemeral_parent, above,
-                       "it goes with a session, and so has no children");
+                       "an ephemeral or lock node cannot have children");
     }
     const std::string_view name = name_in(path);
     if (parent->children.find(name) != nullptr) {
-        return problem(ErrorCode::node_exists, path, "there is such a node already");
+        return problem(ErrorCode::node_exists, path, "the node already exists");
     }
     if (parent->children.size() >= max_children ||
         tree_.root().children.totals().nodes >= max_nodes || !has_room(record_bytes(name, node))) {
-        return problem(ErrorCode::too_large, path, "there is no room for another node");
+        return problem(ErrorCode::too_large, path,
+                       "cannot create the node: the registry is limited to " +
+                           std::to_string(max_children) + " children per node, " +
+                           std::to_string(max_nodes) + " nodes and " + std::to_string(max_bytes_) +
+                           " bytes");
     }
     node.created_at = node.changed_at = node.children_at = asker_.at;
     node.created_ms = node.changed_ms = asker_.now_ms;

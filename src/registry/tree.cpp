@@ -45,7 +45,7 @@ Tree::Way::Way(const Node& root, std::string_view path) {
         const std::string_view part = take_part(path);
         if (part.empty()) return;
         const Node* next = steps_[depth_]->children.find(part);
-        QUORATE_CHECK(next != nullptr, "what is changed is there");
+        QUORATE_CHECK(next != nullptr, "the node to change must exist");
         steps_[++depth_] = next;
         names_[depth_] = part;
     }
