@@ -22,7 +22,7 @@ Log::Log(std::shared_ptr<const Snapshot> snapshot) {
 }
 
 void Log::reset(std::shared_ptr<const Snapshot> snapshot) {
-    QUORATE_CHECK(snapshot != nullptr, "a log stands on a snapshot");
+    QUORATE_CHECK(snapshot != nullptr, "a log must have a base snapshot");
     snapshot_ = std::move(snapshot);
     kept_ = 0;
     before_first_term_ = snapshot_->term;
@@ -45,18 +45,19 @@ std::optional<Term> Log::term_at(Index index) const {
 }
 
 const Entry& Log::at(Index index) const {
-    QUORATE_CHECK(index <= last_index(), "the entry is not held");
+    QUORATE_CHECK(index <= last_index(), "the index must be within the log");
     return *find(index);
 }
 
 Entries::const_iterator Log::find(Index index) const {
-    QUORATE_CHECK(index >= first_index() && index <= last_index() + 1, "the entry is not held");
+    QUORATE_CHECK(index >= first_index() && index <= last_index() + 1,
+                  "the index must be within the log");
     return entries_.find(index - first_index());
 }
 
 Entries Log::slice(Index from, std::size_t max_entries, std::size_t max_bytes) const {
     if (from > last_index() || max_entries == 0) return {};
-    QUORATE_CHECK(from >= first_index(), "entries before the log's start can't be read");
+    QUORATE_CHECK(from >= first_index(), "cannot read entries before the log's first index");
     const std::size_t most = std::min<std::size_t>(last_index() - from + 1, max_entries);
     std::size_t count = 0;
     std::size_t bytes = 0;
@@ -84,15 +85,17 @@ void Log::append(const Entries& entries) {
 
 /// What comes next, at `index` and behind one of the term `before`.
 void Log::note(const Entry& entry, Index index, Term before) {
-    QUORATE_CHECK(entry.index == index, "entries follow one another");
-    QUORATE_CHECK(entry.term >= before, "terms never fall along a log");
+    QUORATE_CHECK(entry.index == index, "entry indexes must be consecutive");
+    QUORATE_CHECK(entry.term >= before, "terms must not decrease along the log");
     if (entry.kind != EntryKind::configuration) return;
-    QUORATE_CHECK(entry.configuration != nullptr, "a configuration entry carries one");
+    QUORATE_CHECK(entry.configuration != nullptr,
+                  "a configuration entry must contain a configuration");
     configurations_.push_back({entry.index, entry.configuration});
 }
 
 void Log::truncate_from(Index index) {
-    QUORATE_CHECK(index > snapshot_->index, "what a snapshot covers is committed");
+    QUORATE_CHECK(index > snapshot_->index,
+                  "entries covered by the snapshot are committed and must not be truncated");
     if (index <= last_index()) entries_.shorten_to(index - first_index());
     // Section 4.1: a server that loses a configuration entry returns to the one before.
     while (configurations_.back().since >= index) configurations_.pop_back();
@@ -100,8 +103,9 @@ void Log::truncate_from(Index index) {
 
 Entries Log::compact(std::shared_ptr<const Snapshot> snapshot, std::size_t keep) {
     QUORATE_CHECK(snapshot->index >= snapshot_->index && snapshot->index <= last_index(),
-                  "a log is compacted at an index that it holds");
-    QUORATE_CHECK(term_at(snapshot->index) == snapshot->term, "a snapshot is of this very log");
+                  "the compaction index must be between the current snapshot and the last entry");
+    QUORATE_CHECK(term_at(snapshot->index) == snapshot->term,
+                  "the snapshot's term must match the log's term at that index");
     const Index covered = snapshot->index + 1 - first_index();
     const Index drop = covered - std::min<Index>(covered, keep);
     if (drop > 0) before_first_term_ = entries_[drop - 1].term;
@@ -126,7 +130,8 @@ Index Log::configuration_index() const {
 }
 
 const Configuration& Log::configuration_at(Index index) const {
-    QUORATE_CHECK(index >= configurations_.front().since, "older configurations are forgotten");
+    QUORATE_CHECK(index >= configurations_.front().since,
+                  "cannot look up a configuration at a compacted index");
     const auto after =
         std::upper_bound(configurations_.begin(), configurations_.end(), index,
                          [](Index at, const Standing& standing) { return at < standing.since; });

@@ -16,7 +16,9 @@ Result<Index> Raft::change_configuration(Moment, std::vector<MemberId> voters,
                                          std::vector<MemberId> witnesses,
                                          std::optional<std::uint32_t> seats) {
     if (role_ != Role::leader) {
-        return Error{ErrorCode::not_leader, "only the leader changes the configuration: ask it"};
+        return Error{
+            ErrorCode::not_leader,
+            "only the leader can change the configuration: send the request to the leader"};
     }
     if (leading_.transfer || change_in_progress() || !established()) {
         return Error{ErrorCode::would_block,
@@ -42,12 +44,14 @@ Result<Index> Raft::change_configuration(Moment, std::vector<MemberId> voters,
                      "voters, and at most half of them; there is at least one seat"};
     }
     if (next->is_witness(options_.self)) {
-        return Error{ErrorCode::bad_argument, "a leader is no witness: hand leadership on first"};
+        return Error{ErrorCode::bad_argument,
+                     "the leader cannot become a witness: transfer leadership first"};
     }
     for (const MemberId& id : now_in_force.witnesses) {
         if (next->contains(id) && !next->is_witness(id)) {
             return Error{ErrorCode::bad_argument,
-                         "a witness holds no data and stays one: let it come under another id"};
+                         "a witness has no data and cannot change its role: add the member again "
+                         "with a new id"};
         }
     }
     if (!std::is_permutation(next->voters.begin(), next->voters.end(), now_in_force.voters.begin(),
@@ -61,8 +65,8 @@ Result<Index> Raft::change_configuration(Moment, std::vector<MemberId> voters,
                       [&](const MemberId& id) { return now_in_force.is_voter(id); });
         if (!is_sound(*next)) {
             return Error{ErrorCode::bad_argument,
-                         "too many of today's voters would be witnesses while the change goes on: "
-                         "change fewer at once"};
+                         "too many of the current voters would be witnesses in the joint "
+                         "configuration: change fewer members at once"};
         }
     }
     append_own(EntryKind::configuration, {}, std::move(next));

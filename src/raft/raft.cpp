@@ -12,14 +12,16 @@ namespace quorate::raft {
 namespace {
 
 void check_usable(const Options& options) {
-    QUORATE_CHECK(options.self, "a node has an id");
+    QUORATE_CHECK(options.self, "the node id must be set");
     QUORATE_CHECK(options.heartbeat > Nanos{0} && options.heartbeat < options.election_min,
-                  "heartbeats come more often than election timeouts");
-    QUORATE_CHECK(options.election_min <= options.election_max, "the shortest timeout comes first");
-    QUORATE_CHECK(options.clock_drift >= 0 && options.clock_drift < 1, "drift is a fraction");
+                  "the heartbeat interval must be positive and shorter than election_min");
+    QUORATE_CHECK(options.election_min <= options.election_max,
+                  "election_min must not exceed election_max");
+    QUORATE_CHECK(options.clock_drift >= 0 && options.clock_drift < 1,
+                  "clock_drift must be at least 0 and less than 1");
     QUORATE_CHECK(options.max_append_entries > 0 && options.max_in_flight > 0,
-                  "without entries in flight nothing is replicated");
-    QUORATE_CHECK(options.snapshot_chunk_bytes > 0, "a chunk holds something");
+                  "max_append_entries and max_in_flight must be positive");
+    QUORATE_CHECK(options.snapshot_chunk_bytes > 0, "snapshot_chunk_bytes must be positive");
 }
 
 }  // namespace
@@ -78,7 +80,7 @@ void Raft::receive(Moment now, MemberId from, const Message& message) {
 Result<Index> Raft::propose(Moment, Payload command, EntryKind kind) {
     QUORATE_CHECK(
         kind == EntryKind::command || (kind == EntryKind::application && command.size() > 0),
-        "no-ops and configurations are the leader's own; application data is not empty");
+        "only commands and non-empty application data can be proposed");
     if (role_ != Role::leader) {
         return Error{ErrorCode::not_leader, "only the leader appends commands: ask it"};
     }
@@ -88,7 +90,8 @@ Result<Index> Raft::propose(Moment, Payload command, EntryKind kind) {
     }
     if (leading_.uncommitted_bytes >= options_.max_uncommitted_bytes) {
         return Error{ErrorCode::would_block,
-                     "too much waits to be committed: try again when some of it is"};
+                     "too much uncommitted data in the leader's log: retry when some of it has "
+                     "been committed"};
     }
     append_own(kind, std::move(command), nullptr);
     return log_.last_index();
@@ -107,7 +110,7 @@ void Raft::append_own(EntryKind kind, Payload data, std::shared_ptr<const Config
 }
 
 void Raft::become_follower(Moment now, Term term, MemberId leader) {
-    QUORATE_CHECK(term >= hard_state_.term, "terms never fall");
+    QUORATE_CHECK(term >= hard_state_.term, "the current term must not decrease");
     if (term > hard_state_.term) hard_state_ = {term, {}};
     // A leader has no election timer; who waits already goes on waiting (section 3.4).
     if (role_ == Role::leader) arm_election_timer(now);
@@ -140,7 +143,7 @@ void Raft::stalled(Moment now, Nanos late) {
 }
 
 void Raft::truncate_log(Index from) {
-    QUORATE_CHECK(from > commit_index_, "committed entries are never removed");
+    QUORATE_CHECK(from > commit_index_, "committed entries must not be removed");
     log_.truncate_from(from);
     persisted_ = std::min(persisted_, from - 1);
     if (from >= unsaved_from_) return;
@@ -169,7 +172,8 @@ void Raft::persisted(Moment now, Index last_persisting, Term term) {
 }
 
 void Raft::begins_unsaved(Moment now) {
-    QUORATE_CHECK(persisting_.empty(), "what it begins with is written first");
+    QUORATE_CHECK(persisting_.empty(),
+                  "the initial state must be written before any other write starts");
     persisted_ = 0;
     persisting_.push_back({log_.last_index(), 0, true, now.monotonic});
 }
@@ -237,7 +241,7 @@ void Raft::give_out_messages(Moment now, Output& out) {
 }
 
 Entries Raft::compact(Index index, State state, std::size_t keep) {
-    QUORATE_CHECK(index <= handed_out_, "only what was applied can be covered by a state");
+    QUORATE_CHECK(index <= handed_out_, "a snapshot must cover only applied entries");
     if (index <= log_.snapshot()->index) return {};
     auto covered = std::make_shared<Snapshot>();
     covered->index = index;

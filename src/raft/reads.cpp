@@ -9,11 +9,13 @@ namespace quorate::raft {
 
 Result<> Raft::read(Moment now, std::uint64_t read) {
     if (role_ != Role::leader) {
-        return Error{ErrorCode::not_leader, "only the leader knows what is committed: ask it"};
+        return Error{
+            ErrorCode::not_leader,
+            "only the leader can serve linearizable reads: send the request to the leader"};
     }
     if (leading_.reads.size() >= options_.max_reads) {
         return Error{ErrorCode::would_block,
-                     "too many reads wait: try again when some of them are answered"};
+                     "too many pending reads: retry when some of them have completed"};
     }
     // A request that was sent at this very moment may have been sent before the read was asked for.
     const Nanos since = leading_.last_asked == now.elapsed ? now.elapsed + Nanos{1} : now.elapsed;

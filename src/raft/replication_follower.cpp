@@ -62,7 +62,7 @@ bool Raft::follow(Moment now, MemberId from, Term term) {
         const bool both_may_lead =
             configuration().is_voter(from) && configuration().is_voter(leader_);
         QUORATE_CHECK(!both_may_lead || !options_.senders_are_authenticated,
-                      "a term has one leader at most");
+                      "a term must have at most one leader");
         if (both_may_lead || !configuration().is_voter(from)) return false;
     }
     if (term > hard_state_.term || role_ != Role::follower || leader_ != from) {
@@ -83,7 +83,7 @@ bool Raft::agrees_with_committed(Moment now, MemberId from, Index index, Term te
                         : index > commit_index_ ? term >= known
                                                 : term == known;
     QUORATE_CHECK(agrees || !configuration().is_voter(from) || !options_.senders_are_authenticated,
-                  "a leader's log holds every committed entry");
+                  "the leader's log must contain every committed entry");
     if (!agrees) {
         following_.contradicted_since = std::min(following_.contradicted_since, now.monotonic);
     }

@@ -345,7 +345,8 @@ void Raft::evaluate_commit(Moment now) {
 }
 
 void Raft::advance_commit_as_leader(Moment now, Index index) {
-    QUORATE_CHECK(index <= log_.last_index(), "only what is in the log is committed");
+    QUORATE_CHECK(index <= log_.last_index(),
+                  "the commit index must not exceed the last log index");
     auto entry = log_.find(commit_index_ + 1);
     for (Index at = commit_index_ + 1; at <= index; ++at, ++entry) {
         const std::size_t bytes = counted_bytes(*entry);

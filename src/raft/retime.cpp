@@ -10,7 +10,7 @@ namespace quorate::raft {
 void Raft::retime(Moment now, Nanos heartbeat, Nanos election_min, Nanos election_max,
                   Index since) {
     QUORATE_CHECK(Nanos{0} < heartbeat && heartbeat < election_min && election_min <= election_max,
-                  "a timing is in its order");
+                  "expected 0 < heartbeat < election_min <= election_max");
     before_retiming_ = {since, promised_for()};
     options_.heartbeat = heartbeat;
     options_.election_min = election_min;

@@ -16,18 +16,21 @@ constexpr int longest_restoring = 300;
 
 Result<> Raft::transfer_leadership(Moment now, MemberId target) {
     if (role_ != Role::leader) {
-        return Error{ErrorCode::not_leader, "only the leader hands leadership on: ask it"};
+        return Error{ErrorCode::not_leader,
+                     "only the leader can transfer leadership: send the request to the leader"};
     }
     const std::vector<MemberId>& voters = configuration().voters;
     if (target) {
         if (!is_among(target, voters) || configuration().is_witness(target)) {
-            return Error{ErrorCode::unknown_member,
-                         "leadership goes to a voter that is no witness: name one"};
+            return Error{
+                ErrorCode::unknown_member,
+                "cannot transfer leadership to that member: choose a voter that is not a witness"};
         }
         if (target == options_.self) return Done{};
         if (wish_of(target) < 0) {
             return Error{ErrorCode::unknown_member,
-                         "that member has resigned, or its component is silent: name another"};
+                         "cannot transfer leadership to a member that has resigned or whose "
+                         "component is unresponsive: choose another voter"};
         }
     } else {
         // Of those that can take over the most wanted; then who holds most, and was heard last.
@@ -40,7 +43,8 @@ Result<> Raft::transfer_leadership(Moment now, MemberId target) {
             if (!target || merit(id) > merit(target)) target = id;
         }
         if (!target) {
-            return Error{ErrorCode::unknown_member, "there is no other voter to hand on to"};
+            return Error{ErrorCode::unknown_member,
+                         "cannot transfer leadership: there is no other voter that can lead"};
         }
     }
     // Once one was told to campaign, nobody else is.
