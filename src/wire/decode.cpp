@@ -23,7 +23,7 @@ std::variant<Frame, DecodeError> read_frame(const Payload& words, std::string_vi
     // Who asks from outside need not know the name: one member listens at one endpoint.
     const bool unnamed = named.empty() && root.getBody().isInspect();
     if (!unnamed && (group.empty() || named != group)) {
-        if (!base::is_group_name(named)) return garbage("not a group's name");
+        if (!base::is_group_name(named)) return garbage("invalid group name");
         if (!group.empty()) return DecodeError{Drop::other_group, std::string(named)};
     }
     Frame frame;
@@ -33,7 +33,7 @@ std::variant<Frame, DecodeError> read_frame(const Payload& words, std::string_vi
     frame.header.receiver = consensus::read_id<MemberId>(root.getReceiver());
     frame.header.run = root.getRun();
     frame.header.receiver_run = root.getReceiverRun();
-    require(static_cast<bool>(frame.header.sender), "from nobody");
+    require(static_cast<bool>(frame.header.sender), "missing sender id");
     frame.body = FrameReader(words.owner(), limits).body(root.getBody());
     return frame;
 }
@@ -46,11 +46,12 @@ std::variant<Frame, DecodeError> decode(const Payload& bytes, std::string_view g
         return DecodeError{Drop::too_large, std::to_string(bytes.size()) + " bytes"};
     }
     const auto version = version_of(bytes.view());
-    if (!version) return garbage("not a frame of this protocol");
+    if (!version) return garbage("not a Quorate frame");
     if (*version != protocol_version) {
         return DecodeError{Drop::other_version, "version " + std::to_string(*version)};
     }
-    if (!bytes.view().starts_with(prefix)) return garbage("not a frame of this version");
+    if (!bytes.view().starts_with(prefix))
+        return garbage("invalid frame prefix for this protocol version");
     try {
         const Payload words =
             consensus::align(Payload(bytes.view().substr(prefix_bytes), bytes.owner()));

@@ -230,8 +230,9 @@ struct RaftWriter {
         auto entries = to.initEntries(count_of(m.entries.size()));
         unsigned place = 0;
         for (const raft::Entry& entry : m.entries) {
-            QUORATE_CHECK(entry.index == m.prev_index + place + 1,
-                          "entries follow one another: their indexes are not sent");
+            QUORATE_CHECK(
+                entry.index == m.prev_index + place + 1,
+                "the entries of an Append must be consecutive, because their indexes are not sent");
             codec::write_entry(entries[place++], entry);
         }
     }

@@ -26,9 +26,11 @@ FoundingAck FrameReader::founding_ack(capn::FoundingAck::Reader source) const {
 
 FoundingDone FrameReader::founding_done(capn::FoundingDone::Reader source) const {
     FoundingDone read;
-    require(source.getFounding().getRoster().size() <= limits_.members, "too many members");
-    require(consensus::read_founding(source.getFounding(), read.founding), "not a founding");
-    require(!find_problem(read.founding.spec), "a founding with an unusable spec");
+    require(source.getFounding().getRoster().size() <= limits_.members,
+            "too many members in a founding roster");
+    require(consensus::read_founding(source.getFounding(), read.founding),
+            "invalid founding record");
+    require(!find_problem(read.founding.spec), "invalid group spec in a founding record");
     read.by_all = source.getByAll();
     return read;
 }
@@ -43,7 +45,7 @@ JoinReply FrameReader::join_reply(capn::JoinReply::Reader source) const {
     read.leader = consensus::read_id<MemberId>(source.getLeader());
     read.leader_endpoint = endpoint_or_none(source.getLeaderEndpoint());
     require(read.answer != JoinReply::Answer::redirect || !read.leader_endpoint.empty(),
-            "a redirect to nowhere");
+            "missing leader endpoint in a join redirect");
     read.reason = sentence(source.getReason());
     read.nonce = source.getNonce();
     return read;
@@ -54,7 +56,8 @@ Proposal FrameReader::proposal(capn::Proposal::Reader source) const {
 }
 
 Proposals FrameReader::proposals(::capnp::List<capn::Proposal>::Reader source) const {
-    require(source.size() > 0 && source.size() <= limits_.messages, "no sound number of proposals");
+    require(source.size() > 0 && source.size() <= limits_.messages,
+            "the batch of proposals is empty or too long");
     Proposals read;
     read.each.reserve(source.size());
     for (const auto each : source) read.each.push_back(proposal(each));
@@ -68,7 +71,7 @@ ProposalReply FrameReader::proposal_reply(capn::ProposalReply::Reader source) co
 template <class Clients>
 Clients FrameReader::clients(capn::Clients::Reader source) const {
     const auto sessions = source.getSessions();
-    require(sessions.size() <= consensus::Clients::most, "too many clients");
+    require(sessions.size() <= consensus::Clients::most, "too many client sessions in one frame");
     Clients read{base::Nanos(source.getAskedNs()), {}};
     read.sessions.reserve(sessions.size());
     for (const std::uint64_t session : sessions) read.sessions.push_back(session);
@@ -83,7 +86,7 @@ AppMessages FrameReader::app_messages(capn::AppMessages::Reader source) const {
     read.epoch = sound_epoch(source.getEpoch());
     read.term = source.getTerm();
     const auto messages = source.getMessages();
-    require(messages.size() <= limits_.messages, "too many messages");
+    require(messages.size() <= limits_.messages, "too many messages in one frame");
     read.messages.reserve(messages.size());
     for (const auto message : messages) {
         read.messages.push_back({enumerator(message.getAddress(), AppMessage::Address::news),
@@ -150,7 +153,7 @@ Body FrameReader::body(capn::Frame::Body::Reader source) const {
         case capn::Frame::Body::INSPECTION:
             return inspection(source.getInspection());
         default:
-            throw Bad{"an unknown kind of frame"};
+            throw Bad{"unknown frame type"};
     }
 }
 

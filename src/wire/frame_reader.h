@@ -27,7 +27,7 @@ inline void require(bool condition, const char* what) {
 }
 
 inline std::uint64_t sound_epoch(std::uint64_t epoch) {
-    require(epoch <= consensus::max_epoch, "no such epoch");
+    require(epoch <= consensus::max_epoch, "epoch out of range");
     return epoch;
 }
 
@@ -98,13 +98,13 @@ private:
     template <class SomeId, class Source>
     static SomeId some_id(Source source) {
         const auto read = consensus::read_id<SomeId>(source);
-        require(static_cast<bool>(read), "an id is missing");
+        require(static_cast<bool>(read), "a required id is missing");
         return read;
     }
     template <class Enum, class Source>
     static Enum enumerator(Source source, Enum last) {
         Enum read{};
-        require(consensus::read_enum(source, last, read), "an unknown enumerator");
+        require(consensus::read_enum(source, last, read), "unknown enum value");
         return read;
     }
 

@@ -9,7 +9,7 @@ namespace quorate::wire {
 namespace {
 std::string required_name(capnp::Text::Reader source) {
     std::string read;
-    require(consensus::read_name(source, read), "not a name");
+    require(consensus::read_name(source, read), "invalid member name");
     return read;
 }
 }  // namespace
@@ -22,12 +22,12 @@ Inspect FrameReader::inspect(capn::Inspect::Reader source) const {
     }
     if (read.subject == Inspect::Subject::change) {
         require(consensus::read_parts(source.getParts(), Payload({}, owner_), read.parts),
-                "no parts of a transaction");
+                "invalid transaction in an Inspect request");
     }
     read.path = std::string(consensus::view(source.getPath()));
     read.after = std::string(consensus::view(source.getAfter()));
     require(std::max(read.path.size(), read.after.size()) <= registry::max_path_bytes,
-            "too long a path");
+            "registry path too long");
     read.levels = source.getLevels();
     read.view = source.getView();
     return read;
@@ -43,7 +43,8 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
             return read;
         case capn::Inspection::ELECTIONS: {
             std::vector<ElectionRecord> elections;
-            require(source.getElections().size() <= kept_elections, "too many elections");
+            require(source.getElections().size() <= kept_elections,
+                    "too many election records in a response");
             for (const auto each : source.getElections()) elections.push_back(election(each));
             read.answer = std::move(elections);
             return read;
@@ -56,13 +57,13 @@ Inspection FrameReader::inspection(capn::Inspection::Reader source) const {
             return read;
         case capn::Inspection::POLLS: {
             std::vector<PollRecord> polls;
-            require(source.getPolls().size() <= kept_polls, "too many polls");
+            require(source.getPolls().size() <= kept_polls, "too many poll records in a response");
             for (const auto each : source.getPolls()) polls.push_back(poll_record(each));
             read.answer = std::move(polls);
             return read;
         }
     }
-    throw Bad{"an unknown kind of answer"};
+    throw Bad{"unknown type of Inspect response"};
 }
 
 GroupStatus FrameReader::status(capn::Status::Reader source) const {
@@ -77,14 +78,15 @@ GroupStatus FrameReader::status(capn::Status::Reader source) const {
     read.size = source.getSize();
     read.may_fail = source.getMayFail();
     if (source.hasTiming()) {
-        require(consensus::read_timing(source.getTiming(), read.timing.emplace()), "no timing");
+        require(consensus::read_timing(source.getTiming(), read.timing.emplace()),
+                "invalid timing in a status response");
     }
     read.lease = source.getLease();
     read.endpoint = endpoint_or_none(source.getEndpoint());
     read.beacon_problem = sentence(source.getBeaconProblem());
     read.loop_lateness = {time(source.getLastLatenessNs()), time(source.getGreatestLatenessNs())};
     read.disk_full = source.getDiskFull();
-    require(source.getMembers().size() <= limits_.members, "too many members");
+    require(source.getMembers().size() <= limits_.members, "too many members in a status response");
     for (const auto member : source.getMembers()) {
         read.members.push_back({some_id<MemberId>(member.getId()), required_name(member.getName()),
                                 enumerator(member.getRole(), Role::witness), member.getVoter(),
@@ -101,7 +103,7 @@ PollRecord FrameReader::poll_record(capn::PollRecord::Reader source) const {
     read.epoch = sound_epoch(source.getEpoch());
     read.requester = consensus::read_id<MemberId>(source.getRequester());
     read.requester_name = name_or_none(source.getRequesterName());
-    require(source.getTopic().size() <= kept_topic_bytes, "too long a topic");
+    require(source.getTopic().size() <= kept_topic_bytes, "topic too long in a poll record");
     read.topic = std::string(consensus::view(source.getTopic()));
     read.topic_bytes = source.getTopicBytes();
     read.kind = enumerator(source.getKind(), Voting::consensus);
@@ -112,7 +114,7 @@ PollRecord FrameReader::poll_record(capn::PollRecord::Reader source) const {
     read.yes_votes = source.getYesVotes();
     read.no_votes = source.getNoVotes();
     read.electorate = source.getElectorate();
-    require(source.getBallots().size() <= kept_ballots, "too many ballots");
+    require(source.getBallots().size() <= kept_ballots, "too many ballots in a poll record");
     for (const auto each : source.getBallots()) {
         read.ballots.push_back({some_id<MemberId>(each.getVoter()),
                                 name_or_none(each.getVoterName()),
@@ -140,7 +142,8 @@ ElectionRecord FrameReader::election(capn::Election::Reader source) const {
     read.campaigned = source.getCampaigned();
     read.began_ns = time(source.getBeganNs()).count();
     read.took = time(source.getTookNs());
-    require(source.getVotes().size() <= kept_election_votes, "too many votes");
+    require(source.getVotes().size() <= kept_election_votes,
+            "too many votes in an election record");
     for (const auto each : source.getVotes()) read.votes.push_back(vote(each));
     read.votes_left_out = source.getVotesLeftOut();
     return read;

@@ -61,7 +61,8 @@ Body without_tail(Body body) {
 
 void point_to_tail(consensus::FlatBuilder& message, std::size_t bytes) {
     const auto segments = message.getSegmentsForOutput();
-    QUORATE_CHECK(segments.size() == 1, "a frame fits into the words that were reserved for it");
+    QUORATE_CHECK(segments.size() == 1,
+                  "a frame must fit into the segment that was reserved for it");
     auto holder = holder_of_tail(message.getRoot<schema::wire::Frame>().getBody());
     kj::byte* const pointer = holder.getDataSection().end();
     const auto between = static_cast<std::uint64_t>(segments[0].asBytes().end() - pointer);

@@ -12,7 +12,7 @@ constexpr std::size_t max_sentence_bytes = 2000;
 
 std::string FrameReader::endpoint(capnp::Text::Reader source) {
     std::string read;
-    require(consensus::read_endpoint(source, read), "not an endpoint");
+    require(consensus::read_endpoint(source, read), "invalid endpoint");
     return read;
 }
 
@@ -22,26 +22,26 @@ std::string FrameReader::endpoint_or_none(capnp::Text::Reader source) {
 
 std::string FrameReader::name_or_none(capnp::Text::Reader source) {
     std::string read;
-    require(source.size() == 0 || consensus::read_name(source, read), "not a name");
+    require(source.size() == 0 || consensus::read_name(source, read), "invalid member name");
     return read;
 }
 
 /// It ends on somebody's terminal.
 std::string FrameReader::sentence(capnp::Text::Reader source) {
     const std::string_view text = consensus::view(source);
-    require(text.size() <= max_sentence_bytes, "a sentence is too long");
-    require(base::count_printable(text).has_value(), "not a sentence");
+    require(text.size() <= max_sentence_bytes, "reason text too long");
+    require(base::count_printable(text).has_value(), "reason text is not printable UTF-8");
     return std::string(text);
 }
 
 base::Nanos FrameReader::time(std::int64_t ns) {
-    require(ns >= 0 && ns < base::never.count(), "a time out of range");
+    require(ns >= 0 && ns < base::never.count(), "time value out of range");
     return base::Nanos{ns};
 }
 
 std::vector<Property> FrameReader::properties(capnp::List<schema::log::Property>::Reader list) {
     std::vector<Property> read;
-    require(consensus::read_properties(list, read), "no properties of a member");
+    require(consensus::read_properties(list, read), "invalid member properties");
     return read;
 }
 
@@ -51,14 +51,14 @@ Payload FrameReader::payload(capnp::Data::Reader bytes) const {
 
 base::PublicKey FrameReader::key(capnp::Data::Reader source) {
     base::PublicKey read;
-    require(source.size() == 0 || source.size() == read.bytes.size(), "not a key");
+    require(source.size() == 0 || source.size() == read.bytes.size(), "invalid public key length");
     std::copy(source.begin(), source.end(), read.bytes.begin());
     return read;
 }
 
 Introduction FrameReader::introduction(capn::Introduction::Reader source) const {
     Introduction read;
-    require(consensus::read_name(source.getName(), read.name), "not a name");
+    require(consensus::read_name(source.getName(), read.name), "invalid member name");
     read.endpoint = endpoint(source.getEndpoint());
     read.role = enumerator(source.getRole(), Role::witness);
     read.level = source.getLevel();
@@ -83,18 +83,18 @@ Standing FrameReader::standing(capn::Standing::Reader source) const {
     }
     read.leader_endpoint = endpoint_or_none(source.getLeaderEndpoint());
     require(read.incarnation || (!read.leader && !read.quorum && !read.lease),
-            "a standing outside of any incarnation claims one");
+            "peer status claims a leader, quorum or lease but has no incarnation");
     return read;
 }
 
 GroupSpec FrameReader::spec(schema::log::GroupSpec::Reader source) const {
     GroupSpec read;
-    require(consensus::read_spec(source, read), "a spec that no version could use");
+    require(consensus::read_spec(source, read), "invalid group spec");
     return read;
 }
 
 std::vector<Contact> FrameReader::contacts(capnp::List<capn::Contact>::Reader list) const {
-    require(list.size() <= limits_.contacts, "too many contacts");
+    require(list.size() <= limits_.contacts, "too many peer contacts in one frame");
     std::vector<Contact> read;
     read.reserve(list.size());
     for (const auto contact : list) {

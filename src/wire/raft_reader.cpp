@@ -17,7 +17,8 @@ bool is_sound_time(std::int64_t ns) {
 
 raft::Configuration FrameReader::configuration(capn::Configuration::Reader source) const {
     raft::Configuration read;
-    require(codec::read_configuration(source, limits_.members, read), "too many members");
+    require(codec::read_configuration(source, limits_.members, read),
+            "too many members in a Raft configuration");
     return read;
 }
 
@@ -48,7 +49,7 @@ raft::ElectionReply FrameReader::vote_reply(capn::VoteReply::Reader source) cons
 raft::Entry FrameReader::entry(capn::Entry::Reader source, raft::Index index) const {
     raft::Entry read;
     read.index = index;
-    require(codec::read_entry(source, owner_, limits_.members, read), "no entry of a log");
+    require(codec::read_entry(source, owner_, limits_.members, read), "invalid log entry");
     return read;
 }
 
@@ -64,8 +65,8 @@ raft::Append FrameReader::append(capn::Append::Reader source) const {
     read.owed = time(source.getOwedNs());
     read.sent = time(source.getSentNs());
     const auto entries = source.getEntries();
-    require(entries.size() <= limits_.entries, "too many entries");
-    require(read.prev_index <= raft::max_index, "an index out of range");
+    require(entries.size() <= limits_.entries, "too many entries in an Append");
+    require(read.prev_index <= raft::max_index, "log index out of range");
     read.entries.reserve(entries.size());
     raft::Index index = read.prev_index;
     for (const auto each : entries) read.entries.push_back(entry(each, ++index));
@@ -142,7 +143,7 @@ bool FrameReader::raft_frame(capn::Frame::Body::Reader source, RaftFrame& frame)
         default:
             return false;
     }
-    require(raft::is_sound(message), "a Raft message that makes no sense");
+    require(raft::is_sound(message), "invalid or inconsistent fields in a Raft message");
     return true;
 }
 

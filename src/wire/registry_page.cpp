@@ -88,7 +88,7 @@ void write_change(capn::ChangeDone::Builder to, const RequestDone& done) {
 namespace {
 
 std::string text_of(capnp::Text::Reader source, std::size_t longest) {
-    require(source.size() <= longest, "too long a text");
+    require(source.size() <= longest, "registry path or error message too long");
     return std::string(consensus::view(source));
 }
 
@@ -98,7 +98,8 @@ RegistryPage FrameReader::registry_page(capn::RegistryPage::Reader source) const
     RegistryPage page;
     page.more = source.getMore();
     page.changed_at = source.getChangedAt();
-    require(source.getNodes().size() <= RegistryPage::most_nodes, "too many nodes");
+    require(source.getNodes().size() <= RegistryPage::most_nodes,
+            "too many nodes in a registry page");
     for (const auto each : source.getNodes()) {
         page.nodes.push_back({text_of(each.getPath(), registry::max_path_bytes),
                               payload(each.getData()), each.getVersion(), each.getEphemeral(),
@@ -120,7 +121,8 @@ RequestDone FrameReader::change_done(capn::ChangeDone::Reader source) const {
     RequestDone done;
     done.index = source.getIndex();
     done.error = error_in(source);
-    require(source.getParts().size() <= registry::max_parts, "too many parts");
+    require(source.getParts().size() <= registry::max_parts,
+            "too many operations in a transaction result");
     for (const auto each : source.getParts()) {
         done.parts.push_back({error_in(each), text_of(each.getPath(), registry::max_path_bytes),
                               each.getVersion(), each.getCreatedAt()});
