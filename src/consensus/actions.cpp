@@ -10,15 +10,16 @@ namespace quorate::consensus {
 std::optional<Error> StateMachine::find_problem_in_terms(const OpenPoll& command) const {
     if (!command.action->leaves_time(command.stamp)) {
         return Error{ErrorCode::too_late,
-                     "the action's moment is past, or closer than its margin: ask for a later one"};
+                     "the action's scheduled time has passed or is closer than its margin: "
+                     "schedule it later"};
     }
     const auto open = std::count_if(polls_.begin(), polls_.end(), [](const auto& entry) {
         return entry.second.action.has_value();
     });
     if (actions_.size() + static_cast<std::size_t>(open) >= max_actions) {
-        return Error{
-            ErrorCode::would_block,
-            std::to_string(max_actions) + " actions are under way: wait until some have been done"};
+        return Error{ErrorCode::would_block, "too many pending actions (the limit is " +
+                                                 std::to_string(max_actions) +
+                                                 "): retry when one has finished"};
     }
     return std::nullopt;
 }
@@ -42,7 +43,8 @@ void StateMachine::take(std::uint64_t index, const CloseAction& command, Effects
 
 std::optional<Error> StateMachine::find_problem_in(const CancelAction& command) const {
     if (find_member(command.requester) == nullptr) {
-        return Error{ErrorCode::unknown_member, "who calls it off is not in the roster"};
+        return Error{ErrorCode::unknown_member,
+                     "cannot cancel the action: the requesting member is not in the roster"};
     }
     const Poll* poll = find_poll(command.poll);
     const auto armed = actions_.find(command.poll);
@@ -51,12 +53,17 @@ std::optional<Error> StateMachine::find_problem_in(const CancelAction& command) 
     if (armed != actions_.end()) terms = &armed->second.terms;
     if (terms == nullptr) {
         if (find_result(command.poll) != nullptr) {
-            return Error{ErrorCode::too_late, "the action is over, or was never agreed on"};
+            return Error{
+                ErrorCode::too_late,
+                "cannot cancel the action: it has already finished, or was never agreed on"};
         }
-        return Error{ErrorCode::unknown_poll, "no action of that id is known"};
+        return Error{ErrorCode::unknown_poll,
+                     "cannot cancel the action: no action with this id is known"};
     }
     if (!terms->leaves_time(command.stamp)) {
-        return Error{ErrorCode::too_late, "the action can't be called off so close to its moment"};
+        return Error{
+            ErrorCode::too_late,
+            "cannot cancel the action: its scheduled time has passed or is closer than its margin"};
     }
     return std::nullopt;
 }

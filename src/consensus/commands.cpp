@@ -19,7 +19,7 @@ constexpr base::Nanos max_poll_timeout = std::chrono::hours(24);
 /// The root, and the small fields of any command.
 constexpr std::size_t command_words = 24;
 
-constexpr const char* no_time = "a stamp that is no time";
+constexpr const char* no_time = "invalid timestamp in an action command";
 
 // ---- to bytes ----
 
@@ -179,14 +179,15 @@ Turn read_turn(schema_log::Turn::Reader reader) {
 
 const char* read(schema_log::MemberRecord::Reader reader, Join& command) {
     return read_member(reader, command.member) ? nullptr
-                                               : "a member's record is not within the limits";
+                                               : "invalid member record in a Join command";
 }
 
 const char* read(schema_log::Leave::Reader reader, Leave& command) {
     command.member = read_id<MemberId>(reader.getMember());
-    if (!command.member) return "nobody leaves";
-    return read_enum(reader.getReason(), Departure::lost, command.reason) ? nullptr
-                                                                          : "unknown departure";
+    if (!command.member) return "missing member id in a Leave command";
+    return read_enum(reader.getReason(), Departure::lost, command.reason)
+               ? nullptr
+               : "unknown reason in a Leave command";
 }
 
 const char* read(schema_log::OrderedMessage::Reader reader, const Payload& bytes,
@@ -198,7 +199,7 @@ const char* read(schema_log::OrderedMessage::Reader reader, const Payload& bytes
     command.as_leader = reader.getAsLeader();
     command.sent_ns = reader.getSentNs();
     command.data = Payload(view(reader.getData()), bytes.owner());
-    return command.from ? nullptr : "a message from nobody";
+    return command.from ? nullptr : "missing sender id in an ordered message";
 }
 
 const char* read(schema_log::OpenPoll::Reader reader, OpenPoll& command) {
@@ -206,7 +207,8 @@ const char* read(schema_log::OpenPoll::Reader reader, OpenPoll& command) {
     command.requester = read_id<MemberId>(reader.getRequester());
     command.request = reader.getRequest();
     command.timeout = base::Nanos(reader.getTimeoutNs());
-    if (!command.poll || !command.requester) return "a poll without an id or a requester";
+    if (!command.poll || !command.requester)
+        return "missing poll id or requester id in an OpenPoll command";
     if (command.timeout <= base::Nanos::zero() || command.timeout > max_poll_timeout) {
         return "a poll's timeout must be greater than 0 and at most 24 h";
     }
@@ -217,12 +219,13 @@ const char* read(schema_log::OpenPoll::Reader reader, OpenPoll& command) {
     }
     if (subject == Subject::action) {
         if (!read_terms(reader.getAction(), command.action.emplace())) {
-            return "an action's terms are not within the limits";
+            return "invalid time, tolerance, margin or clock in an action";
         }
         if (!read_stamp(reader.getStamp(), command.stamp)) return no_time;
     }
     const std::string_view topic = view(reader.getTopic());
-    if (topic.size() > StateMachine::max_topic_bytes) return "a poll's topic is over the bound";
+    if (topic.size() > StateMachine::max_topic_bytes)
+        return "poll topic too long: the limit is 64 KiB";
     command.topic = topic;
     return nullptr;
 }
@@ -232,19 +235,20 @@ const char* read(schema_log::CastVote::Reader reader, CastVote& command) {
     command.voter = read_id<MemberId>(reader.getVoter());
     command.yes = reader.getYes();
     command.unsynchronised = reader.getUnsynchronised();
-    if (command.yes && command.unsynchronised) return "a yes is nobody's but the component's";
-    return command.poll && command.voter ? nullptr : "a vote without a poll or a voter";
+    if (command.yes && command.unsynchronised)
+        return "invalid vote: only a no vote can be marked as unsynchronised";
+    return command.poll && command.voter ? nullptr : "missing poll id or voter id in a vote";
 }
 
 const char* read(schema_log::Id::Reader reader, ExpirePoll& command) {
     command.poll = read_id<PollId>(reader);
-    return command.poll ? nullptr : "no poll is named";
+    return command.poll ? nullptr : "missing poll id in an ExpirePoll or CloseAction command";
 }
 
 const char* read(schema_log::CloseAction::Reader reader, CloseAction& command) {
     command.poll = read_id<PollId>(reader.getPoll());
     if (!read_stamp(reader.getStamp(), command.stamp)) return no_time;
-    return command.poll ? nullptr : "no poll is named";
+    return command.poll ? nullptr : "missing poll id in an ExpirePoll or CloseAction command";
 }
 
 const char* read(schema_log::CancelAction::Reader reader, CancelAction& command) {
@@ -252,30 +256,35 @@ const char* read(schema_log::CancelAction::Reader reader, CancelAction& command)
     command.requester = read_id<MemberId>(reader.getRequester());
     command.request = reader.getRequest();
     if (!read_stamp(reader.getStamp(), command.stamp)) return no_time;
-    return command.poll && command.requester ? nullptr : "nothing is called off, or by nobody";
+    return command.poll && command.requester
+               ? nullptr
+               : "missing poll id or requester id in a CancelAction command";
 }
 
 const char* read(schema_log::Resize::Reader reader, Resize& command) {
     command.requester = read_id<MemberId>(reader.getRequester());
     command.request = reader.getRequest();
-    if (!command.requester) return "nobody asks for another size";
+    if (!command.requester) return "missing requester id in a Resize command";
     command.size = reader.getSize();
-    return command.size >= 1 && command.size <= GroupSpec::max_size ? nullptr
-                                                                    : "no group has that size";
+    return command.size >= 1 && command.size <= GroupSpec::max_size
+               ? nullptr
+               : "invalid group size: expected 1 to 1000";
 }
 
 const char* read(schema_log::FinishResize::Reader reader, FinishResize& command) {
     command.since = reader.getSince();
     command.judged = reader.getJudged();
-    return command.since >= 1 && command.judged >= command.since ? nullptr
-                                                                 : "a growth that nobody asked for";
+    return command.since >= 1 && command.judged >= command.since
+               ? nullptr
+               : "invalid log indexes in a FinishResize command";
 }
 
 const char* read(schema_log::Retime::Reader reader, Retime& command) {
     command.requester = read_id<MemberId>(reader.getRequester());
     command.request = reader.getRequest();
-    if (!command.requester) return "nobody asks for another timing";
-    return read_timing(reader.getTiming(), command.timing) ? nullptr : "no group has that timing";
+    if (!command.requester) return "missing requester id in a Retime command";
+    return read_timing(reader.getTiming(), command.timing) ? nullptr
+                                                           : "invalid timing in a Retime command";
 }
 
 const char* read(schema_log::ChangeRegistry::Reader reader, const Payload& bytes,
@@ -286,19 +295,22 @@ const char* read(schema_log::ChangeRegistry::Reader reader, const Payload& bytes
     command.again = reader.getAgain();
     command.now_ms = reader.getNowMs();
     command.visit = reader.getVisit();
-    if (reader.getIdentities().size() > max_identities) return "too many identities";
+    if (reader.getIdentities().size() > max_identities)
+        return "too many identities: the limit is 16";
     for (const auto each : reader.getIdentities()) {
-        if (each.size() > registry::max_identity_bytes) return "too long an identity";
+        if (each.size() > registry::max_identity_bytes)
+            return "identity too long: the limit is 1024 bytes";
         command.identities.emplace_back(view(each));
     }
     if (reader.hasClient()) command.client = read_turn(reader.getClient());
-    if (!command.from) return "nobody changes the registry";
+    if (!command.from) return "missing sender id in a ChangeRegistry command";
     if (command.client && (command.request != 0 || command.visit != 0)) {
-        return "a change by two ways";
+        return "invalid ChangeRegistry command: a client's change must not have a request or visit "
+               "number";
     }
     return read_parts(reader.getParts(), bytes, command.parts)
                ? nullptr
-               : "parts of a transaction that are not within the limits";
+               : "the operations of a transaction are invalid or exceed the limits";
 }
 
 const char* read(schema_log::OpenSession::Reader reader, OpenClient& command) {
@@ -308,28 +320,30 @@ const char* read(schema_log::OpenSession::Reader reader, OpenClient& command) {
     command.timeout_ms = reader.getTimeoutMs();
     const std::string_view password = view(reader.getPassword());
     if (!command.from || password.size() != command.password.size()) {
-        return "a session without a server or a password";
+        return "cannot open a client session: expected a server id and a 16-byte password";
     }
     password.copy(command.password.data(), password.size());
-    return command.timeout_ms > 0 ? nullptr : "a session that is over at once";
+    return command.timeout_ms > 0
+               ? nullptr
+               : "cannot open a client session: the timeout must be greater than 0";
 }
 
 const char* read(schema_log::CloseSession::Reader reader, CloseClient& command) {
     command.from = read_id<MemberId>(reader.getFrom());
     command.turn = read_turn(reader.getTurn());
-    return command.from ? nullptr : "nobody closes a session";
+    return command.from ? nullptr : "missing sender id in a CloseClient command";
 }
 
 const char* read(schema_log::SetProperties::Reader reader, SetProperties& command) {
     command.member = read_id<MemberId>(reader.getMember());
-    if (!command.member) return "properties of nobody";
+    if (!command.member) return "missing member id in a SetProperties command";
     return read_properties(reader.getProperties(), command.properties)
                ? nullptr
-               : "properties that are not within the limits";
+               : "the member's properties are invalid or exceed the limits";
 }
 
 const char* read(schema::Reader root, const Payload& bytes, Command& command) {
-    if (root.getVersion() != command_version) return "unknown version of a log entry";
+    if (root.getVersion() != command_version) return "unsupported log entry version";
     switch (root.which()) {
         case schema::JOIN:
             return read(root.getJoin(), command.emplace<Join>());
@@ -363,7 +377,8 @@ const char* read(schema::Reader root, const Payload& bytes, Command& command) {
             return nullptr;
         case schema::EXPIRE: {
             const auto expire = root.getExpire();
-            if (expire.getPath().size() > registry::max_path_bytes) return "too long a path";
+            if (expire.getPath().size() > registry::max_path_bytes)
+                return "path too long: the limit is 4096 bytes";
             command = Expire{std::string(view(expire.getPath())), expire.getChangedAt(),
                              expire.getChildrenAt()};
             return nullptr;
@@ -414,7 +429,8 @@ Result<Command> decode_by_schema(const Payload& bytes) {
         }
         return command;
     } catch (const kj::Exception&) {
-        return Error{ErrorCode::bad_argument, "the bytes are no log entry"};
+        return Error{ErrorCode::bad_argument,
+                     "cannot decode the log entry: malformed Cap'n Proto message"};
     }
 }
 

@@ -21,7 +21,8 @@ capnp::ReaderOptions bounds_for(std::size_t words) {
 }
 
 kj::ArrayPtr<const capnp::word> words_of(std::string_view bytes) {
-    KJ_REQUIRE(bytes.size() % word_bytes == 0 && !bytes.empty(), "not whole words");
+    KJ_REQUIRE(bytes.size() % word_bytes == 0 && !bytes.empty(),
+               "the message size must be a positive multiple of 8 bytes");
     return {reinterpret_cast<const capnp::word*>(bytes.data()), bytes.size() / word_bytes};
 }
 
@@ -70,7 +71,7 @@ std::pair<Payload, Payload> FlatBuilder::copy(std::string_view prefix, std::size
 
 Payload FlatBuilder::finish(std::string_view prefix) {
     QUORATE_CHECK(prefix.size() == prefix_words_ * word_bytes,
-                  "the prefix is as long as announced");
+                  "the prefix must have the size that was reserved for it");
     const auto segments = getSegmentsForOutput();
     if (first_used_ && segments.size() == 1) {
         auto* start = reinterpret_cast<char*>(first_.get());
@@ -82,7 +83,8 @@ Payload FlatBuilder::finish(std::string_view prefix) {
     for (const auto& segment : segments) words += segment.size();
     FlatBuilder whole(words, prefix_words_);
     whole.getRoot<capnp::AnyPointer>().set(getRoot<capnp::AnyPointer>().asReader());
-    QUORATE_CHECK(whole.further_.empty(), "a copy of a message is no longer than the message");
+    QUORATE_CHECK(whole.further_.empty(),
+                  "a copy of a message must fit into a segment of the original's total size");
     return whole.finish(prefix);
 }
 

@@ -86,14 +86,16 @@ const PollClosed* StateMachine::find_result(PollId id) const {
 
 std::optional<Error> StateMachine::find_problem_in(const OpenPoll& command) const {
     if (find_member(command.requester) == nullptr) {
-        return Error{ErrorCode::unknown_member, "who asks for the vote is not in the roster"};
+        return Error{ErrorCode::unknown_member,
+                     "cannot open the poll: the requesting member is not in the roster"};
     }
     if (find_poll(command.poll) != nullptr || find_result(command.poll) != nullptr) {
-        return Error{ErrorCode::bad_argument, "a poll of that id was opened before"};
+        return Error{ErrorCode::bad_argument, "cannot open the poll: its id is already in use"};
     }
     if (polls_.size() >= max_open_polls) {
-        return Error{ErrorCode::would_block, std::to_string(max_open_polls) +
-                                                 " polls are open: wait until some have closed"};
+        return Error{ErrorCode::would_block, "too many open polls (the limit is " +
+                                                 std::to_string(max_open_polls) +
+                                                 "): retry when one has closed"};
     }
     return command.action ? find_problem_in_terms(command) : std::nullopt;
 }
@@ -126,19 +128,21 @@ std::optional<Error> StateMachine::find_problem_in(const CastVote& command) cons
     if (poll == nullptr) {
         if (find_result(command.poll) != nullptr)
             return Error{ErrorCode::too_late, "the poll is closed"};
-        return Error{ErrorCode::unknown_poll, "no poll of that id is known"};
+        return Error{ErrorCode::unknown_poll, "cannot vote: no poll with this id is known"};
     }
     const auto ballot = poll->electorate.find(command.voter);
     if (ballot == poll->electorate.end()) {
-        return Error{ErrorCode::unknown_member, "this member has no vote in that poll"};
+        return Error{ErrorCode::unknown_member,
+                     "cannot vote: this member is not an eligible voter in the poll"};
     }
     if (ballot->second.gone) {
         return Error{ErrorCode::too_late,
-                     "this member left while the poll was open: its vote is gone"};
+                     "cannot vote: this member left the group while the poll was open"};
     }
     const auto choice = command.yes ? Ballot::Choice::yes : Ballot::Choice::no;
     if (ballot->second.choice != Ballot::Choice::none && ballot->second.choice != choice) {
-        return Error{ErrorCode::already_voted, "this member has voted otherwise"};
+        return Error{ErrorCode::already_voted,
+                     "this member has already voted differently, and a vote cannot be changed"};
     }
     return std::nullopt;
 }
@@ -215,7 +219,7 @@ void StateMachine::keep_result(PollClosed result) {
     }
     const PollId id = result.poll;
     const bool fresh = results_.emplace(id, std::move(result)).second;
-    QUORATE_CHECK(fresh, "a poll closes once");
+    QUORATE_CHECK(fresh, "a poll must not close twice");
     results_by_age_.push_back(id);
 }
 

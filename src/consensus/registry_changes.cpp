@@ -13,7 +13,9 @@ namespace {
 constexpr std::size_t max_change_bytes = std::size_t{32} << 20;
 
 Error of_a_later_level() {
-    return {ErrorCode::refused, "the group can't do that until all members are updated"};
+    return {
+        ErrorCode::refused,
+        "the group's protocol level does not support this operation until all members are updated"};
 }
 
 }  // namespace
@@ -28,10 +30,13 @@ std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change,
         return each.size() <= registry::max_identity_bytes;
     });
     if (!are_short || change.identities.size() > max_identities) {
-        return refusal(0, {ErrorCode::bad_argument, "too many identities, or too long a one"});
+        return refusal(0, {ErrorCode::bad_argument,
+                           "invalid identities: expected at most 16, of at most 1024 bytes each"});
     }
     if (parts.empty() || parts.size() > registry::max_parts) {
-        return refusal(0, {ErrorCode::bad_argument, "a transaction has 1 to 1024 parts"});
+        return refusal(0, {ErrorCode::bad_argument,
+                           "invalid transaction: expected 1 to 1024 operations, got " +
+                               std::to_string(parts.size())});
     }
     std::size_t bytes = 0;
     for (std::size_t i = 0; i < parts.size(); ++i) {
@@ -41,7 +46,7 @@ std::optional<registry::Outcome> find_refusal_of(const ChangeRegistry& change,
         if (!is_known_at(level, parts[i])) return refusal(i, of_a_later_level());
         bytes += registry::bytes_of(parts[i]);
         if (bytes > max_change_bytes) {
-            return refusal(i, {ErrorCode::too_large, "a transaction has at most 32 MiB"});
+            return refusal(i, {ErrorCode::too_large, "transaction too large: the limit is 32 MiB"});
         }
     }
     return std::nullopt;

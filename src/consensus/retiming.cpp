@@ -37,11 +37,13 @@ void StateMachine::take(std::uint64_t index, const Retime& command, Effects& eff
     const Retiming next{command.requester, command.request,
                         same && retiming_ ? retiming_->since : index, longest_lease()};
     if (retiming_) {
-        effects.push_back(Retimed{
-            retiming_->requester, retiming_->request,
-            same ? Error{ErrorCode::unknown_outcome,
-                         "it was asked for once more: that request is told what becomes of it"}
-                 : Error{ErrorCode::too_late, "another timing was asked for meanwhile"}});
+        effects.push_back(
+            Retimed{retiming_->requester, retiming_->request,
+                    same ? Error{ErrorCode::unknown_outcome,
+                                 "superseded by a later request for the same timing, which will "
+                                 "receive the outcome"}
+                         : Error{ErrorCode::too_late,
+                                 "superseded by a later request for a different timing"}});
         retiming_.reset();
     }
     if (next.former_lease > command.timing.election_min) retiming_ = next;

@@ -21,14 +21,15 @@ std::uint32_t StateMachine::places() const {
 std::optional<Error> StateMachine::find_problem_in(const Resize& command) const {
     if (growing_ && command.size != spec().size && command.size != growing_->size) {
         return Error{ErrorCode::would_block,
-                     "the group is growing to " + std::to_string(growing_->size) +
-                         " members already: wait for that, or call it off by asking for " +
+                     "the group is already growing to " + std::to_string(growing_->size) +
+                         " members: wait until that completes, or cancel it by resizing to " +
                          std::to_string(spec().size)};
     }
     if (command.size < deployed()) {
         return Error{ErrorCode::bad_argument,
-                     std::to_string(deployed()) + " members are in the group, more than " +
-                         std::to_string(command.size) + ": let some leave first"};
+                     "cannot resize to " + std::to_string(command.size) + " while " +
+                         std::to_string(deployed()) +
+                         " members are in the group: remove members first"};
     }
     GroupSpec wanted = spec();
     wanted.size = command.size;
@@ -37,18 +38,19 @@ std::optional<Error> StateMachine::find_problem_in(const Resize& command) const 
     // without the first. Two that came early would be a majority of three.
     const bool becomes_pair = level_ >= 2 && spec().durable && command.size == 2;
     if (wanted.seat_floor() > spec().seats() && !becomes_pair) {
-        return Error{ErrorCode::bad_argument,
-                     "a group of " + std::to_string(wanted.size) + " decides with " +
-                         std::to_string(wanted.seat_floor()) +
-                         " voters from the first moment on, and this one has " +
-                         std::to_string(spec().seats()) +
-                         " seats: grow in steps (2 to 3, 3 to 5; 1 to 2 if it is durable)"};
+        return Error{
+            ErrorCode::bad_argument,
+            "cannot resize to " + std::to_string(wanted.size) + ": that size needs a quorum of " +
+                std::to_string(wanted.seat_floor()) +
+                " voters immediately, but the group has only " + std::to_string(spec().seats()) +
+                " seats; grow in steps (2 to 3, 3 to 5, or 1 to 2 if the group is durable)"};
     }
     if (witnesses() > max_witnesses(wanted)) {
         return Error{ErrorCode::bad_argument,
-                     std::to_string(witnesses()) + " members are witnesses, and of " +
-                         std::to_string(command.size) + " at most " +
-                         std::to_string(max_witnesses(wanted)) + " may be: let some leave first"};
+                     "cannot resize to " + std::to_string(command.size) +
+                         ": that size allows at most " + std::to_string(max_witnesses(wanted)) +
+                         " witnesses, but the group has " + std::to_string(witnesses()) +
+                         "; remove witnesses first"};
     }
     return std::nullopt;
 }
@@ -68,8 +70,9 @@ void StateMachine::take(std::uint64_t index, const Resize& command, Effects& eff
             growing_->requester,
             growing_->request,
             {again ? ErrorCode::unknown_outcome : ErrorCode::too_late,
-             again ? "it was asked for once more: that request is told what becomes of it"
-                   : "it was called off before all had acknowledged it"}});
+             again
+                 ? "superseded by a later request for the same size, which will receive the outcome"
+                 : "the resize was cancelled before all members had acknowledged it"}});
         growing_.reset();
     }
     if (command.size > spec().size) {

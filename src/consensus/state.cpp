@@ -244,7 +244,8 @@ Result<StateMachine> StateMachine::restore(const Payload& bytes) {
     std::optional<StateMachine> machine;
     if (parser.add(bytes.view())) machine = parser.take();
     if (machine) return std::move(*machine);
-    return Error{ErrorCode::bad_argument, "the bytes are no state of a group"};
+    return Error{ErrorCode::bad_argument,
+                 "cannot restore the group's state: the snapshot is malformed or incomplete"};
 }
 
 void StateMachine::take_registry(registry::Registry registry) {
@@ -255,7 +256,8 @@ void StateMachine::take_registry(registry::Registry registry) {
 
 Result<StateMachine> StateMachine::restore_beginning(std::string_view bytes,
                                                      BehindBeginning& behind) {
-    const Error bad{ErrorCode::bad_argument, "the bytes are no state of a group"};
+    const Error bad{ErrorCode::bad_argument,
+                    "cannot restore the group's state: the snapshot is malformed or incomplete"};
     try {
         const Payload aligned = align({bytes.substr(word_bytes), nullptr});
         FlatReader message(aligned.view());

@@ -20,7 +20,7 @@ StateMachine::StateMachine(Founding founding)
 }
 
 Effects StateMachine::apply(std::uint64_t index, const Payload& command) {
-    QUORATE_CHECK(index > applied_, "every entry is applied once, in order");
+    QUORATE_CHECK(index > applied_, "entries must be applied once, in index order");
     applied_ = index;
     Effects effects;
     // Most commands are ordered messages. A Command has room for any kind, and is slow to move.
