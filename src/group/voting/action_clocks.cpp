@@ -39,21 +39,23 @@ std::string ActionClocks::why_not_for(const consensus::ActionTerms& terms) const
     const std::string clock(to_string(terms.clock));
     const ActionClock ours = context_.options.member.clock;
     if (terms.clock != ours) {
-        return "the action is timed by the clock " + clock + ", this member's is " +
-               std::string(to_string(ours)) + ": choose one for all";
+        return "the action uses the " + clock + " clock, but this member uses the " +
+               std::string(to_string(ours)) + " clock: configure the same clock on all members";
     }
     const std::optional<Nanos> error = error_for(terms);
     if (!error && terms.clock == ActionClock::group) {
-        return "this member does not know the group's own time yet, or not since its machine "
-               "slept: try again a heartbeat later";
+        return "this member has not synchronised with the group clock since it joined or its host "
+               "was suspended: retry after one heartbeat";
     }
     if (!error) {
-        return "the kernel can't vouch for the clock " + clock +
-               ": synchronise it (NTP, PTP), or state its error bound (MemberOptions::clock_error)";
+        return "the kernel reports no error bound for the " + clock +
+               " clock: synchronise it (NTP, PTP), or set the bound with "
+               "MemberOptions::clock_error";
     }
-    return "the clock's error bound is " + std::to_string(error->count() / 1000) +
-           " us, the action's tolerance " + std::to_string(terms.tolerance.count() / 1000) +
-           " us: synchronise it better, or tolerate more";
+    return "the clock's error bound of " + std::to_string(error->count() / 1000) +
+           " us exceeds the action's tolerance of " +
+           std::to_string(terms.tolerance.count() / 1000) +
+           " us: improve clock synchronisation, or raise the tolerance";
 }
 
 consensus::Stamp ActionClocks::stamp(ActionClock clock) const {

@@ -13,7 +13,9 @@ void ArmedActions::arm(const consensus::Action& action) {
     const consensus::ActionTerms& terms = action.terms;
     recorder_.became_of(action, ActionFate::armed);
     if (is_by_former_clock(action)) {
-        return miss(action, "the machine was started anew, and its clock with it");
+        return miss(
+            action,
+            "the host rebooted, which reset the monotonic clock on which the action was scheduled");
     }
     if (clocks_.waits_for_group_time(terms)) {
         armed_.emplace(action.poll, Armed{action, true});
@@ -21,7 +23,9 @@ void ArmedActions::arm(const consensus::Action& action) {
     }
     if (!clocks_.good_enough_for(terms)) return miss(action, clocks_.why_not_for(terms));
     if (clocks_.read(terms.clock) >= terms.at || terms.at <= acted_before_) {
-        return miss(action, "its moment was past when this member learned that it was agreed on");
+        return miss(action,
+                    "the scheduled time had already passed when this member learned that the "
+                    "action was agreed on");
     }
     armed_.emplace(action.poll, Armed{action});
     alarm_.set(
@@ -36,7 +40,7 @@ bool ArmedActions::is_by_former_clock(const consensus::Action& action) const {
 void ArmedActions::miss(const consensus::Action& action, const std::string& why,
                         std::optional<Nanos> lateness) {
     recorder_.became_of(action, ActionFate::missed, lateness, why);
-    context_.story("misses an action: " + why);
+    context_.story("missed an action: " + why);
     ++context_.measurements.values().actions.missed;
     context_.outbox.post(ActionMissed{action.poll, action.topic.str(), action.terms.at, why});
 }
@@ -57,13 +61,14 @@ void ArmedActions::woke(const io::ActionWoke& woke) {
         case Found::late:
             return miss(action,
                         "this member woke up " + std::to_string(lateness.count() / 1000) +
-                            " us late, which is over the tolerance",
+                            " us late, which exceeds the action's tolerance",
                         lateness);
         case Found::clock_lost:
-            return miss(action, "its clock's error was over the tolerance when it came to it");
+            return miss(
+                action,
+                "the clock's error bound exceeded the action's tolerance at the scheduled time");
         case Found::no_thread:
-            return miss(action, std::string("the machine had no thread to give that would wake up "
-                                            "for it: ") +
+            return miss(action, std::string("cannot start the thread that runs timed actions: ") +
                                     io::how_to_get_threads);
     }
 }
@@ -100,7 +105,9 @@ void ArmedActions::follow(const GroupClock& clock) {
         if (terms.clock != ActionClock::group) continue;
         if (clock.known().strayed_since(terms.strayed) >= GroupClock::lost) {
             if (!is_taken_back(armed)) continue;
-            miss(action, "no running member holds the timeline any more that it was agreed on");
+            miss(action,
+                 "the group clock was reset after the action was agreed on, because the leader "
+                 "could not continue the previous group time");
         } else if (armed->second.waits_for_time && !clocks_.waits_for_group_time(terms)) {
             known.push_back(action);
         } else {
@@ -132,7 +139,9 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
                    clocks_.read(action.terms.clock) < action.terms.at && is_taken_back(armed)) {
             // The action is not due yet, but the snapshot contains neither it nor its result, so it
             // may have been cancelled.
-            miss(action, "this member was too far behind to see whether it was called off");
+            miss(
+                action,
+                "this member fell too far behind the log to know whether the action was cancelled");
             armed_.erase(armed);
         }
     }
@@ -145,7 +154,8 @@ void ArmedActions::tell_missed(const consensus::PollClosed& closed, const Payloa
         context_.outbox.post(ActionCancelled{closed.poll, topic.str(), closed.action->at});
     } else {
         miss({closed.poll, topic, *closed.action, closed.voters},
-             "its moment was past when this member learned that it was agreed on");
+             "the scheduled time had already passed when this member learned that the action was "
+             "agreed on");
     }
 }
 

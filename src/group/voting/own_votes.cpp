@@ -27,14 +27,15 @@ void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
         return;
     }
     if (poll == nullptr || !poll->electorate.contains(context_.self)) {
-        context_.failed(
-            vote.request, closed ? ErrorCode::too_late : ErrorCode::unknown_poll,
-            closed ? "the poll is closed" : "no poll of that id asks for this member's vote");
+        context_.failed(vote.request, closed ? ErrorCode::too_late : ErrorCode::unknown_poll,
+                        closed ? "the poll is closed"
+                               : "cannot vote: the poll is unknown, or this member is not an "
+                                 "eligible voter in it");
         return;
     }
     if (poll->electorate.at(context_.self).gone) {
         context_.failed(vote.request, ErrorCode::too_late,
-                        "this member left while the poll was open: its vote is gone");
+                        "cannot vote: this member left the group while the poll was open");
         return;
     }
     const bool knows_time = !poll->action || !clocks_.waits_for_group_time(*poll->action);
@@ -60,12 +61,13 @@ void OwnVotes::answer_repeated(const io::SendVote& command, const Vote& vote) {
         context_.failed(command.request, ErrorCode::clock_unsynchronised,
                         poll != nullptr && poll->action
                             ? clocks_.why_not_for(*poll->action)
-                            : "this member's clock was not good enough");
+                            : "this member already voted no automatically, because its clock did "
+                              "not meet the action's requirements");
     } else if (vote.yes == command.yes) {
         context_.done(command.request);
     } else {
         context_.failed(command.request, ErrorCode::already_voted,
-                        "this member has voted otherwise: a vote can't be taken back");
+                        "this member has already voted differently, and a vote cannot be changed");
     }
 }
 
@@ -93,7 +95,7 @@ void OwnVotes::ask_for_missed(const std::set<PollId>& told) {
 
 /// Votes no on the component's behalf, because this member's clock is unsuitable for the action.
 void OwnVotes::refuse_for_the_clock(const consensus::Poll& poll) {
-    context_.story("votes no: " + clocks_.why_not_for(*poll.action));
+    context_.story("voted no on an action: " + clocks_.why_not_for(*poll.action));
     votes_[poll.id] = Vote{false, false, context_.now(), true};
     send_uncounted();
 }

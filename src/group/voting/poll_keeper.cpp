@@ -63,7 +63,8 @@ void PollKeeper::on_turn() {
     for (auto& [id, again_at] : agreed_actions_) {
         if (now < again_at) continue;
         const consensus::Poll* poll = machine_.find_poll(id);
-        QUORATE_CHECK(poll != nullptr && poll->action, "what is agreed on is an open action");
+        QUORATE_CHECK(poll != nullptr && poll->action,
+                      "an action that awaits CloseAction must still be an open poll");
         again_at = now + context_.timing().election_max;
         append_(consensus::CloseAction{id, clocks_.stamp(poll->action->clock)});
     }
