@@ -37,10 +37,11 @@ std::optional<Error> Messages::why_not_to(MemberId to) const {
     const MemberRecord* member = group_.find(to);
     if (member == nullptr || !context_.joined) {
         return Error{ErrorCode::unknown_member,
-                     "no member " + to.hex() + " is in the roster: see members for who is"};
+                     "member " + to.hex() + " is not in the roster: check the list of members"};
     }
     if (member->role == Role::witness) {
-        return Error{ErrorCode::unknown_member, to.hex() + " is a witness, which gets no messages"};
+        return Error{ErrorCode::unknown_member,
+                     "member " + to.hex() + " is a witness and cannot receive messages"};
     }
     return std::nullopt;
 }
@@ -107,11 +108,12 @@ void Messages::flush(Batch& batch) {
         if (taken) {
             context_.done(request);
         } else {
-            context_.failed(
-                request, ErrorCode::would_block,
-                to_group ? "the link of at least one member is full, so that it did not get the "
-                           "message: send less, or wait until it is evicted"
-                         : "the link to that member is full: wait for outcomes, then try again");
+            context_.failed(request, ErrorCode::would_block,
+                            to_group
+                                ? "the message was not sent to at least one member, whose send "
+                                  "queue is full: send less, or wait until that member is evicted"
+                                : "the send queue to that member is full: retry when earlier "
+                                  "requests have completed");
         }
     }
 }

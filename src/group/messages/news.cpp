@@ -18,7 +18,7 @@ void NewsDesk::subscribe(const io::Subscribe& command) {
         topics_.insert(command.topic);
     } else {
         context_.failed(command.request, ErrorCode::too_large,
-                        "a member subscribes to at most 1024 topics");
+                        "too many subscriptions: the limit is 1024 topics per member");
         return;
     }
     context_.done(command.request);

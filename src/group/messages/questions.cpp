@@ -19,8 +19,9 @@ void Questions::ask(io::Ask& command) {
         return;
     }
     asked_.erase(number);
-    context_.failed(command.request, ErrorCode::would_block,
-                    "the link to that member is full: wait for outcomes, then try again");
+    context_.failed(
+        command.request, ErrorCode::would_block,
+        "the send queue to that member is full: retry when earlier requests have completed");
 }
 
 void Questions::answer(io::Answer& command) {
@@ -29,14 +30,15 @@ void Questions::answer(io::Answer& command) {
                      [&](const Waiting& waiting) { return waiting.question == command.question; });
     if (question == waiting_.end() || !group_.has(question->from)) {
         context_.failed(command.request, ErrorCode::too_late,
-                        "nobody waits for that answer: it was given, who asked has left, or it is "
-                        "too long ago");
+                        "cannot answer the question: it was already answered, its sender has left, "
+                        "or it is too old");
         return;
     }
     if (!send(question->from, wire::AppMessage::Address::answer, question->number,
               std::move(command.data))) {
-        context_.failed(command.request, ErrorCode::would_block,
-                        "the link to that member is full: wait for outcomes, then try again");
+        context_.failed(
+            command.request, ErrorCode::would_block,
+            "the send queue to that member is full: retry when earlier requests have completed");
         return;
     }
     waiting_.erase(question);
@@ -87,9 +89,9 @@ void Questions::on_heartbeat() {
         const Asked& asked = each->second;
         if (!group_.has(asked.to)) {
             context_.failed(asked.request, ErrorCode::unknown_member,
-                            "that member has left the group without an answer");
+                            "the member left the group before answering the question");
         } else if (asked.until <= context_.now()) {
-            context_.failed(asked.request, ErrorCode::timeout, "no answer has come in time");
+            context_.failed(asked.request, ErrorCode::timeout, "timed out waiting for the answer");
         } else {
             next_deadline_ = std::min(next_deadline_, asked.until);
             continue;
