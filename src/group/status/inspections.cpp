@@ -105,14 +105,16 @@ void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t
 /// Returns an error if this member has no registry to read or change, otherwise nullopt.
 std::optional<Error> Inspections::find_why_not() const {
     if (context_.is_leaderless()) {
-        return Error{ErrorCode::not_coordinated, "a group of kind membership holds no registry"};
+        return Error{ErrorCode::not_coordinated, "a group of kind membership has no registry"};
     }
     if (context_.options.member.role == Role::witness) {
-        return Error{ErrorCode::bad_argument,
-                     "this member is a witness, which holds no registry: ask another one"};
+        return Error{
+            ErrorCode::bad_argument,
+            "this member is a witness and has no copy of the registry: query another member"};
     }
     if (!group_.machine || !context_.joined) {
-        return Error{ErrorCode::no_quorum, "this member is in no group yet: ask again, or another"};
+        return Error{ErrorCode::no_quorum,
+                     "this member has not joined a group yet: retry, or query another member"};
     }
     return std::nullopt;
 }

@@ -30,7 +30,7 @@ void Observation::arrived(MemberId from, const raft::Message& message) {
         elections_.asked(now, from, *request);
     } else if (const auto* vote = std::get_if<raft::ElectionReply>(&message)) {
         if (context_.logs(LogModule::raft, LogLevel::debug)) {
-            log_vote("is answered by", from, *vote);
+            log_vote("received vote response from", from, *vote);
         }
         if (group_.raft->configuration().is_voter(from)) {
             elections_.vote_arrived(now, context_.self, from, *vote);
@@ -56,7 +56,9 @@ void Observation::note_round_trip(MemberId id, Nanos sent) {
 void Observation::sent(MemberId to, const raft::Message& message) {
     if (const auto* vote = std::get_if<raft::ElectionReply>(&message)) {
         elections_.answered(context_.now(), context_.self, to, *vote);
-        if (context_.logs(LogModule::raft, LogLevel::debug)) log_vote("answers", to, *vote);
+        if (context_.logs(LogModule::raft, LogLevel::debug)) {
+            log_vote("sent vote response to", to, *vote);
+        }
     }
 }
 
@@ -98,7 +100,7 @@ void Observation::end_election(const ElectionRecord& record) {
     if (!context_.logs(LogModule::raft, LogLevel::info)) return;
     context_.log(LogModule::raft, LogLevel::info,
                  "election " + std::string(to_string(record.outcome)) + ": " + record.leader_name +
-                     " leads term " + std::to_string(record.term) + ", set off by " +
+                     " leads term " + std::to_string(record.term) + ", triggered by " +
                      std::string(to_string(record.trigger)) + ", took " +
                      std::to_string(record.took.count() / 1000) + " us");
 }
