@@ -64,7 +64,7 @@ struct Greeting {
     bool seed = false;
     bool answered = false;  ///< True if the endpoint has ever replied.
     bool urgent = false;    ///< True if a Hello must be sent now, regardless of the interval.
-    /// True if known only from beacons. Each beacon causes at most one one-shot dial.
+    /// True if known only from beacons. Each beacon causes at most one connection attempt.
     bool hinted = false;
     std::uint64_t nonce = 0;  ///< The nonce of the last Hello.
     Nanos sent_at = base::long_ago;

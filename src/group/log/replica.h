@@ -2,7 +2,7 @@
 // and compacts the log.
 //
 //   replica.begin_turn();
-//   replica.go_on();             // until Raft is idle or this iteration's budget is spent
+//   replica.go_on();             // until Raft is idle or the budget is spent
 //   if (!disk.take(written)) …   // a write failed, so this member must stop
 //   replica.written(written);    // a write completed: send the messages that waited for it
 #pragma once

@@ -11,8 +11,8 @@
 // - The group clock survives, because pending actions depend on it.
 // - Questions survives, because questions do not use the log. Pending questions fail.
 // - Promises survives, because a lease grant binds this member in every incarnation.
-// - Post, Links, Messages and Detection track peers by id, in and out of incarnations. They are
-//   reset, because this member takes a new id when it abandons an incarnation.
+// - Post, Links, Messages and Detection track peers by id, in and out of incarnations.
+//   They are reset, because this member takes a new id when it abandons an incarnation.
 #pragma once
 
 #include "group/log/appender.h"

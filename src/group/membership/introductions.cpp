@@ -315,7 +315,7 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     greeting->answered = true;
     greeting->owner = from.sender;
     if (greeting->hinted) peers_.greet(endpoint, context_.now());
-    // A reply proves who owns an endpoint only if the Hello went to the sender's advertised
+    // A reply proves ownership of an endpoint only if the Hello went to the sender's advertised
     // endpoint.
     const bool there = reply.self.endpoint == endpoint;
     if (there) mark_predecessors_dead(from.sender, endpoint, greeting->sent_at);

@@ -53,7 +53,7 @@ public:
     /// for each other forever. Applies if the peer grew from this member's size, or if the larger
     /// size is this member's configured size.
     void consider_greater(const wire::HelloReply& reply);
-    /// Returns to a size that this member had before, if a leader under a lease requires it:
+    /// Reverts to a size that this member had before, if a leader under a lease requires it:
     /// the size before a growth that was never agreed, or the configured size that the data
     /// directory of an abandoned incarnation has overridden.
     void consider_former(MemberId from, const wire::HelloReply& reply);
