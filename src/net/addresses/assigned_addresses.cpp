@@ -54,7 +54,7 @@ std::optional<AssignedAddress> parse_assigned(std::string_view bytes) {
     AssignedAddress found;
     found.interface = head.ifa_index;
     found.prefix_length = head.ifa_prefixlen;
-    // For IPv6 the same bit marks a temporary address.
+    // For IPv6, the IFA_F_SECONDARY bit marks a temporary address instead.
     found.secondary = family == AF_INET && (head.ifa_flags & IFA_F_SECONDARY) != 0;
     found.deprecated = (head.ifa_flags & IFA_F_DEPRECATED) != 0;
     found.dynamic = (head.ifa_flags & IFA_F_PERMANENT) == 0;
@@ -117,7 +117,7 @@ std::optional<std::vector<AssignedAddress>> assigned_addresses() {
         for (std::string_view rest(buffer.data(), static_cast<std::size_t>(size)); !rest.empty();) {
             const auto header = netlink_structure<nlmsghdr>(rest);
             const auto payload = take_netlink_record(rest, sizeof header, header.nlmsg_len);
-            // A dump that a change has interrupted may lack addresses.
+            // Discard a dump that was interrupted by an address change, since it may be incomplete.
             if (!payload || header.nlmsg_type == NLMSG_ERROR ||
                 (header.nlmsg_flags & NLM_F_DUMP_INTR) != 0) {
                 return std::nullopt;

@@ -58,7 +58,8 @@ void FloatingAddresses::update(std::vector<AssignedAddress> present, base::Nanos
         entry.base_lost_at = lost_base ? std::min(entry.base_lost_at, now) : base::never;
         entry.follows_base &= lost_base;
     }
-    // A static address that has lost its base keeps floating if the host was renumbered.
+    // If the host was renumbered, a static floating address that has lost its base stays floating,
+    // with the host's new address as its base.
     for (Entry& entry : entries_) {
         if (entry.base_lost_at == base::never || entry.assigned.dynamic) continue;
         for (const Entry& other : entries_) {

@@ -7,11 +7,11 @@
 // responds over a connection that it dials itself. The first query gets a short response and the
 // second a long one. Other doctor runs respond in the same way as members.
 //
-//   TcpTrials trials(transport.get(), id);
-//   trials.tell(transport->endpoint());
-//   trials.add_seed("tcp://10.0.0.8:5600", now);
-//   while (!trials.are_over(now)) trials.go_on(false);
-//   judge_trials(trials, options, findings);
+//   TcpTrials checks(transport.get(), id);
+//   checks.tell(transport->endpoint());
+//   checks.add_seed("tcp://10.0.0.8:5600", now);
+//   while (!checks.are_over(now)) checks.go_on(false);
+//   judge_trials(checks, options, findings);
 //
 // Not thread-safe.
 #pragma once

@@ -1,10 +1,10 @@
-// Halves the TCP acknowledgements that a busy incoming connection sends.
+// Halves the number of TCP acknowledgements that a busy incoming connection sends.
 //
-// A connection carries frames in one direction, so no data can carry an ACK, and Linux sends one
-// from every recv(). That costs as much as sending a frame, before the frame is handled. With
-// TCP_QUICKACK off, Linux acknowledges every second segment. The option is turned on again when
-// the connection is no longer busy: Linux does that itself only after a pause of about 40 ms, which
-// the heartbeats of the profile `rt` never leave.
+// A connection carries frames in one direction only, so ACKs cannot piggyback on data, and Linux
+// sends an ACK from every recv(). That costs as much as sending a frame, and delays the handling of
+// the frame. With TCP_QUICKACK off, Linux acknowledges every second segment. This class turns the
+// option back on when the connection is no longer busy. Linux does so by itself only after about 40
+// ms without traffic, and the heartbeats of the `rt` timing profile are more frequent than that.
 //
 // Not thread-safe. Never blocks.
 #pragma once

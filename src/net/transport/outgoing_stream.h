@@ -54,7 +54,7 @@ public:
     bool is_backlogged() const { return backlogged_; }
 
     static constexpr base::Nanos longest_dial = std::chrono::seconds(1);
-    /// Closes any current connection and starts to connect to `to`, with the timeout `patience`.
+    /// Closes any current connection and starts to connect to `to`, giving up after `patience`.
     /// Returns false if no socket could be created.
     bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
               base::Nanos patience = longest_dial,

@@ -2,7 +2,8 @@
 //
 // ppoll() registers with each descriptor and polls all of them again after the wake-up. While the
 // loop is busy and its list does not change, the Poller keeps the list in an epoll set instead.
-// An idle loop has no epoll set, and neither has a process without a free descriptor.
+// The Poller uses plain ppoll() while the loop is idle, or if no descriptor is free for the epoll
+// set.
 //
 // Not thread-safe.
 #pragma once
