@@ -15,7 +15,7 @@ namespace {
 
 /// The limit on the bytes queued for one group, which the last connection may exceed. A worker
 /// normally empties its queue in the next loop iteration, but not while it is still loading its
-/// disk.
+/// state from disk.
 constexpr std::size_t most_passed_bytes = 64 << 20;
 /// The minimum weight of a connection. It limits the queue to 1024 connections, like the listen
 /// backlog.
