@@ -2,9 +2,9 @@
 // current leader, and passes the results and all registry changes back to the server that holds the
 // client connections (io/clients.h).
 //
-//   desk.asked(requests);   // requests from the server
-//   desk.on_turn();         // in every loop iteration
-//   desk.publish();         // at the end of the iteration
+//   proxy.asked(requests);   // requests from the server
+//   proxy.on_turn();         // in every loop iteration
+//   proxy.publish();         // at the end of the iteration
 //
 // The state machine applies each client request once and in order (consensus/clients.h), so after a
 // possible loss it is safe to propose all outstanding requests again, in order. Session keepalives

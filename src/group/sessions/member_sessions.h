@@ -5,7 +5,7 @@
 // session, and no other member can acquire them while the session's lease is valid.
 //
 //   lease.on_turn();              // renews while this member holds or waits for a lock
-//   keeper.asked(member, ask, …); // on the leader, which confirms the session
+//   manager.asked(member, …);     // on the leader, which confirms the session
 //   lease.answered(kept);
 //   lease.publish();              // after the status, so the quorum is visible first
 //   lease.withdraw();             // before sending anything that lets others take the locks

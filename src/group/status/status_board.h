@@ -5,8 +5,8 @@
 // (quorate/events.h), the leader lease, the commit index and the registry's tree. write() fills in
 // the status, which is published whenever it changes.
 //
-//   board.withdraw_lease(until);   // before sending anything that lets another member lead
-//   board.publish();               // at the end of each loop iteration
+//   publisher.withdraw_lease(until);  // before sending anything that lets another member lead
+//   publisher.publish();              // at the end of each loop iteration
 //
 // Used only by the loop's thread.
 #pragma once

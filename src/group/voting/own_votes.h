@@ -10,7 +10,7 @@
 //   own_votes.on_heartbeat();         // resends votes that are not counted yet
 //   own_votes.closed(result);
 //
-// Each incarnation has its own instance. The leader's side is in poll_keeper.h.
+// Each incarnation has its own instance. PollKeeper implements the leader's side.
 #pragma once
 
 #include <functional>

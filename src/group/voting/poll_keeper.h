@@ -1,8 +1,8 @@
 // The leader's duties in polls and timed actions. It batches votes into the log, expires polls at
 // their deadline, timestamps agreed actions, and limits the number of open polls.
 //
-//   keeper.collect(vote);   // for each vote from a member
-//   keeper.on_turn();
+//   manager.collect(vote);   // for each vote from a member
+//   manager.on_turn();
 //
 // Every member keeps an instance up to date with the applied entries, because any member may become
 // the leader. Each incarnation has its own instance.
