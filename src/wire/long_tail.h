@@ -21,7 +21,7 @@ inline constexpr std::size_t longest_copied_payload = 64 * 1024;
 /// Returns the long payload that ends `body`, or null if there is none. A payload without an owner
 /// does not count: its bytes may be gone before the frame is written.
 const Payload* find_long_tail(const Body& body);
-/// Returns `body` with that payload empty. find_long_tail() must have found one.
+/// Returns `body` with its long payload emptied. Requires that find_long_tail(body) is not null.
 Body without_tail(Body body);
 /// Makes the empty payload in `message`, built from without_tail(), point to `bytes` bytes that
 /// follow the message. The payload cannot be read through `message` afterwards.
