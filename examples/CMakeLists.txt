@@ -1,5 +1,5 @@
-# Small programs that users copy from: one file each, nothing but the library's public headers.
-# A copy of this folder is a project of its own, which builds them with the Quorate that is installed.
+# Small programs for users to copy from. Each is one file and uses only the library's public headers.
+# A copy of this folder is a standalone project that builds the programs against an installed Quorate.
 cmake_minimum_required(VERSION 3.25)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   project(quorate_examples LANGUAGES C CXX)
@@ -11,7 +11,7 @@ else()
 endif()
 
 file(GLOB examples CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
-find_package(Boost 1.74 QUIET)  # the headers of Asio
+find_package(Boost 1.74 QUIET)  # for the Boost.Asio headers
 if(NOT Boost_FOUND)
   message(STATUS "The example coroutines is not built: it needs Boost 1.74 or later (libboost-dev)")
   list(FILTER examples EXCLUDE REGEX "/coroutines\\.cpp$")

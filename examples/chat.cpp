@@ -1,13 +1,14 @@
-// chat: people who find each other without a server. What is typed goes to all; /ask NAME WORDS
-// asks one of them, whose program answers; /news WORDS goes to those who wanted news; /who lists
-// who is there.
+// chat: a serverless chat in a leaderless group. A typed line is sent to all participants.
+//   /ask NAME TEXT   sends a request to one participant, whose program replies automatically
+//   /news TEXT       publishes to the participants that were started with the argument "news"
+//   /who             lists the participants
 //
-// To try it, in two terminals, or on two machines of one network:
+// To try it, run these in two terminals, or on two machines on the same network:
 //   build/release/bin/examples/chat anna
 //   build/release/bin/examples/chat bert news
 //
-// Seeds may follow, the endpoints that the others print; without them all find each other by the
-// beacon.
+// Any further arguments are seeds: endpoints that other members print at startup. Without seeds,
+// the members discover each other through the beacon.
 #include <poll.h>
 #include <quorate/quorate.h>
 #include <quorate/recipes/adverts.h>
@@ -73,7 +74,7 @@ int main(int argc, char** argv) {
         std::cerr << "usage: chat NAME [news] [SEED...]\n";
         return 64;
     }
-    std::cout << std::unitbuf;  // each line at once, also into a pipe
+    std::cout << std::unitbuf;  // flush every write, even to a pipe
     for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { stopping = 1; });
 
     const std::string name = seeds[0];
@@ -92,12 +93,12 @@ int main(int argc, char** argv) {
     std::string typed;
     pollfd waits[] = {{coordinator.descriptor(), POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
     while (stopping == 0) {
-        if (poll(waits, 2, -1) < 0) continue;  // a signal
+        if (poll(waits, 2, -1) < 0) continue;  // interrupted by a signal
         coordinator.dispatch();
         if (waits[1].revents == 0) continue;
         char bytes[4096];
         const ssize_t size = read(STDIN_FILENO, bytes, sizeof bytes);
-        if (size <= 0) stopping = 1;  // its end
+        if (size <= 0) stopping = 1;  // end of input
         typed.append(bytes, static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
         for (std::size_t end; (end = typed.find('\n')) != typed.npos; typed.erase(0, end + 1)) {
             take(group, typed.substr(0, end));

@@ -1,15 +1,15 @@
-// cluster: a master and its workers, which come and go; no server, and no number that is known
-// beforehand. The master says who joined and who left, and has each of those who are there work at
-// a piece.
+// cluster: a master and a changing set of workers, with no server and no group size fixed in
+// advance. The master prints which workers joined and left, and sends each current worker a
+// numbered piece of work every 500 ms.
 //
-// To try it, in three terminals:
+// To try it, run these in three terminals:
 //   build/release/bin/examples/cluster master
 //   build/release/bin/examples/cluster worker-1
 //   build/release/bin/examples/cluster worker-2
-// Kill a worker, or start another one.
+// Then kill a worker, or start another one.
 //
-// Seeds may follow, the endpoints that the others print; without them all find each other by the
-// beacon.
+// Any further arguments are seeds: endpoints that other members print at startup. Without seeds,
+// the members discover each other through the beacon.
 #include <quorate/quorate.h>
 #include <quorate/recipes/adverts.h>
 
@@ -24,11 +24,13 @@ using Clock = std::chrono::steady_clock;
 namespace {
 volatile std::sig_atomic_t stopping = 0;
 
-/// Told whenever properties change or a member goes: who is there now, against who was.
+/// Tracks the workers and sends them work.
 class Master {
 public:
     explicit Master(quorate::Group& group) : group_(group) {}
 
+    /// Compares the advertised workers with the previous set and prints the differences. Called
+    /// whenever a member's properties change or a member leaves.
     void look() {
         std::set<std::string> now;
         for (const quorate::Advert& each : quorate::discover_group(group_, "work"))
@@ -63,7 +65,7 @@ int main(int argc, char** argv) {
         std::cerr << "usage: cluster master|NAME [SEED...]\n";
         return 64;
     }
-    std::cout << std::unitbuf;  // each line at once, also into a pipe
+    std::cout << std::unitbuf;  // flush every write, even to a pipe
     for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { stopping = 1; });
 
     const std::string& name = arguments[0];

@@ -1,12 +1,12 @@
-// configuration: settings that all members share. Each prints them whenever they change; lines like
-// threads=4 on standard input set one, for all.
+// configuration: settings shared by all members. Each member prints the settings whenever they
+// change. Type a line such as threads=4 on standard input to change a setting for all members.
 //
-// To try it, in two terminals:
+// To try it, run these in two terminals:
 //   build/release/bin/examples/configuration anna
 //   build/release/bin/examples/configuration bert
 //
-// Seeds may follow, the endpoints that the others print; without them the members find each other
-// by the beacon.
+// Any further arguments are seeds: endpoints that other members print at startup. Without seeds,
+// the members discover each other through the beacon.
 #include <poll.h>
 #include <quorate/quorate.h>
 #include <quorate/recipes/update.h>
@@ -30,8 +30,8 @@ std::map<std::string, std::string> settings_in(const std::string& text) {
     return settings;
 }
 
-/// `now` with one setting more, or another one: whoever else changes one at the same time loses
-/// nothing.
+/// Returns the settings in `now` with the setting in `line` added or replaced. update() calls this
+/// function again after a conflicting write, so concurrent changes are not lost.
 std::string with(const std::string& now, const std::string& line) {
     std::map<std::string, std::string> settings = settings_in(now);
     for (const auto& [name, value] : settings_in(line)) settings[name] = value;
@@ -55,7 +55,7 @@ int main(int argc, char** argv) {
         std::cerr << "usage: configuration NAME [SEED...]\n";
         return 64;
     }
-    std::cout << std::unitbuf;  // each line at once, also into a pipe
+    std::cout << std::unitbuf;  // flush every write, even to a pipe
     for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { stopping = 1; });
 
     quorate::CoordinatorOptions options{.component = arguments[0],
@@ -76,12 +76,12 @@ int main(int argc, char** argv) {
     std::string typed;
     pollfd waits[] = {{coordinator.descriptor(), POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
     while (stopping == 0) {
-        if (poll(waits, 2, -1) < 0) continue;  // a signal
+        if (poll(waits, 2, -1) < 0) continue;  // interrupted by a signal
         coordinator.dispatch();
         if (waits[1].revents == 0) continue;
         char bytes[4096];
         const ssize_t size = read(STDIN_FILENO, bytes, sizeof bytes);
-        if (size <= 0) waits[1].fd = -1;  // its end
+        if (size <= 0) waits[1].fd = -1;  // end of input: stop polling stdin
         typed.append(bytes, static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
         for (std::size_t end; (end = typed.find('\n')) != typed.npos; typed.erase(0, end + 1)) {
             const std::string line = typed.substr(0, end);

@@ -3,13 +3,14 @@
 // set point when a vote approves. Shows fencing_token(), byte views, a vote's result callback and
 // bounded dispatch(). docs/concepts/real_time.md lists the functions that such a loop may call.
 //
-// To try it, in three terminals; then kill the member that drives:
+// To try it, run these in three terminals, then kill the member that drives the output:
 //   sudo build/release/bin/examples/control_loop anna
 //   sudo build/release/bin/examples/control_loop bert
 //   sudo build/release/bin/examples/control_loop carl
 // Instead of root, CAP_SYS_NICE and CAP_IPC_LOCK suffice. Without privileges, use the ordinary
 // scheduler and unlocked memory: control_loop --no-rt anna
-// The beacon brings them together, or seeds do: control_loop bert tcp://127.0.0.1:40123
+// Members discover each other through the beacon, or through seeds given as further arguments:
+//   control_loop bert tcp://127.0.0.1:40123
 #include <pthread.h>
 #include <quorate/quorate.h>
 
@@ -20,8 +21,7 @@
 #include <span>
 #include <thread>
 
-// With clang's -fsanitize=realtime, an allocation or a blocking call in such a function is an
-// error.
+// With clang's -fsanitize=realtime, a NONBLOCKING function that allocates or blocks is an error.
 #if __has_cpp_attribute(clang::nonblocking)
 #define NONBLOCKING [[clang::nonblocking]]
 #else
@@ -34,7 +34,7 @@ using Clock = std::chrono::steady_clock;
 namespace {
 
 constexpr int worker_priority = 40;
-constexpr int loop_priority = 45;  // above the worker, so that waking it does not preempt the loop
+constexpr int loop_priority = 45;  // above the worker thread, so the worker cannot preempt the loop
 constexpr std::size_t events_per_cycle = 32;
 std::atomic<bool> stopping = false;
 
@@ -48,7 +48,7 @@ public:
             (void)group_.send_vote(request.poll, true);  // a real member checks its limits here
         });
         group.on_message([this](const quorate::Message& message) {
-            std::uint32_t value = 0;  // in host byte order: all members have one architecture
+            std::uint32_t value = 0;  // host byte order: assumes identical architectures
             if (message.data.size() != sizeof value) return;
             std::memcpy(&value, message.data.view().data(), sizeof value);
             set_point_ = value;
@@ -56,8 +56,8 @@ public:
     }
 
     void cycle() noexcept NONBLOCKING {
-        coordinator_.dispatch(0s, events_per_cycle);  // a backlog waits for the next cycles
-        const std::uint32_t reading = ++cycles_;      // stands for a sensor
+        coordinator_.dispatch(0s, events_per_cycle);  // any backlog waits for later cycles
+        const std::uint32_t reading = ++cycles_;      // simulates a sensor reading
         if (!group_.has_quorum() || !group_.leader()) return;
         // If the queue is full, the next cycle's reading replaces this one.
         (void)group_.send_to_leader(std::as_bytes(std::span(&reading, 1)));
@@ -84,7 +84,7 @@ public:
     }
 
 private:
-    /// Stands for a device. A real one rejects a smaller token than it has seen.
+    /// Simulates a device. A real device rejects a token lower than the highest that it has seen.
     void drive(quorate::FencingToken token) {
         ++driven_;
         term_ = token.term;
@@ -114,7 +114,7 @@ int main(int argc, char** argv) {
         std::cerr << "usage: control_loop [--no-rt] NAME [SEED...]\n";
         return 64;
     }
-    std::cout << std::unitbuf;  // each line at once, also into a pipe
+    std::cout << std::unitbuf;  // flush every write, even to a pipe
     for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { stopping = true; });
 
     quorate::CoordinatorOptions options{.component = arguments[0],

@@ -2,11 +2,12 @@
 // asks for a vote on it, and schedules it as a timed action, with co_await at each step. Members
 // approve only orders that begin with "open". Shows descriptor() and result callbacks.
 //
-// To try it, in three terminals:
+// To try it, run these in three terminals:
 //   build/release/bin/examples/coroutines anna 'open breaker 7'
 //   build/release/bin/examples/coroutines bert 'open breaker 8'
 //   build/release/bin/examples/coroutines carl 'close breaker 7'
-// The beacon brings them together, or seeds do: coroutines bert 'open 8' tcp://127.0.0.1:40123
+// Members discover each other through the beacon, or through seeds given as further arguments:
+//   coroutines bert 'open 8' tcp://127.0.0.1:40123
 
 // Boost 1.74 detects standard coroutines only with GCC, and its awaitable.hpp lacks <utility>.
 #define BOOST_ASIO_HAS_CO_AWAIT 1
@@ -32,7 +33,7 @@ asio::awaitable<Event> outcome(Start start) {
         // Asio's handler is move-only, but std::function needs a copyable callback.
         auto shared = std::make_shared<decltype(handler)>(std::move(handler));
         const auto resume = [shared](const Event& event) {
-            // Posted, so that the coroutine runs neither inside dispatch() nor inside `start`.
+            // Post the handler, so that the coroutine resumes outside dispatch() and `start`.
             asio::post(shared->get_executor(), [shared, event] { (*shared)(event); });
         };
         const quorate::Request request = start(resume);
@@ -45,7 +46,8 @@ asio::awaitable<Event> outcome(Start start) {
                                                                             asio::use_awaitable);
 }
 
-/// Runs Quorate's handlers on the io_context. With component_timeout, also dispatch on a timer.
+/// Runs Quorate's handlers on the io_context. If you set component_timeout, also call dispatch()
+/// from a timer.
 asio::awaitable<void> dispatch_events(asio::io_context& io, quorate::Coordinator& coordinator) {
     // Asio closes the descriptor that it is given, so it gets a duplicate.
     asio::posix::stream_descriptor ready(io, fcntl(coordinator.descriptor(), F_DUPFD_CLOEXEC, 3));
@@ -95,14 +97,14 @@ int main(int argc, char** argv) {
         std::cerr << "usage: coroutines NAME ORDER [SEED...]\n";
         return 64;
     }
-    std::cout << std::unitbuf;  // each line at once, also into a pipe
+    std::cout << std::unitbuf;  // flush every write, even to a pipe
     asio::io_context io;  // outlives the coordinator, whose callbacks own suspended coroutines
     asio::signal_set signals(io, SIGINT, SIGTERM);
     signals.async_wait([&](const auto&, int) { io.stop(); });
 
     quorate::CoordinatorOptions options{.component = argv[1], .seeds = {argv + 3, argv + argc}};
     if (argc > 3) options.beacon.clear();
-    options.clock = quorate::ActionClock::group;  // needs no time service
+    options.clock = quorate::ActionClock::group;  // the group clock needs no NTP or PTP
     quorate::Coordinator coordinator{options};
     const auto joined = coordinator.join_group("coroutines", "A", {.size = 3});
     if (!joined) {

@@ -1,14 +1,14 @@
-// lock: one crane, and three who want it. Each waits for its turn, uses it for a moment, and queues
-// again. Kill or stop who has it: the next one gets it when the former holder knows for certain
-// that it has it no more.
+// lock: three members share one crane through a distributed lock. Each member acquires the lock,
+// holds it for 300 ms, releases it and queues again. If you kill or suspend the holder, the next
+// member gets the lock only once held() can no longer return true at the former holder.
 //
-// To try it, in three terminals:
+// To try it, run these in three terminals:
 //   build/release/bin/examples/lock anna
 //   build/release/bin/examples/lock bert
 //   build/release/bin/examples/lock carl
 //
-// Seeds may follow, the endpoints that the others print; without them the members find each other
-// by the beacon.
+// Any further arguments are seeds: endpoints that other members print at startup. Without seeds,
+// the members discover each other through the beacon.
 #include <quorate/quorate.h>
 
 #include <chrono>
@@ -28,7 +28,7 @@ int main(int argc, char** argv) {
         std::cerr << "usage: lock NAME [SEED...]\n";
         return 64;
     }
-    std::cout << std::unitbuf;  // each line at once, also into a pipe
+    std::cout << std::unitbuf;  // flush every write, even to a pipe
     for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { stopping = 1; });
 
     const std::string& name = arguments[0];
@@ -54,7 +54,7 @@ int main(int argc, char** argv) {
     crane.acquire();
     while (stopping == 0) {
         coordinator.dispatch(20ms);
-        // What moves the crane asks held() before each move, and takes the token along.
+        // A real controller checks held() before each move and sends the fencing token with it.
         if (Clock::now() < done_at) continue;
         done_at = Clock::time_point::max();
         std::cout << name << " gives it back\n";

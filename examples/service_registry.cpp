@@ -1,16 +1,16 @@
-// service_registry: who offers the service where. Each server keeps a node with its address in the
-// registry that its group agrees on, and prints all that are there whenever one comes or goes. Kill
-// one: it is gone within milliseconds.
+// service_registry: service discovery. Each server registers its address as an ephemeral node in
+// the group's replicated registry, and prints the list of servers whenever the list changes. If you
+// kill a server, its node disappears within milliseconds.
 //
-// To try it, in three terminals:
+// To try it, run these in three terminals:
 //   build/release/bin/examples/service_registry anna 10.0.0.1:8080
 //   build/release/bin/examples/service_registry bert 10.0.0.2:8080
 //   build/release/bin/examples/service_registry carl 10.0.0.3:8080
 // and in a fourth:
 //   pkill -9 -f 'service_registry anna'
 //
-// Seeds may follow, the endpoints that the others print; without them the members find each other
-// by the beacon.
+// Any further arguments are seeds: endpoints that other members print at startup. Without seeds,
+// the members discover each other through the beacon.
 #include <quorate/quorate.h>
 #include <quorate/recipes/servers.h>
 
@@ -39,7 +39,7 @@ int main(int argc, char** argv) {
         std::cerr << "usage: service_registry NAME ADDRESS [SEED...]\n";
         return 64;
     }
-    std::cout << std::unitbuf;  // each line at once, also into a pipe
+    std::cout << std::unitbuf;  // flush every write, even to a pipe
     for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { stopping = 1; });
 
     const std::string& name = arguments[0];
