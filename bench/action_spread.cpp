@@ -1,5 +1,6 @@
-// action-spread: how far apart 5 members act at one agreed moment, 1,000 times, by the group's own
-// clock, while their machines' clocks are hours apart. Beside it, turn by turn, another 5 go by one
+// action-spread: measures the time between the first and the last of 5 members that perform the
+// same timed action, over 1,000 actions. The members use the group clock, and their machine clocks
+// are hours apart. The baseline runs in alternation: 5 other members that share one
 // CLOCK_MONOTONIC.
 #include <algorithm>
 
@@ -15,10 +16,10 @@ constexpr std::size_t members = 5;
 constexpr int turns = 10;
 constexpr int actions_a_turn = 100;
 constexpr std::int64_t between_ns = 10'000'000;
-/// Asked for so long before the first moment.
+/// How long before the first action's scheduled time the actions are requested.
 constexpr std::int64_t lead_ns = 2'500'000'000;
 
-/// From the first member to the last, at each moment.
+/// Returns, for each action, the time between the earliest and the latest member.
 Samples spread_of(const std::vector<Samples>& each) {
     Samples spreads;
     for (std::size_t action = 0; action < actions_a_turn; ++action) {
@@ -32,8 +33,8 @@ Samples spread_of(const std::vector<Samples>& each) {
 }
 
 struct Spreads {
-    Samples acts;    ///< as their threads woke up
-    Samples clocks;  ///< as their clocks came to the moment
+    Samples acts;    ///< spread of the times at which the members' threads woke up
+    Samples clocks;  ///< spread of the times at which their clocks reached the scheduled time
 };
 
 void meet(Ensemble& group, Spreads& into) {

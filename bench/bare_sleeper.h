@@ -1,5 +1,5 @@
-// How late the machine itself lets threads wake up that do nothing but sleep: what a loop beside
-// them can't be better than.
+// Measures the wake-up latency of threads that only sleep. This is the machine's own latency, and a
+// lower bound for any loop that runs at the same time.
 #pragma once
 
 #include <pthread.h>
@@ -14,8 +14,9 @@ namespace quorate::bench {
 
 class BareSleeper {
 public:
-    /// `comes_first`: one on each processor, before every other thread there. They are late where
-    /// the machine stands still.
+    /// If `comes_first` is true, starts one thread per CPU at the highest SCHED_FIFO priority;
+    /// these threads are late only if the whole machine stalls. Otherwise starts one ordinary
+    /// thread.
     explicit BareSleeper(bool comes_first) : comes_first_(comes_first) {
         const unsigned count = comes_first ? std::thread::hardware_concurrency() : 1;
         for (unsigned i = 0; i < count; ++i) {
@@ -36,7 +37,7 @@ public:
         return comes_first_ ? "threads that only sleep, before all others on their processors"
                             : "a thread of its own that only sleeps, on the same busy machine";
     }
-    /// At most, in nanoseconds, since it was asked last.
+    /// Returns the maximum wake-up latency since the previous call, in nanoseconds.
     std::int64_t latest() { return latest_.exchange(0); }
 
 private:

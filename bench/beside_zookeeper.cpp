@@ -1,4 +1,5 @@
-// Beside Apache's ZooKeeper: a group's registry in memory, and servers for its clients on disk.
+// Comparisons with Apache ZooKeeper: registry-zookeeper (a group's registry, data in memory) and
+// serve (`quorate serve`, data on disk).
 #include "bench/measurements.h"
 #include "bench/member/ensemble.h"
 #include "bench/rated.h"
@@ -31,7 +32,7 @@ void measure(Ensemble& members, ZooKeeperServers& zookeeper, std::uint64_t outst
     report(figure);
 }
 
-/// The same client at both, in turn.
+/// Runs the same client load against both ensembles in alternation, and reports the result.
 void measure(ZooKeeperServers& ours, ZooKeeperServers& theirs, const std::string& verb,
              std::uint64_t outstanding, const Report& report) {
     const std::string command = verb + ' ' + std::to_string(outstanding) + " 250 256";

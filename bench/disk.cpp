@@ -1,5 +1,5 @@
-// wal-append and recovery: the log that a durable member keeps, by quorate_bench_disk, in /var/tmp:
-// /tmp is memory on many machines.
+// wal-append and recovery: benchmarks of a durable member's log, run by quorate_bench_disk. The
+// files are in /var/tmp, because /tmp is a memory file system on many machines.
 #include <unistd.h>
 
 #include <filesystem>

@@ -24,7 +24,8 @@ std::string variable(const char* name) {
     return value != nullptr ? value : "";
 }
 
-/// -1: nobody wants signs of life.
+/// Connects to the watchdog's abstract socket in NOTIFY_SOCKET. Returns the descriptor, or -1 if
+/// there is no such socket.
 int connect_to_watchdog() {
     const std::string name = variable("NOTIFY_SOCKET");
     sockaddr_un to{AF_UNIX, {}};
@@ -131,7 +132,8 @@ const std::vector<Plant::Turn>& Plant::turns() {
     return turns_;
 }
 
-/// The order of the file is the order in which the acts were done.
+/// Adds one act to `turns_`. Throws Failed if a controller acted after its successor. The file
+/// lists the acts in the order in which they happened.
 void Plant::take(const Turn& act) {
     const auto is_its = [&](const Turn& turn) {
         return turn.program == act.program && turn.token == act.token;

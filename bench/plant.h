@@ -1,14 +1,15 @@
-// A plant of three hosts in network namespaces. Each runs a controller by `quorate run`, and the
-// one in charge notes an act each millisecond, in a file that they share.
+// A simulated plant of three hosts in network namespaces. Each host runs a controller under
+// `quorate run`. The active controller appends a line (an "act") to a shared file every
+// millisecond. A Turn is a period in which one controller process acted with one fencing token.
 //
 //   Plant plant(executable);
 //   for (std::size_t host = 0; host < Plant::hosts; ++host) plant.start(host, "--warm");
 //   const Plant::Turn turn = plant.await_calm(300ms);
 //   kill(turn.program, SIGKILL);
 //   plant.await_calm(300ms);
-//   plant.turns();               // who has acted, from when to when
+//   plant.turns();               // which controller was active, and when
 //
-// One thread. Throws Failed when something isn't seen in time, and when two have acted at once.
+// Not thread-safe. Throws Failed if a wait times out, or if two controllers were active at once.
 #pragma once
 
 #include <array>
@@ -20,7 +21,7 @@
 
 namespace quorate::bench {
 
-/// The worker `controller FILE HOST`.
+/// Runs the worker `controller FILE HOST`, which appends its acts to FILE while it is active.
 void run_controller(const std::vector<std::string>& arguments);
 
 class Plant {
@@ -40,28 +41,30 @@ public:
     Plant& operator=(const Plant&) = delete;
 
     netns::Network& network() { return network_; }
-    /// Removed at the end. What host N says is in its file `N.log`.
+    /// Returns the temporary folder, which the destructor removes. Host N's output is in `N.log`.
     const std::string& folder() const { return folder_; }
     std::string endpoint(std::size_t host) const;
-    /// A shell's command on that host.
+    /// Starts a shell command on `host` and returns its process.
     Process run(std::size_t host, const std::string& command) const;
 
-    /// In the place of what ran there. `options` are words for a shell.
+    /// Starts `quorate run` with a controller on `host`, replacing any member that ran there.
+    /// `options` is inserted into the shell command unquoted.
     void start(std::size_t host, const std::string& options);
-    /// A member without a controller.
+    /// Like start(), but starts `quorate member`, without a controller.
     void start_member(std::size_t host, const std::string& options);
     Process& member(std::size_t host) { return *members_.at(host); }
-    /// Until the member there has ended by itself.
+    /// Waits until the member process on `host` has exited.
     void await_end(std::size_t host);
     void cut_off(std::size_t host);
 
-    /// All turns until now.
+    /// Reads the new acts from the shared file and returns all turns so far.
     const std::vector<Turn>& turns();
-    /// Until there are more than `known` turns.
+    /// Waits until there are more than `known` turns.
     void await_turn(std::size_t known);
-    /// Until every member says that one may fail, and one controller has acted for `time` since.
+    /// Waits until every member reports that one member may fail, and then until one controller has
+    /// been active for `time`. Returns that controller's turn.
     Turn await_calm(Duration time);
-    /// Looks at the condition every few milliseconds, for half a minute.
+    /// Polls `condition` every 5 ms until it is true. Throws Failed after 30 s.
     static void await(const std::string& what, const std::function<bool()>& condition);
 
 private:
@@ -73,7 +76,7 @@ private:
     std::string folder_;
     std::array<std::optional<Process>, hosts> members_;
     std::ifstream acts_;
-    std::string line_;  ///< as far as it is written
+    std::string line_;  ///< the last line of the file, while it is still incomplete
     std::vector<Turn> turns_;
 };
 

@@ -1,4 +1,5 @@
-// What Python costs: two groups of 3 alike, but that the components of one are written in Python.
+// python: measures the overhead of Python by comparing two groups of 3, one with components written
+// in Python and one with components in C++.
 #include <thread>
 #include <utility>
 
@@ -41,7 +42,7 @@ Samples commit_burst(Ensemble& members) {
     members.leading().say("ordered 1 100 256");
     const std::string told = members.leading().expect("ordered", burst_bound);
     Rated rated;
-    // None: the leader was not left the processor, and lost its leadership.
+    // "none" means that the leader was starved of CPU time and lost leadership.
     if (told != "none") rated.take(told);
     return rated.samples;
 }
@@ -69,7 +70,7 @@ Figure in_turns(const std::string& name, Samples (*burst)(Ensemble&), int bursts
     return compare(name, "", ours, theirs);
 }
 
-/// The processor time of each member, from one look to the next.
+/// Samples the CPU time that each member uses between two calls of look().
 class Meter {
 public:
     Meter(Ensemble& members, std::int64_t (*read)(pid_t)) : read_(read) {
@@ -92,7 +93,7 @@ private:
     Samples samples_;
 };
 
-/// A member that has no command calls dispatch() for 10 ms, again and again.
+/// Measures the CPU time of idle members, which call dispatch() with a 10 ms timeout in a loop.
 void measure_idle_loop(Ensemble& python, Ensemble& cpp, const Report& report) {
     python.await_settled();
     cpp.await_settled();

@@ -1,4 +1,5 @@
-// What a worker tells of a burst: how long each request took, and how many there were a second.
+// The results that a worker reports for bursts of requests: each request's latency, and each
+// burst's rate in requests per second.
 #pragma once
 
 #include <string>
@@ -12,7 +13,7 @@ struct Rated {
     Samples samples;
     std::vector<double> rates;
 
-    /// COUNT ELAPSED_NS NS…
+    /// Parses and adds one burst's result, in the format "COUNT ELAPSED_NS LATENCY_NS...".
     void take(const std::string& told) {
         const Samples numbers = Samples::parse(told);
         rates.push_back(static_cast<double>(numbers.at(0)) * 1e9 /
@@ -27,7 +28,7 @@ struct Rated {
     }
 };
 
-/// Puts how long the requests took and how many there were a second into `figure`.
+/// Stores the latencies and median rates of `ours` and `baseline` in `figure`.
 inline void describe(const Rated& ours, const Rated& baseline, Figure& figure) {
     ours.samples.describe(figure);
     figure.baseline_p50_us = baseline.samples.median_us();

@@ -1,5 +1,5 @@
-// registry-set, -transaction, -get and -watch: the named data of a group of 3, at its leader,
-// beside ordered messages of the same group.
+// registry-set, -transaction, -get and -watch: registry operations at the leader of a group of 3.
+// The baseline for writes is an ordered message in the same group.
 #include "bench/measurements.h"
 #include "bench/member/ensemble.h"
 #include "bench/rated.h"
@@ -11,7 +11,7 @@ namespace {
 constexpr int bursts = 8;
 constexpr const char* an_ordered_message = "an ordered message of as many bytes in the same group";
 
-/// One burst; nothing if the leader lost its leadership meanwhile.
+/// Runs one burst and adds its result to `outcome`. Returns false if the leader lost leadership.
 bool run(Ensemble& members, const std::string& command, Rated& outcome) {
     members.await_settled();
     members.leading().say(command);
@@ -49,7 +49,8 @@ void measure(Ensemble& members, const std::string& name, std::uint64_t outstandi
     report(figure);
 }
 
-/// What the leader answers to `command`, once there is something to read.
+/// Writes a node so that there is data to read, runs `command` at the leader, and returns the
+/// leader's samples as a Figure.
 Figure sample(Ensemble& members, const std::string& name, const std::string& command,
               const char* baseline) {
     Rated warm;

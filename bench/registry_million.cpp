@@ -1,5 +1,6 @@
-// registry-million: a million nodes of 100 bytes at 3 members: what they cost, and whether anybody
-// is late for it, also when a newcomer is given all of them.
+// registry-million: creates a million nodes of 100 bytes in a group of 3. Measures the rate, the
+// memory use and the delay of the members' loops, also while a restarted member receives the
+// snapshot.
 #include <algorithm>
 
 #include "bench/bare_sleeper.h"
@@ -21,7 +22,7 @@ std::int64_t number_told(Process& member, const std::string& command, const char
     return std::stoll(member.expect(word, burst_bound));
 }
 
-/// By how much a loop was late at most, since it began.
+/// Adds the maximum lateness that the member's loop reports to `samples`.
 void add_lateness(Process& member, Samples& samples) {
     samples.add(number_told(member, "late", "late"));
 }
@@ -40,8 +41,9 @@ void report_lateness(const std::string& name, const Samples& samples, BareSleepe
     report(figure);
 }
 
-/// What is late where its threads have to share the processors is the machine; where they come
-/// first (`/fifo`), the loop. `a_second`: so many nodes are made; 0: as fast as it goes.
+/// Without `fifo`, the threads compete for the CPUs, so lateness reflects the machine. With `fifo`,
+/// the loops run under SCHED_FIFO, so lateness reflects the loop itself. `a_second` is the number
+/// of nodes to create per second, or 0 for no limit.
 void measure(const std::string& name, const Profile& profile, const Report& report, bool fifo,
              std::uint64_t a_second) {
     Ensemble members(3, profile.timing, fifo ? MemberMode::loop_fifo : MemberMode::usual);
@@ -82,7 +84,7 @@ void measure(const std::string& name, const Profile& profile, const Report& repo
 }  // namespace
 
 void measure_registry_million(const Profile& profile, const Report& report) {
-    constexpr std::uint64_t quarter = 50'000;  // of what two processors can do
+    constexpr std::uint64_t quarter = 50'000;  // nodes per second: a quarter of two CPUs' capacity
     measure("registry-million", profile, report, false, 0);
     measure("registry-million/paced", profile, report, false, quarter);
     measure("registry-million/fifo", profile, report, true, 0);

@@ -1,4 +1,5 @@
-// registry-lock and registry-presence: what belongs to a member, until it is another's, or gone.
+// registry-lock and registry-presence: measure how quickly a lock passes to the next member, and
+// how quickly a killed member's ephemeral node is removed.
 #include <chrono>
 #include <csignal>
 #include <map>
@@ -16,7 +17,8 @@ namespace {
 constexpr int turns = 300;
 constexpr int kills = 20;
 
-/// The last count of those who are there that a member told, until it is that one.
+/// Reads the member's reports until it sees `count` members present. Returns that report's
+/// timestamp.
 std::int64_t await_here(Process& member, std::uint64_t count) {
     while (true) {
         const Stamped told = read_stamped(member.expect("here", burst_bound));
@@ -30,7 +32,7 @@ void measure_registry_lock(const Profile& profile, const Report& report) {
     Ensemble members(3, profile.timing);
     members.await_settled();
     for (std::size_t i = 0; i < members.size(); ++i) members.member(i).say("contend 1");
-    // By their order in the queue, whoever has it.
+    // Timestamps of all members, keyed by the holder's position in the lock queue.
     std::map<std::uint64_t, std::int64_t> granted;
     std::map<std::uint64_t, std::int64_t> released;
     for (int i = 0; i < turns; ++i) {

@@ -1,4 +1,4 @@
-// "NUMBER NS": what a worker says of a moment, and of which term, token or count it is one.
+// Parses a worker's "NUMBER NS" output: a term, token or count, followed by a timestamp.
 #pragma once
 
 #include <cstdint>

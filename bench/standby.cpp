@@ -1,5 +1,6 @@
-// standby: for how long nobody drives, by fault. Two hosts run a controller by `quorate run`, and a
-// third a member alone. The baseline is keepalived on the same two hosts.
+// standby: measures how long no controller is active after each kind of fault. Two hosts run a
+// controller under `quorate run`, and a third runs only a member. The baseline is keepalived on two
+// such hosts.
 #include <poll.h>
 #include <unistd.h>
 
@@ -27,13 +28,13 @@ constexpr std::pair<Fault, const char*> faults[] = {
     {Fault::run_killed, "quorate run killed"},   {Fault::cut_off, "machine cut off"},
     {Fault::machine_stopped, "machine stopped"}, {Fault::clean_stop, "clean stop"}};
 
-/// So that faults fall anywhere between two heartbeats.
+/// Returns a random duration up to `time`, so that faults occur anywhere between two heartbeats.
 Duration some_of(Duration time) {
     static std::minstd_rand random{std::random_device{}()};
     return Duration(std::uniform_int_distribution<Duration::rep>(0, time.count())(random));
 }
 
-/// A pair of `quorate run` and a third member.
+/// Two instances of `quorate run` and a third member without a controller.
 class Pair {
 public:
     Pair(const Profile& profile, bool warm) : heartbeat_(profile.timing.heartbeat) {
@@ -44,7 +45,8 @@ public:
         for (const std::size_t host : {0, 1}) plant_.start(host, options_);
     }
 
-    /// From the last act of one controller to the first of the other.
+    /// Injects `fault` and returns the nanoseconds from the active controller's last act to its
+    /// successor's first act.
     std::int64_t gap_after(Fault fault) {
         const Plant::Turn old = plant_.await_calm(300ms + some_of(heartbeat_));
         const std::size_t known = plant_.turns().size();
@@ -83,8 +85,8 @@ public:
         return turns[known].first_ns - turns[known - 1].last_ns;
     }
 
-    /// The standby is cut off, and misses entries; the active member dies; the standby's link comes
-    /// back. From then to its first act.
+    /// Partitions the standby for `cut` so that it misses log entries, kills the active member, and
+    /// heals the partition. Returns the nanoseconds from the healing to the standby's first act.
     std::int64_t return_after(Duration cut) {
         const Plant::Turn old = plant_.await_calm(300ms);
         plant_.cut_off(1 - old.host);
@@ -109,8 +111,8 @@ private:
     std::string options_;
 };
 
-/// One keepalived, which speaks VRRP 3 with the other host. A `1` in its file `failed` tells it at
-/// once that its program has ended.
+/// A keepalived instance that runs VRRP 3 with the other host. Writing `1` to its `failed` file
+/// notifies it immediately that its program has exited.
 class Keepalived {
 public:
     Keepalived(Plant& plant, std::size_t host, Duration interval)
@@ -140,7 +142,7 @@ public:
         while (process_->next_line(30s).find("Entering " + state) == std::string::npos) {
         }
     }
-    /// To both of its processes.
+    /// Sends a signal to both keepalived processes.
     void signal(int number) { kill(-process_->pid(), number); }
     void fail() { std::ofstream(files_ + ".failed") << "1\n"; }
 
@@ -149,14 +151,15 @@ private:
     std::optional<Process> process_;
 };
 
-/// From the fault until the backup is master. It starts no program.
+/// Returns the nanoseconds from `fault` until the backup becomes master. This does not include
+/// starting a program.
 std::int64_t keepalived_after(Plant& plant, Fault fault, Duration interval) {
     plant.network().heal();
     Keepalived master(plant, 0, interval);
     master.await("MASTER");
     Keepalived backup(plant, 1, interval);
     backup.await("BACKUP");
-    // Nothing tells that it has heard the master.
+    // The backup does not report that it has received an advertisement, so wait long enough.
     poll(nullptr, 0, static_cast<int>((2 * interval + some_of(interval)) / 1ms));
     if (fault == Fault::cut_off) plant.cut_off(0);
     const std::int64_t began = monotonic_ns();
@@ -168,11 +171,12 @@ std::int64_t keepalived_after(Plant& plant, Fault fault, Duration interval) {
     return monotonic_ns() - began;
 }
 
-/// Only what is said of the baseline.
+/// Measures keepalived's failover for `fault`. Returns a Figure with only the baseline fields set.
 Figure baseline_for(Fault fault, const Profile& profile) {
     if (access(keepalived, X_OK) != 0) return {"", "none: keepalived is not installed"};
     if (fault == Fault::program_hung) return {"", "none: keepalived hears no signs of life"};
-    const Duration interval = std::max<Duration>(profile.timing.heartbeat, 10ms);  // VRRP's least
+    // The minimum interval of VRRP
+    const Duration interval = std::max<Duration>(profile.timing.heartbeat, 10ms);
     Plant plant("");
     Samples samples;
     for (int i = 0; i < rounds; ++i) samples.add(keepalived_after(plant, fault, interval));

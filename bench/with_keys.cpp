@@ -1,4 +1,5 @@
-// What keys cost: two groups of 3 alike, but that the members of one have keys.
+// with-keys: measures the overhead of encryption by comparing two groups of 3, one with keys and
+// one without.
 #include "bench/measurements.h"
 #include "bench/member/ensemble.h"
 #include "bench/rated.h"
@@ -44,7 +45,7 @@ void measure_ordered(Ensemble& with_keys, Ensemble& without, int outstanding,
     for (int i = 0; i <= bursts; ++i) {
         const std::string one = run(with_keys);
         const std::string other = run(without);
-        // None: a leader was not left the processor, and lost its leadership.
+        // "none" means that a leader was starved of CPU time and lost leadership.
         if (i == 0 || one == "none" || other == "none") continue;
         encrypted.take(one);
         plain.take(other);

@@ -23,7 +23,8 @@ using namespace std::chrono_literals;
 constexpr std::size_t count = 3;
 constexpr const char* jar = "/usr/share/java/zookeeper.jar";
 
-/// What the server at that port of this machine answers to a four-letter word; nothing: it doesn't.
+/// Sends a four-letter command to the local server on `port`. Returns the response, or an empty
+/// string if the server does not respond.
 std::string ask(Port port, std::string_view word) {
     const int connection = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in address{};

@@ -1,11 +1,11 @@
-// Three servers for ZooKeeper's clients on this machine, Apache's or ours, and a client at each, by
-// Apache's C library. Needs Debian's package libzookeeper-mt-dev when it is built, and zookeeper
-// for Apache's.
+// A local ensemble of three servers, either Apache ZooKeeper or `quorate serve`, with one client
+// process per server. Building the client requires the Debian package libzookeeper-mt-dev. Running
+// Apache's servers requires the package zookeeper.
 //
 //   ZooKeeperServers apaches(ZooKeeperServers::Whose::apaches, "/var/tmp");
 //   const Rated rated = apaches.fastest("set 64 250 256");
 //
-// One thread. Blocks, and throws Failed, as Process does.
+// Not thread-safe. Like Process, the methods block and throw Failed.
 #pragma once
 
 #include <cstdint>
@@ -23,18 +23,19 @@ class ZooKeeperServers {
 public:
     enum class Whose : std::uint8_t { apaches, ours };
 
-    /// Their data is kept below `where`.
+    /// Starts the servers and clients. The servers store their data below the folder `where`.
     ZooKeeperServers(Whose whose, const std::string& where);
     ~ZooKeeperServers();
     ZooKeeperServers(const ZooKeeperServers&) = delete;
     ZooKeeperServers& operator=(const ZooKeeperServers&) = delete;
 
-    /// Has each client do that in turn (zookeeper/client.cpp): what the fastest came to.
+    /// Runs `command` (see zookeeper/client.cpp) on each client in turn. Returns the result with
+    /// the highest rate.
     Rated fastest(const std::string& command);
-    /// Of the largest server.
+    /// Returns the resident memory of the largest server process.
     double resident_kib() const;
-    /// Kills the leader while a client of another server writes: the longest time between two
-    /// writes that were done. The leader is started anew.
+    /// Kills the leader while a client of another server writes, then restarts the killed server.
+    /// Returns the longest time between two successful writes, in nanoseconds.
     std::int64_t kill_leader();
 
 private:
@@ -43,7 +44,7 @@ private:
 
     const Whose whose_;
     const std::filesystem::path folder_;
-    std::vector<Port> ports_;  ///< three of each: for the others, for elections, for clients
+    std::vector<Port> ports_;  ///< three per server: quorum port, election port and client port
     std::vector<Process> servers_;
     std::vector<Process> clients_;
 };

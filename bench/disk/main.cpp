@@ -1,10 +1,12 @@
-// A member's log on a real disk, without the rest. Speaks by lines (worker_lines.h):
+// Benchmark worker that runs a member's log storage alone on a real disk. It reads one command per
+// line (see worker_lines.h):
 //
-//   quorate_bench_disk FOLDER       a folder of its own, on the file system in question
-//   append 16 250                   for 250 ms: 16 entries of 256 bytes, then a sync; says "synced
-//                                   COUNT ELAPSED_NS", and how long each took
-//   bare 16 250                     the same bytes by write and fdatasync on a file that grows
-//   recover 1000000                 writes so many entries, then reads them: says "read ENTRIES NS"
+//   quorate_bench_disk FOLDER   FOLDER is a scratch folder on the file system to measure
+//   append 16 250               for 250 ms, repeatedly appends 16 entries of 256 bytes and syncs;
+//                               prints "synced COUNT ELAPSED_NS" and the duration of each batch
+//   bare 16 250                 appends the same bytes to a plain file with write and fdatasync
+//   recover 1000000             writes that many entries, reads them back, and prints
+//                               "read ENTRIES NS"
 #include <fcntl.h>
 #include <unistd.h>
 

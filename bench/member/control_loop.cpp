@@ -24,7 +24,8 @@ consteval std::size_t slot(std::string_view call) {
     return index;
 }
 
-/// Locks memory and switches this thread to SCHED_FIFO. Returns false, with neither, if refused.
+/// Locks memory and switches this thread to SCHED_FIFO. If either is refused, prints a warning and
+/// returns false with neither in effect.
 bool enter_real_time() {
     const sched_param priority{.sched_priority = fifo_priority};
     if (mlockall(MCL_CURRENT | MCL_FUTURE) == 0 &&
@@ -59,8 +60,9 @@ public:
         group_.on_vote_request({});
     }
 
-    /// A cycle makes only one request, so that each kind pays for waking the worker. The order of
-    /// the queries rotates, so that each is as often the first after the sleep, with cold caches.
+    /// Runs one cycle. A cycle makes only one request, so that the time of every kind of request
+    /// includes waking the worker. The queries rotate, so that each is equally often the first call
+    /// after the sleep, when the caches are cold.
     void cycle(std::uint64_t number, bool recorded) {
         constexpr std::size_t queries = slot("ask");
         constexpr std::size_t requests = slot("dispatch") - queries;
@@ -137,7 +139,7 @@ private:
             case slot("publish"):
                 return timed(call, [&] { return group_.publish(topic, bytes_, ignore); });
             case slot("answer"):
-                if (!question_) return;  // the worker is late
+                if (!question_) return;  // the worker has not delivered the question yet
                 return timed(call, [&] {
                     return group_.answer(std::exchange(question_, {}), bytes_, ignore);
                 });
@@ -152,8 +154,8 @@ private:
     Group& group_;
     const MemberId own_id_ = group_.id();
     MemberId follower_;
-    QuestionId question_;  ///< received and not yet answered
-    PollId poll_;          ///< open, without this member's vote
+    QuestionId question_;  ///< the question that was received and not yet answered
+    PollId poll_;          ///< the open poll in which this member has not voted yet
     const std::array<std::byte, 256> bytes_{};
     bool recorded_ = false;
     std::array<Samples, loop_calls.size()> samples_;

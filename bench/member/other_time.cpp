@@ -14,7 +14,7 @@
 namespace quorate::bench {
 
 namespace {
-// Not in every libc's <sched.h>.
+// CLONE_NEWTIME, which some versions of libc's <sched.h> lack.
 constexpr int new_time = 0x80;
 }  // namespace
 
@@ -26,7 +26,7 @@ void enter_other_time(std::chrono::seconds ahead) {
     offsets << "monotonic " << ahead.count() << " 0\nboottime " << ahead.count() << " 0\n"
             << std::flush;
     if (!offsets) throw Failed("the clocks of a time namespace can't be set");
-    // Only children are in it.
+    // Only children of this process enter the new time namespace.
     const pid_t child = fork();
     if (child < 0) throw Failed("no process can be started");
     if (child == 0) {

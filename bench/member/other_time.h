@@ -1,13 +1,13 @@
-// Time on another machine, for a process of this one.
+// Simulates another machine's clocks with a Linux time namespace.
 #pragma once
 
 #include <chrono>
 
 namespace quorate::bench {
 
-/// From here on in a process of its own, whose CLOCK_MONOTONIC, _RAW and _BOOTTIME are `ahead` of
-/// this machine's; the caller waits until it has ended, and ends with it. Before any thread is
-/// started. Throws Failed where the kernel doesn't let this process (it takes CAP_SYS_ADMIN).
+/// Forks, and returns in a child process whose CLOCK_MONOTONIC, _RAW and _BOOTTIME are `ahead` of
+/// this machine's. The parent waits for the child and exits with its status. Call this before
+/// starting any thread. Throws Failed if the kernel refuses (CAP_SYS_ADMIN is required).
 void enter_other_time(std::chrono::seconds ahead);
 
 }  // namespace quorate::bench

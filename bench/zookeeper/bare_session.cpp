@@ -55,8 +55,8 @@ BareSession::BareSession(const std::string& server)
     }
     const int on = 1;
     setsockopt(connection_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    constexpr std::uint32_t timeout_ms =
-        40'000;  // as long as servers allow: nobody pings between two loads
+    // Request the longest session timeout that servers allow, because this client sends no pings.
+    constexpr std::uint32_t timeout_ms = 40'000;
     send(with_length(number(0) + std::string(8, '\0') + number(timeout_ms) + std::string(8, '\0') +
                      with_length(std::string(16, '\0'))));
     while (take_answers() == 0) {
@@ -79,7 +79,7 @@ Samples BareSession::write(std::string_view node, std::string_view data, Load lo
 }
 
 Samples BareSession::repeat(const std::string& request, Load load) {
-    // Answers come in the order of their requests, so that all may have one number.
+    // Responses arrive in request order, so all requests can use the same xid.
     const std::string framed = with_length(number(1) + request);
     Samples took;
     std::deque<std::int64_t> asked;
@@ -114,8 +114,8 @@ std::size_t BareSession::take_answers() {
     std::string_view come(buffer_.data(), held_ + static_cast<std::size_t>(got));
     std::size_t answers = 0;
     constexpr std::size_t length = 4;
-    constexpr std::size_t outcome =
-        length + 4 + 8;  // behind the numbers of the request and the transaction
+    // The error code follows the length, the xid and the zxid.
+    constexpr std::size_t outcome = length + 4 + 8;
     while (come.size() >= length && come.size() - length >= number_in(come, 0)) {
         if (connected_ && number_in(come, outcome) != 0) fail("a request was refused");
         connected_ = true;

@@ -1,11 +1,11 @@
-// A session with a ZooKeeper server that costs its machine as little as it can, so that what is
-// measured is the server: one thread, one write for all requests that are due, one read for all
-// answers that have come.
+// A minimal ZooKeeper client session that uses as little CPU as possible, so that the benchmark
+// measures the server. It uses one thread, one write for all pending requests, and one read for all
+// available responses.
 //
 //   BareSession session("127.0.0.1:2181");
 //   const Samples took = session.read("/bench", {.outstanding = 64, .until = in_a_second});
 //
-// Ends the process where a server refuses something or goes away.
+// Exits the process if the server rejects a request or closes the connection.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ class BareSession {
 public:
     struct Load {
         std::uint64_t outstanding;
-        std::int64_t until;  ///< by monotonic_ns()
+        std::int64_t until;  ///< when to stop sending requests, as a monotonic_ns() value
     };
 
     explicit BareSession(const std::string& server);
@@ -29,21 +29,21 @@ public:
     BareSession(const BareSession&) = delete;
     BareSession& operator=(const BareSession&) = delete;
 
-    /// Reads a node's data again and again: how long each time took.
+    /// Reads a node's data repeatedly. Returns the latency of each request.
     Samples read(std::string_view node, Load load);
-    /// The same, and changes it.
+    /// Writes a node's data repeatedly. Returns the latency of each request.
     Samples write(std::string_view node, std::string_view data, Load load);
 
 private:
     Samples repeat(const std::string& request, Load load);
     void send(std::string_view bytes) const;
-    /// Waits for bytes, and takes the answers that are whole: how many.
+    /// Blocks until bytes arrive, consumes all complete responses, and returns their number.
     std::size_t take_answers();
 
     int connection_;
     bool connected_ = false;
     std::vector<char> buffer_;
-    std::size_t held_ = 0;  ///< bytes in it, of an answer that is not whole yet
+    std::size_t held_ = 0;  ///< bytes of an incomplete response at the start of `buffer_`
 };
 
 }  // namespace quorate::bench

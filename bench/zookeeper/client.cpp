@@ -1,17 +1,18 @@
-// A client of ZooKeeper: sessions that change a node's data, or read it.
-// Speaks by lines (worker_lines.h), as a member's worker does:
+// Benchmark worker that writes or reads a node's data as a ZooKeeper client. Like the member
+// worker, it reads one command per line (see worker_lines.h):
 //
-//   quorate_bench_zookeeper 127.0.0.1:2181    says "connected"
-//   set 64 250 100                            64 at a time, for 250 ms, 100 bytes each; says
-//                                             "ordered COUNT ELAPSED_NS", and how long each took
-//   get 64 250 100                            the same, and reads them
-//   keep 4000 100                             changes it again and again for 4 s, also when the
-//                                             connection is lost meanwhile; says "writes" after the
-//                                             first ones, and at the end "gap NS": how long none
-//                                             was done at most
+//   quorate_bench_zookeeper 127.0.0.1:2181
+//                    prints "connected"
+//   set 64 250 100   writes 100 bytes repeatedly for 250 ms, with 64 requests outstanding; prints
+//                    "ordered COUNT ELAPSED_NS" and the latency of each request
+//   get 64 250 100   the same for reads
+//   keep 4000 100    writes repeatedly for 4 s, even across a lost connection; prints "writes"
+//                    after the first 100 writes, and finally "gap NS", the longest time between
+//                    two successful writes
 //
-// Only the last is done by Apache's C library, which finds its way back to a server. It takes more
-// time for a request than a server does, so that it would be measured instead.
+// Only `keep` uses Apache's C library, because that library reconnects. The other commands use
+// BareSession: the C library spends more time on a request than a server does, and would dominate
+// the result.
 #include <zookeeper/zookeeper.h>
 
 #include <atomic>
@@ -59,7 +60,8 @@ void keep_writing(zhandle_t* session, std::int64_t until, std::size_t bytes) {
 }
 
 int run(const char* server) {
-    zoo_set_debug_level(static_cast<ZooLogLevel>(0));  // what it says is of servers that start
+    // Silence errors about servers still starting
+    zoo_set_debug_level(static_cast<ZooLogLevel>(0));
     std::atomic<bool> connected = false;
     zhandle_t* session = zookeeper_init(server, when_watched, 10'000, nullptr, &connected, 0);
     if (session == nullptr) return EXIT_FAILURE;
