@@ -1,8 +1,8 @@
 cmake_minimum_required(VERSION 3.25)
-# C too: the check for libatomic in Cap'n Proto's package file compiles only as C.
+# C is enabled because the libatomic check in Cap'n Proto's package file compiles only as C.
 project(quorate VERSION 0.1.0 LANGUAGES C CXX)
 
-# A project that has these sources beside its own gets the library alone, unless it asks for more.
+# When Quorate is a subproject, only the library is built by default.
 option(QUORATE_BUILD_EXECUTABLE "Build the executable and its measurements" ${PROJECT_IS_TOP_LEVEL})
 option(QUORATE_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(QUORATE_BUILD_PYTHON "Build the Python package, where Python's headers and pybind11 are" ${PROJECT_IS_TOP_LEVEL})

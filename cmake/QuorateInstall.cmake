@@ -1,14 +1,14 @@
-# What `cmake --install` puts where: the libraries, the public headers, the executable if it was built, and what CMake's
-# find_package(quorate) and pkg-config read. tests/install builds programs with it.
+# Install rules for the libraries, the public headers, the executable (if it was built), and the package files for
+# find_package(quorate) and pkg-config. tests/install builds programs against the installed files.
 include(CMakePackageConfigHelpers)
 
-# quorate_describe_libraries(FOLDER KIND LIBDIR PREFIX): writes to FOLDER what CMake and pkg-config have to know of the
-# libraries in LIBDIR, which are of the KIND static or shared. PREFIX: as quorate.pc says it.
+# quorate_describe_libraries(FOLDER KIND LIBDIR PREFIX) writes the CMake and pkg-config package files for the libraries
+# in LIBDIR to FOLDER. KIND is static or shared. PREFIX is the value of `prefix` in quorate.pc.
 function(quorate_describe_libraries folder kind libdir prefix)
   if(kind STREQUAL "static")
     set(quorate_static TRUE)
     set(libraries ${quorate_modules})
-    list(REVERSE libraries)  # whoever needs something stands before it
+    list(REVERSE libraries)  # a static library must precede its dependencies on the link line
     list(TRANSFORM libraries PREPEND -lquorate_)
     list(JOIN libraries " " libraries)
     set(needs "capnp libzmq libsodium")
@@ -58,12 +58,12 @@ if(NOT BUILD_SHARED_LIBS)
   list(APPEND libraries ${modules})
   set(kind static)
 endif()
-# By where the file stands: the prefix may be chosen as late as when installing.
+# Make the prefix relative to the location of the .pc file, because the prefix may be chosen at install time.
 file(RELATIVE_PATH upwards /prefix/${CMAKE_INSTALL_LIBDIR}/pkgconfig /prefix)
 set(described ${PROJECT_BINARY_DIR}/${kind})
 quorate_describe_libraries(${described} ${kind} ${CMAKE_INSTALL_LIBDIR} "\${pcfiledir}/${upwards}")
 
-# What `cmake --install` puts in place: it is enough to have built this.
+# Building this target builds everything that `cmake --install` needs.
 add_custom_target(quorate_to_install)
 add_dependencies(quorate_to_install ${libraries})
 install(TARGETS ${libraries} EXPORT quorateTargets
@@ -76,7 +76,7 @@ if(ensemble)
   install(FILES ${described}/quorate-ensemble.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 endif()
 
-# The components are those of QuoratePackages.cmake.
+# QuoratePackages.cmake maps these install components to Debian packages.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/quorate ${PROJECT_BINARY_DIR}/include/quorate
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT development FILES_MATCHING PATTERN *.h)
 if(QUORATE_BUILD_EXECUTABLE)
@@ -93,7 +93,7 @@ if(QUORATE_BUILD_EXECUTABLE)
 endif()
 if(TARGET quorate_python)
   add_dependencies(quorate_to_install quorate_python)
-  # Below /usr/local Debian's Python looks into dist-packages, and others into site-packages.
+  # Below /usr/local, Debian's Python searches dist-packages, while other builds of Python search site-packages.
   cmake_path(GET Python3_SITEARCH FILENAME packages)
   set(QUORATE_INSTALL_PYTHONDIR lib/python${Python3_VERSION_MAJOR}.${Python3_VERSION_MINOR}/${packages} CACHE STRING
       "Where the Python package is installed, below the prefix")

@@ -1,12 +1,14 @@
-# Debian packages. `cpack -G DEB` in the build folder makes them of what was built; the target `packages` first builds what
-# is in them, and nothing else.
+# Defines the Debian packages. `cpack -G DEB` in the build folder packages what is already built. The target `packages`
+# first builds exactly the files that the packages contain.
 #   libquorate0      libquorate.so.0 and libquorate_observe.so.0
-#   libquorate-dev   the headers, and what CMake and pkg-config read
-#   quorate          the command with its unit file, tab completion and manual pages
-#   python3-quorate  the Python package, if it is built; it has the library inside
+#   libquorate-dev   the headers, and the package files for CMake and pkg-config
+#   quorate          the executable with its systemd units, tab completion and manual pages
+#   python3-quorate  the Python package, if it is built; it contains its own copy of the library
 #   quorate-doc      the manual and the examples
-# and where Apache's C library for ZooKeeper is installed, apart from the others, so that nobody else needs that:
-#   libquorate-ensemble0, libquorate-ensemble-dev      libquorate_ensemble.so.0, and what programs are built with
+# If Apache's ZooKeeper C library is installed, there are two more packages. They are separate so that the other
+# packages do not depend on that library:
+#   libquorate-ensemble0     libquorate_ensemble.so.0
+#   libquorate-ensemble-dev  its development files
 set(folder ${PROJECT_BINARY_DIR}/packages)
 set(libdir lib/${CMAKE_LIBRARY_ARCHITECTURE})
 set(QUORATE_PACKAGE_CONTACT "The Quorate maintainers <quorate@example.org>" CACHE STRING
@@ -19,7 +21,7 @@ if(TARGET quorate_ensemble)
   set(ensemble quorate_ensemble_shared)
 endif()
 quorate_shared_libraries(${libraries} ${ensemble})
-# The folder is one that the system looks through by itself.
+# The libraries need no RPATH, because they are installed in a folder that the dynamic linker searches by default.
 set_target_properties(${libraries} ${ensemble} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${folder} INSTALL_RPATH "")
 quorate_describe_libraries(${folder} shared ${libdir} /usr)
 
@@ -40,7 +42,7 @@ if(ensemble)
           COMPONENT ensemble_development EXCLUDE_FROM_ALL)
 endif()
 
-# What each package says of itself under /usr/share/doc.
+# Generate the changelogs that every package installs under /usr/share/doc.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/CHANGELOG.md)
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)
 configure_file(${PROJECT_SOURCE_DIR}/packaging/changelog.Debian.in ${folder}/changelog.Debian @ONLY)
@@ -65,7 +67,8 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${folder})
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 
-# quorate_package(COMPONENT NAME SECTION SUMMARY WHAT)
+# quorate_package(COMPONENT NAME SECTION SUMMARY WHAT) defines the package NAME for an install component. WHAT is the
+# last paragraph of the package's description.
 set(library_package libquorate${PROJECT_VERSION_MAJOR})
 macro(quorate_package component name section summary what)
   list(APPEND CPACK_COMPONENTS_ALL ${component})
@@ -103,7 +106,7 @@ endif()
 quorate_package(manual quorate-doc doc "groups of real-time components that decide together (manual)"
                 "This package has the manual and the examples, in /usr/share/doc/quorate.")
 set(CPACK_DEBIAN_MANUAL_PACKAGE_ARCHITECTURE all)
-# As they stand in the sources, so that the links between them hold.
+# Keep the layout of the source tree, so that relative links between the pages work.
 install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/quorate COMPONENT manual EXCLUDE_FROM_ALL)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs ${PROJECT_SOURCE_DIR}/examples DESTINATION share/doc/quorate
         COMPONENT manual EXCLUDE_FROM_ALL PATTERN __pycache__ EXCLUDE
@@ -119,15 +122,15 @@ if(TARGET quorate_python)
   set(CPACK_DEBIAN_PYTHON_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/packaging/python/postinst
                                                 ${PROJECT_SOURCE_DIR}/packaging/python/prerm)
 endif()
-# The system's list of libraries is renewed by a trigger. Where scripts of these names are
-# asked for, CPack writes none of its own that do it; it warns that these are missing.
+# A dpkg trigger runs ldconfig. Naming a postinst and a postrm script stops CPack from generating its own scripts for
+# that. The named scripts deliberately do not exist, and CPack warns about them.
 file(WRITE ${folder}/triggers "activate-noawait ldconfig\n")
 foreach(prefix IN ITEMS LIBRARY ENSEMBLE)
   set(CPACK_DEBIAN_${prefix}_PACKAGE_CONTROL_EXTRA ${folder}/triggers ${folder}/none/postinst ${folder}/none/postrm)
 endforeach()
 set(CPACK_DEBIAN_COMMAND_PACKAGE_SUGGESTS "bash-completion, quorate-doc")
 if(QUORATE_ARCHITECTURE)
-  # dpkg-shlibdeps reads the target's libraries. Which packages have them, it finds in the sysroot's folder DEBIAN.
+  # dpkg-shlibdeps reads the target's libraries, and looks up their packages in the sysroot's DEBIAN folder.
   set(CPACK_DEBIAN_PACKAGE_ARCHITECTURE ${QUORATE_ARCHITECTURE})
   list(APPEND CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${CMAKE_SYSROOT}/usr/${libdir})
   set(CPACK_PROJECT_CONFIG_FILE ${folder}/target.cmake)
@@ -137,6 +140,6 @@ include(CPack)
 
 add_custom_target(packages COMMAND ${CMAKE_CPACK_COMMAND} -G DEB WORKING_DIRECTORY ${PROJECT_BINARY_DIR}
                   COMMENT "Packing what was built" VERBATIM)
-# Who has built what is installed, as script/demo does, can pack it: these are only linked.
+# Building quorate_to_install, as script/demo does, is then enough for cpack. The shared libraries only add a link step.
 add_dependencies(quorate_to_install ${libraries} ${ensemble})
 add_dependencies(packages quorate_to_install)

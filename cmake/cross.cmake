@@ -1,15 +1,16 @@
-# The toolchain file of the presets armhf and arm64: Debian's cross compiler, the libraries that script/sysroot has
-# unpacked, and qemu for programs that run while building and testing. QUORATE_ARCHITECTURE is Debian's name of the target.
+# The toolchain file of the presets armhf and arm64. It uses Debian's cross compiler, the libraries that script/sysroot
+# has unpacked, and qemu to run target programs during the build and the tests. QUORATE_ARCHITECTURE is Debian's name
+# for the target architecture.
 set(CMAKE_TRY_COMPILE_PLATFORM_VARIABLES QUORATE_ARCHITECTURE)
 set(CMAKE_SYSTEM_NAME Linux)
 if(QUORATE_ARCHITECTURE STREQUAL "armhf")
   set(CMAKE_SYSTEM_PROCESSOR arm)
   set(CMAKE_LIBRARY_ARCHITECTURE arm-linux-gnueabihf)
-  set(processor cortex-a8)  # a BeagleBone's: it has no instruction that divides
+  set(processor cortex-a8)  # as in a BeagleBone; has no integer division instruction
 elseif(QUORATE_ARCHITECTURE STREQUAL "arm64")
   set(CMAKE_SYSTEM_PROCESSOR aarch64)
   set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
-  set(processor cortex-a53)  # a Raspberry Pi 3's
+  set(processor cortex-a53)  # as in a Raspberry Pi 3
 else()
   message(FATAL_ERROR "QUORATE_ARCHITECTURE is armhf or arm64, not '${QUORATE_ARCHITECTURE}'")
 endif()
@@ -29,5 +30,5 @@ set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
 set(ENV{PKG_CONFIG_SYSROOT_DIR} ${CMAKE_SYSROOT})
 set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/pkgconfig:${CMAKE_SYSROOT}/usr/share/pkgconfig)
 
-# This machine's Python writes the sources of the Python package, which are compiled with the target's headers.
+# The host's Python generates the sources of the Python package, which are compiled against the target's headers.
 file(GLOB Python3_INCLUDE_DIR ${CMAKE_SYSROOT}/usr/include/python3.*)
