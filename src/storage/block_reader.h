@@ -1,8 +1,8 @@
-// The blocks of one file of the log, from the first on.
+// Reads the blocks of one log segment in order, and tells a torn write apart from damage.
 //
 //   auto file = BlockReader::open(folder, owner, 7);
-//   while (const auto block = file->next()) …      // its content is in memory()
-//   if (!file->is_torn()) …                        // what can't be read was there
+//   while (const auto block = file->next()) …      // block->content points into memory()
+//   if (!file->is_torn()) …                        // the unreadable block is damaged
 #pragma once
 
 #include <memory>
@@ -13,29 +13,32 @@
 
 namespace quorate::storage {
 
-/// Of a file of the log.
+/// Returns an unusable_data error reporting that segment number `file` is damaged at byte `offset`.
 Error damage_at(std::uint64_t file, std::uint64_t offset, const std::string& why);
 
 class BlockReader {
 public:
-    /// Errors: unusable_data: it can't be read, or is another's.
+    /// Reads segment `number` into memory. Returns unusable_data if the segment is unreadable, is
+    /// shorter than its header records, or does not belong to `owner`.
     static Result<BlockReader> open(Folder& folder, MemberId owner, std::uint64_t number);
-    /// Which block is the file's first, and what all files before it have come to.
+    /// Summary of a segment: the number of its first block, the log state at the end of the
+    /// preceding segments, and the segment's size.
     struct Beginning {
         std::uint64_t block = 0;
         LogEnd before;
         std::uint64_t file_bytes = 0;
     };
-    /// Reads no more than that. Nothing: it can't be read.
+    /// Reads only the file header and the first block. Returns nullopt if either is unreadable.
     static std::optional<Beginning> look(Folder& folder, MemberId owner, std::uint64_t number);
 
-    /// Nothing: the next one isn't there, or not whole.
+    /// Returns the next block, or nullopt if it is missing, incomplete, corrupt or out of sequence.
     std::optional<Block> next();
-    /// Of the next one.
+    /// Returns the number of the block that next() will read. offset() returns its byte offset.
     std::uint64_t number() const { return number_; }
     std::uint64_t offset() const { return offset_; }
-    /// Whether a power cut may have torn the next one, of the newest file: neither its header nor
-    /// what stands behind says that it had been on disk.
+    /// Returns true if the next block may be a torn write: it is not the first block, and neither
+    /// the file header nor a later block records it as synced. Meaningful only for the newest
+    /// segment.
     bool is_torn() const { return offset_ > FileHeader::bytes && !tells_of(number_); }
     const std::shared_ptr<const void>& memory() const { return memory_; }
     std::uint64_t file_bytes() const { return file_bytes_; }
@@ -43,6 +46,7 @@ public:
 private:
     static Result<BlockReader> open(Folder& folder, MemberId owner, std::uint64_t number,
                                     std::size_t at_most);
+    /// Returns true if the file header or an unread block records block `number` as synced.
     bool tells_of(std::uint64_t number) const;
     BlockReader(const FileHeader& header, std::string_view bytes,
                 std::shared_ptr<const void> memory)
@@ -58,7 +62,8 @@ private:
     std::shared_ptr<const void> memory_;
     std::uint64_t number_;
     std::uint64_t file_bytes_;
-    std::uint64_t named_with_;  ///< the last block that was on disk when the file got its name
+    /// The last block that was synced before the file was renamed to its final name
+    std::uint64_t named_with_;
     std::uint64_t offset_ = FileHeader::bytes;
 };
 

@@ -99,7 +99,7 @@ std::optional<Block> read_block(const FileKey& key, std::string_view bytes) {
     const std::uint64_t about = word_at(bytes, 4);
     const std::size_t length = about & 0xffffffff;
     const std::uint64_t kind = about >> 32;
-    // Where nothing was written, there are zeros: no block has kind 0.
+    // Unwritten space in a new segment is zero-filled, and no block has kind 0.
     if (kind == 0 || kind > 0xff || length > bytes.size() - Block::header_bytes)
         return std::nullopt;
     if (word_at(bytes, 0) != checksum(key, bytes.substr(word, Block::header_bytes - word))) {

@@ -1,8 +1,9 @@
-// How bytes stand in a member's files (docs/internals/disk_format.md): a header at the beginning of
-// each file, and blocks one behind the other. All are whole words, the lowest byte first.
+// Defines the binary format of segments and snapshot files (docs/internals/disk_format.md). Each
+// file starts with a header; in a segment, a sequence of blocks follows. Headers and blocks consist
+// of 8-byte little-endian words.
 //
-// A block says how far everything was on disk when it was written. So of one that can't be read it
-// is known whether a power cut has torn it, or whether something that was kept has been damaged.
+// Each block records the last block that was synced when it was written. Recovery uses that number
+// to distinguish a torn write from damage to data that was already durable.
 #pragma once
 
 #include <array>
@@ -19,29 +20,30 @@ namespace quorate::storage {
 inline constexpr std::uint64_t format_version = 1;
 inline constexpr std::size_t word = 8;
 
-/// So many bytes, filled up to whole words.
+/// Returns `bytes` rounded up to a multiple of the word size.
 constexpr std::size_t whole_words(std::size_t bytes) {
     return (bytes + word - 1) / word * word;
 }
 
 void put_word(std::string& bytes, std::uint64_t value);
-/// `place`: the how many-th word it is.
+/// Returns the word at index `place` of `bytes`. The index counts words from 0.
 std::uint64_t word_at(std::string_view bytes, std::size_t place);
 
-/// The member whose file it is, the file's number, and one drawn for it. All checksums in it are
-/// made with them: what a file held before it was used again is no part of it, not even where that
-/// had the same number, as after a power cut in which its name was lost.
+/// The key of all checksums in one file: the data directory's id, the file's number, and a random
+/// salt. Stale contents of a recycled file therefore fail their checksums. The salt covers the case
+/// that the file had the same number before, which happens if a power loss undid its rename.
 struct FileKey {
     MemberId owner;
     std::uint64_t number = 0;
     std::uint64_t drawn = 0;
 };
-/// SipHash-2-4.
+/// Returns the SipHash-2-4 of `bytes` under `key`.
 std::uint64_t checksum(const FileKey& key, std::string_view bytes);
 
 enum class FileKind : std::uint8_t { log = 1, state = 2 };
 
-/// What every file begins with, and four words that mean something else in each kind.
+/// The header of a segment or snapshot file. The meaning of the four words in `more` depends on
+/// `kind` (docs/internals/disk_format.md).
 struct FileHeader {
     static constexpr std::size_t bytes = 11 * word;
     FileKind kind = FileKind::log;
@@ -50,6 +52,7 @@ struct FileHeader {
 
     std::string text() const;
 };
+/// The reason why read_header() rejected a file header.
 struct NoHeader {
     std::string why;
 };
@@ -59,34 +62,38 @@ std::variant<FileHeader, NoHeader> read_header(std::string_view bytes, FileKind 
 struct Block {
     static constexpr std::size_t header_bytes = 5 * word;
     enum class Kind : std::uint8_t {
-        beginning = 1,  ///< the first one of a file of the log
+        beginning = 1,  ///< first block of a segment; holds a LogEnd
         hard_state = 2,
         truncation = 3,
-        base = 4,
-        entries = 5,  ///< the next ones (stored_entries.h)
-        stop = 6,     ///< the member has ended cleanly: all is on disk
+        base = 4,     ///< names the snapshot after which the log starts
+        entries = 5,  ///< consecutive log entries (stored_entries.h)
+        stop = 6,     ///< clean shutdown; all earlier blocks are synced
         identity = 7,
         applied = 8,
-        run = 9,  ///< the member starts for the how many-th time
+        run = 9,  ///< member restart; holds the start count and the boot id
         acted = 10,
-        mark = 11,  ///< nothing, but that all before it is on disk
+        mark = 11,  ///< sync marker; empty, written only for its `synced` field
     };
     Kind kind = Kind::stop;
-    std::uint64_t number = 0;  ///< counts all blocks of this log from 1
-    std::uint64_t synced = 0;  ///< all blocks up to that number were on disk by then
+    std::uint64_t number = 0;  ///< sequence number across all segments, starting at 1
+    std::uint64_t synced = 0;  ///< the last block that was synced when this block was written
     std::string_view content;
 
     std::size_t size() const { return header_bytes + whole_words(content.size()); }
 };
 void put_block(std::string& bytes, const FileKey& key, const Block& block);
-/// Makes a block of all that stands in `bytes` behind `begin` and room for a header; `about` says
-/// the rest.
+/// Completes a block in place. From offset `begin`, `bytes` must hold space for a block header
+/// followed by the content. Fills in the header, with the kind, number and `synced` of `about`, and
+/// pads the content to whole words.
 void close_block(std::string& bytes, std::size_t begin, const FileKey& key, const Block& about);
-/// The one that `bytes` begin with; nothing: there is none, or not the whole of it.
+/// Parses the block at the start of `bytes`. Returns nullopt if the block is missing or incomplete,
+/// or if a checksum does not match.
 std::optional<Block> read_block(const FileKey& key, std::string_view bytes);
 
-/// The name of a file of that kind and number. Names are in the order of their numbers.
+/// Returns the file name for `kind` and `number`. Numbers are zero-padded, so names sort in numeric
+/// order.
 std::string name_of(FileKind kind, std::uint64_t number);
+/// Returns the number in a file name, or nullopt if `name` is not a name of this kind.
 std::optional<std::uint64_t> number_in(const std::string& name, FileKind kind);
 
 }  // namespace quorate::storage

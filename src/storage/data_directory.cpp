@@ -1,4 +1,4 @@
-// A data directory from outside, while no member uses it.
+// Implements the offline operations on a data directory: inspect, repair and recover.
 #include <sys/random.h>
 
 #include <algorithm>
@@ -26,8 +26,9 @@ storage::Survey survey(storage::Folder& folder, MemberId owner) {
                            [] { return std::make_shared<codec::StoredImageReader>(); });
 }
 
-/// What the group's state has come to, with all that the log holds: a member that was killed
-/// doesn't know what was decided of the last entries.
+/// Returns the state machine after applying every stored entry to the snapshot, or nullopt if there
+/// is no snapshot. Possibly uncommitted entries are applied too, because a member that was killed
+/// does not know which of its last entries were committed.
 std::optional<consensus::StateMachine> replay(const io::LogStore::Stored& stored) {
     if (!stored.base) return std::nullopt;
     consensus::StateMachine machine = codec::LoadedImage::in(*stored.base).machine();
@@ -60,8 +61,9 @@ std::vector<KeptFile> files_in(storage::Folder& folder,
     return files;
 }
 
-/// The founding of the group that goes on with `machine`'s data: its member `self` alone, under a
-/// new id, as the old one lives in one incarnation.
+/// Returns the founding record of a new incarnation that continues with `machine`'s data. Its only
+/// member is `self`, under a new id, because a member id is valid in only one incarnation. Fails
+/// unless `self` is a full member in the roster.
 Result<consensus::Founding> refound(const consensus::StateMachine& machine, MemberId self,
                                     const std::string& path, base::Random& random) {
     if (!self) {
@@ -84,7 +86,8 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
         consensus::epoch_after(founding.epoch, std::chrono::system_clock::now().time_since_epoch());
     founding.incarnation = random.id<IncarnationId>();
     founding.spec.size = machine.coming_size();
-    // The way out of a timing that was changed to one too fast to elect by.
+    // If the timing was changed at run time to an election timeout below the default, restore the
+    // default timing. This rescues a group whose timeouts became too short to elect a leader.
     if (founding.retimings > 0 && founding.spec.timing.election_min < Timing{}.election_min) {
         founding.spec.timing = {};
         ++founding.retimings;
@@ -171,7 +174,7 @@ Result<std::string> recover_data(const std::string& path) {
     auto snapshot = std::make_shared<raft::Snapshot>();
     snapshot->index = last;
     snapshot->term = term - 1;
-    snapshot->configuration.voters = {self};  // the seats get more as others join
+    snapshot->configuration.voters = {self};  // more voters are added as members join
     snapshot->state = raft::State(std::make_shared<const codec::SnapshotImage>(beginning));
 
     const DataLabel label{whose->label.group, random.id<MemberId>()};

@@ -44,7 +44,8 @@ std::optional<DataLabel> label_in(const std::string& text) {
     return label;
 }
 
-/// Of a newer format, that is its number.
+/// Returns the format version in the metadata file's `text` if it is newer than this build
+/// supports, otherwise nullopt.
 std::optional<std::uint64_t> newer_format(const std::string& text) {
     std::istringstream words(text);
     std::string quorate, format;
@@ -64,7 +65,7 @@ Result<std::string> text_in(Folder& folder) {
     return text;
 }
 
-/// Nobody but a member writes those.
+/// Returns true if `name` is the name of a segment or a snapshot file.
 bool is_kept_data(const std::string& name) {
     return number_in(name, FileKind::log) || number_in(name, FileKind::state);
 }
@@ -83,7 +84,8 @@ Result<std::optional<DataLabel>> read_label(Folder& folder, const std::string& p
         const bool recovered = has(beginning_name) || has(placing_name);
         const bool kept = std::any_of(names->begin(), names->end(), is_kept_data);
         if (!recovered && !kept) return std::optional<DataLabel>();
-        // Before the recovery's: a repair sets aside what an interrupted recovery has left, too.
+        // Check for an interrupted repair first, because a repair also moves aside the files that
+        // an interrupted recovery left behind.
         if (has(only_joins)) {
             return unusable_directory(path,
                                       "its repair was interrupted: run `quorate repair` again");

@@ -1,4 +1,5 @@
-// The file `member` in a data directory: whose it is (docs/internals/disk_format.md).
+// Reads and writes a data directory's metadata file, `member`, which identifies the directory and
+// its group (docs/internals/disk_format.md).
 #pragma once
 
 #include <optional>
@@ -11,31 +12,34 @@
 namespace quorate::storage {
 
 struct DataLabel {
-    std::string group;  ///< empty: the member that starts next says it
-    MemberId owner;     ///< the directory's id, with which all its files are marked
+    std::string group;  ///< the group's name; if empty, the next member to start fills it in
+    MemberId owner;     ///< the directory's id, stored in every segment and snapshot header
 };
 
-/// With the directory's path.
+/// Returns an unusable_data error that names the data directory `path` and the reason `why`.
 Error unusable_directory(const std::string& path, const std::string& why);
 
-/// Directories with the files that are to replace the others: until all are written, and from when
-/// the others are out of their way.
+/// Subdirectories in which a recovery stages its new files. The files are written to the first; it
+/// is renamed to the second once the old files have been moved aside.
 inline constexpr const char* beginning_name = "beginning";
 inline constexpr const char* placing_name = "beginning-in-place";
-/// Nothing: the directory is new. Errors: unusable_data.
+/// Reads the metadata file. Returns nullopt if the directory is new. Returns unusable_data if the
+/// file is damaged, has a newer format, or is missing from a directory that holds data.
 Result<std::optional<DataLabel>> read_label(Folder& folder, const std::string& path);
 Result<> write_label(Folder& folder, const DataLabel& label);
 
-/// For people: where that file is damaged or missing, the other files say whose they are. Of which
-/// group is not known then.
+/// The result of find_label(). If the metadata file is damaged or missing, `damage` is set, the
+/// directory id comes from a segment or snapshot header, and the group name is empty.
 struct FoundLabel {
     DataLabel label;
     std::optional<Error> damage;
 };
+/// Reads the metadata for inspection and recovery. Unlike read_label(), tolerates a damaged or
+/// missing metadata file, and returns an error for a new directory.
 Result<FoundLabel> find_label(Folder& folder, const std::string& path);
 
-/// Writes the file that says that this member founds no group: it was repaired, and others have its
-/// data.
+/// Writes the `joins` marker file. A repaired member with this marker may join a group but not
+/// found a new group, because only the other members still have the data.
 Result<> mark_as_joining(Folder& folder);
 
 }  // namespace quorate::storage

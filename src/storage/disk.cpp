@@ -9,7 +9,7 @@
 namespace quorate::storage {
 
 namespace {
-/// Until it is tried again.
+/// The delay before retrying an operation that failed for lack of disk space or descriptors.
 constexpr auto pause = std::chrono::milliseconds(250);
 
 timespec deadline_after(base::Nanos delay) {
@@ -68,7 +68,8 @@ void Disk::compact(std::shared_ptr<const raft::Snapshot> state) {
 }
 
 std::optional<io::Written> Disk::take() {
-    // The end of the last reference comes behind all that was done by the others.
+    // Release the snapshots that only lent_ still references. The disk thread has finished with
+    // them, because dropping its reference is its last use of a snapshot.
     std::erase_if(lent_, [](const auto& state) { return state.use_count() == 1; });
     Queue finished;  // freed after the unlock
     const std::lock_guard lock(mutex_);
@@ -81,15 +82,17 @@ bool Disk::has_news() {
     return written_.has_value();
 }
 
-/// The log, and what can wait, by turns. Under load writes wait at every moment, and without a
-/// state no old file of the log could go.
+/// Runs the disk thread. It alternates between log writes and background work (preallocating a
+/// segment, writing a snapshot). Under load, log writes are always pending, so giving them priority
+/// would starve the snapshot and no old segment could ever be released.
 void Disk::work() {
     Result<> outcome = Done{};
     bool wrote_log = false;
     std::unique_lock lock(mutex_);
     while (outcome) {
         if (state_) log_writer_.compact(std::exchange(state_, nullptr));
-        if (ends_ && waiting_.empty()) break;  // the log is there, if the state isn't
+        // Abandon any unfinished snapshot; the log still has its entries
+        if (ends_ && waiting_.empty()) break;
         const bool ahead = (log_writer_.lacks_room() || log_writer_.has_state()) && !ends_ &&
                            (waiting_.empty() || wrote_log);
         if (!ahead && waiting_.empty() && !is_quiet(lock)) continue;
@@ -101,16 +104,16 @@ void Disk::work() {
             outcome = ahead ? work_ahead() : log_writer_.mark();
             lock.lock();
         }
-        // There is room again, whatever was written.
+        // Any successful write ends a shortage, so report that the disk is no longer full.
         if (outcome && std::exchange(full_, false)) tell(lock, {written_ ? written_->number : 0});
     }
     if (!outcome) return tell(lock, {0, outcome.error()});
     lock.unlock();
-    // Whether that is there or not, all before it is.
+    // A failure to write the stop block is harmless: all earlier writes are already synced.
     (void)log_writer_.stop();
 }
 
-/// Waits for something to do. True: nothing has come, and it is time for a mark.
+/// Waits for work. Returns true if a sync marker is due because no work arrived within mark_after_.
 bool Disk::is_quiet(std::unique_lock<io::Mutex>& lock) {
     const auto comes = [this] { return ends_ || state_ || !waiting_.empty(); };
     if (!log_writer_.is_marked())
@@ -119,7 +122,8 @@ bool Disk::is_quiet(std::unique_lock<io::Mutex>& lock) {
     return false;
 }
 
-/// Unlocked while it wakes its caller, who would have to wait for the lock.
+/// Publishes `written` for take() and calls wake_. Releases the mutex during the call, so that the
+/// woken thread does not block on it.
 void Disk::tell(std::unique_lock<io::Mutex>& lock, io::Written written) {
     written.syncs = syncs_;
     written_ = std::move(written);
@@ -128,8 +132,9 @@ void Disk::tell(std::unique_lock<io::Mutex>& lock, io::Written written) {
     lock.lock();
 }
 
-/// On this disk's thread. What waits goes on waiting, as on a disk that is slow, and the group
-/// hears of it.
+/// Handles a shortage of disk space or descriptors, on the disk thread. Reports the shortage once,
+/// pauses, and returns true to retry; pending writes stay queued, as on a slow disk. Returns false
+/// during background work or shutdown.
 bool Disk::wait_for(Shortage shortage) {
     if (log_writer_.works_ahead()) {
         no_room_ahead_ = true;
@@ -145,7 +150,8 @@ bool Disk::wait_for(Shortage shortage) {
     return !wanted_.wait_until(lock, deadline_after(pause), [this] { return ends_; });
 }
 
-/// A piece of the log's next file, or of a state. Without room for it the log goes on.
+/// Does one step of background work: preallocates part of the next segment, or writes one chunk of
+/// a snapshot. If space or descriptors run out, abandons that work so that log writes can continue.
 Result<> Disk::work_ahead() {
     const bool makes_room = log_writer_.lacks_room();
     const auto done = makes_room ? log_writer_.make_room() : log_writer_.write_piece();
@@ -154,7 +160,7 @@ Result<> Disk::work_ahead() {
     return Done{};
 }
 
-/// One sync for all that waits.
+/// Writes all queued writes to the log with a single fsync (group commit).
 Result<> Disk::write_log(std::unique_lock<io::Mutex>& lock) {
     Queue writes;
     writes.swap(waiting_);

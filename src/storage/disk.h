@@ -1,16 +1,17 @@
-// A durable member's disk: a log writer on a thread of its own, so that the group's loop never
-// waits.
+// The LogStore of a durable member. It runs a LogWriter on a dedicated disk thread, so that the
+// group's loop never blocks on I/O.
 //
 //   auto disk = Disk::open(std::move(folder), owner, seed, std::move(found->standing), {}, wake);
 //   GroupLoop loop(…, disk->get(), found->stored);
 //   if (const auto written = (*disk)->take()) inputs.written.push_back(*written);   // once woken
 //
-// One thread uses it, and it alone lets go of the states that it has handed over: what they share
-// with others is counted without atomics (registry/shared.h).
+// Only one thread may call a Disk. Snapshots passed to compact() are destroyed on that calling
+// thread, because they share registry nodes whose reference counts are not atomic
+// (registry/shared.h).
 //
-// The caller may have a higher priority than the disk's thread, so their mutex inherits priority.
-// malloc's arena locks do not, and free() takes the lock of the thread that allocated. Therefore
-// the caller also frees its own writes.
+// The caller may have a higher priority than the disk thread, so the mutex uses priority
+// inheritance. malloc's arena locks do not, and free() locks the arena of the allocating thread.
+// Finished writes are therefore also freed on the calling thread.
 #pragma once
 
 #include <atomic>
@@ -27,25 +28,27 @@ namespace quorate::storage {
 
 class Disk final : public io::LogStore {
 public:
-    /// Blocks until this start is on disk. `wake` is called on the disk's thread whenever there is
-    /// something to take. Errors: unusable_data.
+    /// Opens the log and starts the disk thread. Blocks until this member start is recorded on
+    /// disk. The disk thread calls `wake` whenever take() has a new result. Returns unusable_data
+    /// on failure.
     static Result<std::unique_ptr<Disk>> open(std::unique_ptr<Folder> folder, MemberId owner,
                                               std::uint64_t seed, Standing standing,
                                               const JournalLimits& limits,
                                               std::function<void()> wake);
-    /// Waits until all that was asked for is on disk, or there is no room for it.
+    /// Blocks until all queued writes are synced, unless disk space or descriptors run out.
     ~Disk() override;
 
     void write(std::uint64_t number, Write write) override;
     void compact(std::shared_ptr<const raft::Snapshot> state) override;
-    /// How far it is, if that has changed; or why it has stopped. Frees the finished writes.
+    /// Returns the latest write progress or the error that stopped the disk thread, or nullopt if
+    /// there is no update since the last call. Also frees the finished writes.
     std::optional<io::Written> take();
     bool has_news();
-    /// The last sync of the log, with the writing before it.
+    /// Returns the duration of the most recent log write, including its fsync.
     base::Nanos sync_took() const { return sync_took_.load(std::memory_order_relaxed); }
-    /// The how many-th start this is.
+    /// Returns how many times the member has been started, including this start.
     std::uint64_t run() const { return run_; }
-    /// As Stored has it.
+    /// Returns true if the machine rebooted since the last run; see LogStore::Stored::rebooted.
     bool rebooted() const { return rebooted_; }
 
 private:
@@ -55,7 +58,8 @@ private:
         std::uint64_t number = 0;
         Write write;
     };
-    /// Writes change hands by splicing, so only the caller allocates and frees them.
+    /// Writes move between the threads by list splicing, so only the calling thread allocates and
+    /// frees them.
     using Queue = std::list<Waiting, base::RecyclingAllocator<Waiting>>;
     void work();
     bool is_quiet(std::unique_lock<io::Mutex>& lock);
@@ -66,10 +70,11 @@ private:
     Result<> carry_out(const Queue& writes);
 
     const std::unique_ptr<Folder> folder_;
-    LogWriter log_writer_;  ///< its thread's
+    LogWriter log_writer_;  ///< used only by the disk thread
     const base::Nanos mark_after_;
     const std::function<void()> wake_;
-    /// The states passed to compact(). The caller holds the last reference to each.
+    /// The snapshots passed to compact(). Holding them here ensures that the calling thread drops
+    /// the last reference.
     std::vector<std::shared_ptr<const raft::Snapshot>> lent_;
     std::uint64_t run_ = 0;
     bool rebooted_ = false;
@@ -77,13 +82,13 @@ private:
     io::Mutex mutex_;
     io::Signal wanted_;
     Queue waiting_;
-    Queue finished_;  ///< freed by take()
+    Queue finished_;  ///< completed writes, which take() frees
     std::shared_ptr<const raft::Snapshot> state_;
     std::optional<io::Written> written_;
     std::atomic<base::Nanos> sync_took_{base::Nanos{0}};
-    DurationHistogram syncs_;  ///< its thread's
+    DurationHistogram syncs_;  ///< durations of log writes; used only by the disk thread
     bool full_ = false;
-    bool no_room_ahead_ = false;  ///< its thread's
+    bool no_room_ahead_ = false;  ///< background work hit a shortage; disk thread only
     bool ends_ = false;
     std::thread thread_;
 };

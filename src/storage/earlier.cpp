@@ -9,12 +9,13 @@ namespace quorate::storage {
 
 namespace {
 
-/// Entries behind one state, up to another.
+/// Collects the log entries between two snapshots: those with an index in (behind, up_to].
 class EntriesBetween {
 public:
     EntriesBetween(raft::Index behind, raft::Index up_to) : behind_(behind), up_to_(up_to) {}
 
-    /// False: no way leads through this block.
+    /// Processes the next block. Returns false if the block is invalid or makes the range
+    /// impossible to reconstruct.
     bool take(const Block& block, const std::shared_ptr<const void>& memory) {
         const std::string_view content = block.content;
         if (block.kind == Block::Kind::beginning) {
@@ -36,7 +37,7 @@ public:
         }
         return true;
     }
-    /// Empty, if one is missing.
+    /// Returns the entries of the range, or an empty sequence if any entry is missing.
     raft::Entries all() {
         keep_to(up_to_);
         if (entries_.size() != up_to_ - behind_) return {};

@@ -1,10 +1,10 @@
-// What a member's last state stands for, as far as it is still on its disk: for a component that
-// wants to hear again what was said.
+// Reads history that the latest snapshot already covers but that is still on disk, for a component
+// that asks for past entries to be redelivered (MemberOptions::replay_from).
 //
 //   auto earlier = read_earlier(folder, owner, standing, 1200, read);
-//   if (earlier) …      // from earlier->base on, entry by entry, up to the last state
+//   if (earlier) …      // apply earlier->entries to earlier->base to reach the latest snapshot
 //
-// All of it is in memory at once: as much as JournalLimits keep for replays.
+// The whole history is loaded into memory at once. JournalLimits bounds its size.
 #pragma once
 
 #include <optional>
@@ -14,8 +14,10 @@
 
 namespace quorate::storage {
 
-/// From the newest state before `wanted` on, or else the oldest one. Nothing: none is needed, or
-/// none is there. Damage costs the replay its beginning, and nothing else.
+/// Returns an older snapshot and the entries from there up to the latest snapshot. Starts at the
+/// newest snapshot before index `wanted` or, if there is none, at the oldest snapshot. If that
+/// history is damaged, starts at a later snapshot instead of failing. Returns nullopt if `wanted`
+/// is after the latest snapshot or no history is readable.
 std::optional<io::LogStore::Earlier> read_earlier(Folder& folder, MemberId owner,
                                                   const Standing& standing, raft::Index wanted,
                                                   const raft::MakeStateReader& read);

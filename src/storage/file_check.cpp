@@ -11,12 +11,12 @@ namespace quorate::storage {
 
 namespace {
 
-/// What one file of the log adds to those before it.
+/// Records in a CheckedFile the range of entries that one segment contains.
 class LogCheck {
 public:
     explicit LogCheck(CheckedFile& checked) : checked_(checked) {}
 
-    /// False: no member has written this.
+    /// Processes the next block. Returns false if its content is malformed.
     bool take(const Block& block, const std::shared_ptr<const void>& memory) {
         const std::string_view content = block.content;
         if (block.kind == Block::Kind::beginning) {
@@ -45,7 +45,8 @@ private:
     raft::Index last_ = 0;
 };
 
-/// `end`: of the block that the next file begins with; 0: that isn't known.
+/// Checks the blocks of segment `number`. `end` is the number of the next segment's first block, or
+/// 0 if unknown.
 void check_log(BlockReader& file, std::uint64_t number, std::uint64_t end, CheckedFile& checked) {
     LogCheck log(checked);
     while (end == 0 || file.number() < end) {
@@ -59,7 +60,7 @@ void check_log(BlockReader& file, std::uint64_t number, std::uint64_t end, Check
     }
 }
 
-/// Of a state only whether it can be read is wanted.
+/// A StateReader that discards its input, for verifying only that a snapshot is readable.
 class Unused final : public raft::StateReader {
 public:
     bool add(std::string_view) override { return true; }
@@ -107,7 +108,7 @@ std::vector<CheckedFile> check_files(Folder& folder, MemberId owner) {
         checked.push_back({name_of(FileKind::state, number)});
         check_state(folder, owner, number, checked.back());
     }
-    // A member that runs lets go of files meanwhile.
+    // A running member may have removed files during the check. Do not report those as damaged.
     if (const auto left = folder.names()) {
         const std::set<std::string> there(left->begin(), left->end());
         std::erase_if(checked, [&](const CheckedFile& file) {

@@ -1,5 +1,5 @@
-// What is in each file of a member's log, and in each state, and whether all of it can be read: for
-// people.
+// Verifies each segment and snapshot file separately and summarizes its contents, for
+// inspect_data().
 #pragma once
 
 #include <optional>
@@ -13,13 +13,14 @@ namespace quorate::storage {
 
 struct CheckedFile {
     std::string name;
-    raft::Index first = 0;  ///< entry; 0: it has none
-    raft::Index last = 0;   ///< … or the last one that a state stands for
-    raft::Term term = 0;    ///< of that one
+    raft::Index first = 0;  ///< index of the first entry in a segment; 0 if none
+    raft::Index last = 0;   ///< index of the last entry that the file contains or covers
+    raft::Term term = 0;    ///< term of the entry at `last`
     std::optional<Error> damage = {};
 };
 
-/// Reads all of them: logs first, each kind by its numbers.
+/// Reads every segment and snapshot file. Returns the segments first, then the snapshots, each
+/// ordered by file number.
 std::vector<CheckedFile> check_files(Folder& folder, MemberId owner);
 
 }  // namespace quorate::storage

@@ -1,5 +1,5 @@
-// Which files in a data directory are its member's (docs/internals/disk_format.md), by their names.
-// All others are somebody else's: nobody reads, moves or removes them.
+// Defines the names of the member's files in a data directory (docs/internals/disk_format.md).
+// Files with any other name are never read, moved or removed.
 #pragma once
 
 #include <cstdint>
@@ -9,26 +9,27 @@
 
 namespace quorate::storage {
 
-inline constexpr const char* label_name = "member";  ///< whose the directory is
-/// The member was repaired, and founds no group.
+inline constexpr const char* label_name = "member";  ///< the metadata file
+/// The marker file of a repaired member, which may join a group but not found a new group.
 inline constexpr const char* only_joins = "joins";
 
-/// Of the log's next file, which has no number yet.
+/// The temporary name of the next segment, which has no number yet.
 inline constexpr const char* unfinished_log = "new-log";
 
-/// Until the file is whole, and gets its name.
+/// Returns the temporary name under which the file `name` is written until it is complete.
 std::string unfinished_name(const std::string& name);
-/// `file`: the number that it had in the log; 0: none, it was made ahead.
+/// Returns the name of a spare segment. `file` is its former segment number, or 0 if it was
+/// preallocated.
 std::string spare_name(std::uint64_t file);
 
-/// One of the log that will be used again.
+/// Returns true if `name` is a spare segment, which is kept for reuse.
 bool is_spare(const std::string& name);
-/// One that has no other name yet, as it isn't whole: removed at the next start.
+/// Returns true if `name` is an incomplete temporary file. The next start removes such files.
 bool is_unfinished(const std::string& name);
-/// Any of them, but for the lock.
+/// Returns true if `name` is any of the member's files other than the lock file.
 bool is_members_own(const std::string& name);
 
-/// Whether it is `prefix` and a number.
+/// Returns true if `name` consists of `prefix` followed by one or more digits.
 bool is_numbered(std::string_view name, std::string_view prefix);
 bool is_among(std::string_view name, const std::vector<std::string>& names);
 

@@ -1,8 +1,8 @@
-// A folder of files, as far as a log needs one. A seam: a real one is in real_folder.h, and one
-// whose power is cut at any write in tests/sim/world/cut_folder.h.
+// The file system interface that the log uses. real_folder.h implements it on a real directory;
+// tests/sim/world/cut_folder.h implements it with a simulated power loss at any write.
 //
-// Everything blocks. What was written may be gone after a power cut until sync() has returned: of
-// bytes that of the file, of names that of the folder.
+// All calls block. A power loss can undo changes to a file's contents until File::sync() returns,
+// and changes to file names until Folder::sync() returns.
 #pragma once
 
 #include <cstdint>
@@ -21,19 +21,19 @@ public:
     virtual ~File() = default;
 
     virtual std::uint64_t size() const = 0;
-    /// Exactly so many bytes; an error if there are fewer.
+    /// Reads exactly `bytes` bytes at `offset`. Returns an error if the file ends earlier.
     virtual Result<> read(std::uint64_t offset, char* into, std::size_t bytes) const = 0;
-    /// Makes the file longer where need be.
+    /// Writes `bytes` at `offset`, extending the file if necessary.
     virtual Result<> write(std::uint64_t offset, std::string_view bytes) = 0;
     virtual Result<> sync() = 0;
-    /// Doesn't wait for what it begins: there is less left for sync() then.
+    /// Starts writeback without waiting for it, so that a later sync() has less to do.
     virtual void begin_sync() {}
 };
 
-/// What a change of a folder can wait for.
+/// A resource whose exhaustion makes a file operation wait and retry (Folder::when_short()).
 enum class Shortage : std::uint8_t {
-    room,         ///< on the disk
-    descriptors,  ///< free ones of this process, or of its machine
+    room,         ///< disk space or quota
+    descriptors,  ///< file descriptors, per process or system-wide
 };
 
 class Folder {
@@ -42,23 +42,26 @@ public:
 
     virtual Result<std::vector<std::string>> names() const = 0;
     virtual Result<std::unique_ptr<File>> open(const std::string& name) = 0;
-    /// An empty one, in place of any other of that name.
+    /// Creates an empty file, replacing any existing file of that name.
     virtual Result<std::unique_ptr<File>> create(const std::string& name) = 0;
     virtual Result<> rename(const std::string& from, const std::string& to) = 0;
-    /// One that isn't there has been removed.
+    /// Removes a file. Succeeds if the file does not exist.
     virtual Result<> remove(const std::string& name) = 0;
     virtual Result<> sync() = 0;
-    /// Which start of its machine this is: no other has that number. 0: not known.
+    /// Returns an id that is unique to the machine's current boot, or 0 if unknown.
     virtual std::uint64_t boot() const { return 0; }
-    /// `wait` is called when that is missing: true: there may be some now. Without it, or after
-    /// false, that is an error.
+    /// Sets the callback that runs when an operation fails for lack of a resource. If `wait`
+    /// returns true, the operation is retried. If it returns false, or no callback is set, the
+    /// operation fails.
     virtual void when_short(std::function<bool(Shortage)> wait) { (void)wait; }
 };
 
-/// Whether there is no file of that name any more: somebody may have removed it.
+/// Returns true if the directory can be listed and no longer contains `name`, for example because
+/// an operator removed the file.
 bool is_gone(const Folder& folder, const std::string& name);
 
-/// Gives a file that is complete its name: a power cut leaves all of it under that, or none.
+/// Syncs `file`, renames it from `from` to `to`, and syncs the directory. After a power loss, `to`
+/// is either the complete file or unchanged.
 Result<> sync_and_name(Folder& folder, File& file, const std::string& from, const std::string& to);
 
 }  // namespace quorate::storage

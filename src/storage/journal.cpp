@@ -17,7 +17,8 @@ Journal::Journal(Folder& folder, MemberId owner, std::uint64_t seed, Standing st
       segments_(folder, limits.file_bytes, std::exchange(standing_.spares, {})) {}
 
 Result<> Journal::begin() {
-    // A spare may still have its old name on disk: the process that gave it another was killed.
+    // A previous process may have been killed after renaming a segment to a spare but before
+    // syncing the directory. Make that rename durable before the spare is overwritten.
     if (auto synced = folder_.sync(); !synced) return synced;
     key_ = next_key();
     ++standing_.end.run;
@@ -43,7 +44,8 @@ Result<> Journal::begin() {
     return clear_up();
 }
 
-/// The blocks of a file that was read whole before.
+/// Returns the blocks of segment `file`, checksummed with the new `key`. Recovery has already read
+/// them all, so an unreadable block is an error.
 Result<std::string> Journal::copy_of(const Standing::LogFile& file, const FileKey& key) const {
     auto blocks = BlockReader::open(folder_, owner_, file.number);
     if (!blocks) return blocks.error();
@@ -61,11 +63,12 @@ Result<std::string> Journal::copy_of(const Standing::LogFile& file, const FileKe
 }
 
 Result<> Journal::begin_file(const std::string& blocks, std::uint64_t first_block) {
-    // A mark has to fit behind it.
+    // Reserve space for a sync marker after the blocks.
     auto room = segments_.take(FileHeader::bytes + blocks.size() + Block::header_bytes);
     if (!room) return room.error();
     file_ = std::move(room->file);
-    // It gets its name when all of this is on disk: its header can say so of what is in it by then.
+    // The segment gets its final name only after the fsync, so its header can already record these
+    // blocks as synced.
     const FileHeader header{
         FileKind::log, key_, {first_block, file_->size(), standing_.last_block}};
     std::string bytes = header.text() + blocks;
@@ -78,7 +81,8 @@ Result<> Journal::begin_file(const std::string& blocks, std::uint64_t first_bloc
     return Done{};
 }
 
-/// The next file grows twice as fast as the log, from a quarter of the present one on.
+/// Returns how many bytes of the next segment should be preallocated by now. Preallocation starts
+/// when the current segment is a quarter full, and advances twice as fast as the log.
 std::uint64_t Journal::room_wanted() const {
     return 2 * (written_ - std::min(written_, std::uint64_t{limits_.file_bytes / 4}));
 }
@@ -86,12 +90,13 @@ std::uint64_t Journal::room_wanted() const {
 Result<> Journal::add(Block::Kind kind, std::string_view content) {
     close_entries();
     Block block{kind, standing_.last_block + 1, synced_, content};
-    // A mark always fits behind what is there.
+    // Always leave space in the segment for a sync marker after the last block.
     const std::size_t for_a_mark = kind == Block::Kind::mark ? 0 : Block::header_bytes;
     if (written_ + waiting_.size() + block.size() + for_a_mark > file_->size()) {
         if (auto synced = sync(); !synced) return synced;
         key_ = next_key();
-        // One that is longer than a file has one to itself.
+        // Start a new segment with this block. A block larger than the segment size gets an
+        // oversized segment of its own.
         std::string first;
         put_block(first, key_,
                   {Block::Kind::beginning, block.number, synced_, standing_.end.text()});
@@ -127,7 +132,7 @@ Result<> Journal::add(const Truncation& truncation) {
     return added;
 }
 
-/// Those that follow one another share a block, as far as their file has room for it.
+/// Consecutive entries share one block, as long as they fit in the current segment.
 Result<> Journal::add(const raft::Entry& entry) {
     const std::size_t before = waiting_.size();
     if (!entries_at_) {
@@ -209,8 +214,8 @@ Result<> Journal::write() {
     return written;
 }
 
-/// Its last page is written whole, with zeros. Else the system would first read from the disk what
-/// stood there in a file that is used again, and all would wait for that.
+/// Pads the write with zeros to a page boundary. A partial page write to a recycled segment would
+/// make the kernel first read the old page from disk, which would stall the log.
 Result<> Journal::append(std::string& blocks) {
     constexpr std::uint64_t page = 4096;
     const std::uint64_t end = written_ + blocks.size();
@@ -249,7 +254,8 @@ Result<> Journal::forget() {
     return clear_up();
 }
 
-/// From each that stays, entries that a replay may want lead to the next one.
+/// Keeps the newest older snapshots that are needed to replay the last `entries_for_replays`
+/// entries, within the byte limits of JournalLimits. Schedules the other snapshots for removal.
 Result<> Journal::let_earlier_states_go() {
     std::deque<SavedState>& earlier = standing_.earlier;
     const raft::Index last = standing_.end.last;
@@ -278,7 +284,8 @@ Result<> Journal::let_earlier_states_go() {
     return Done{};
 }
 
-/// Of the files that are there for a replay from that entry on, and for nothing else.
+/// Returns the total size of the segments that are kept only for a replay of the entries after
+/// `index`.
 std::uint64_t Journal::log_bytes_from(raft::Index index) const {
     std::uint64_t bytes = 0;
     bool wanted = false;
@@ -290,7 +297,8 @@ std::uint64_t Journal::log_bytes_from(raft::Index index) const {
     return bytes;
 }
 
-/// Before it is written to, its name has to be gone from the disk: clear_up().
+/// Turns segment `file` into a spare, or schedules its removal if there are enough spares. The
+/// caller must then call clear_up(), so that the rename is durable before the spare is overwritten.
 Result<> Journal::keep_as_spare(std::uint64_t file) {
     const auto kept = segments_.keep(file);
     if (!kept) return kept.error();

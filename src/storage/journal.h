@@ -1,12 +1,13 @@
-// A member's log on its disk: files of blocks (blocks.h), one behind the other. A full one is
-// synced before the next begins, and each begins with what those before it have come to, so that
-// old ones can go. Those are used again (segment_pool.h).
+// A member's write-ahead log: a sequence of segment files made of blocks (blocks.h). A full segment
+// is synced before the next segment starts. Each segment begins with a summary of all earlier
+// segments (LogEnd), so that old segments can be released and recycled (segment_pool.h).
 //
 //   journal.add(entry);
-//   journal.write();      // to the system: it outlives this process
-//   journal.sync();       // to the disk: it outlives a power cut
+//   journal.write();      // in the page cache: survives a process crash
+//   journal.sync();       // on disk: survives a power loss
 //
-// After an error nothing more may be asked of it: what is on disk is not known. One thread.
+// After any error the contents of the disk are unknown, and the Journal must not be used again. Not
+// thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -24,46 +25,47 @@
 
 namespace quorate::storage {
 
-/// The files that there are, and where the log ends.
+/// The files in the data directory and the state at the end of the log.
 struct Standing {
     struct LogFile {
         std::uint64_t number = 0;
         std::uint64_t first_block = 0;
-        raft::Index last = 0;  ///< entry at its end
+        raft::Index last = 0;  ///< the log's last index at the end of this segment
         std::uint64_t bytes = 0;
     };
     std::deque<LogFile> files;
-    std::deque<SavedState> earlier;      ///< states before the last one: a replay may begin there
-    std::vector<std::string> spares;     ///< files to use again
-    std::vector<std::string> leftovers;  ///< … and to remove
+    std::deque<SavedState> earlier;      ///< older snapshots kept for replays, oldest first
+    std::vector<std::string> spares;     ///< names of the spare segments
+    std::vector<std::string> leftovers;  ///< names of the files to remove
     LogEnd end;
     std::uint64_t last_block = 0;
-    std::uint64_t next_file = 1;  ///< whatever its kind
+    std::uint64_t next_file = 1;  ///< next file number, shared by segments and snapshots
 };
 
 struct JournalLimits {
     std::size_t file_bytes = 16 << 20;
-    /// Between two of these of a state the log goes on.
+    /// The chunk size of snapshot files. Log writes can proceed between two chunks.
     std::uint32_t state_piece_bytes = StateWriter::usual_piece;
-    /// So many of the last entries stay for replays, with the states before them.
+    /// The number of recent entries to keep for replays, along with a snapshot that precedes them.
     raft::Index entries_for_replays = 0;
-    /// … as long as the files that only a replay needs take no more than this together. A replay
-    /// has all of that in memory at once (earlier.h).
+    /// The maximum total size of the segments that are kept only for replays. A replay loads all of
+    /// them into memory at once (earlier.h).
     std::uint64_t log_bytes_for_replays = 512 << 20;
-    /// … but for states that take more room than this together.
+    /// The maximum total size of the older snapshots that are kept for replays.
     std::uint64_t earlier_states_bytes = 64 << 20;
-    /// A disk on which nothing follows a sync for so long is given a mark.
+    /// The idle time after an fsync at which a sync marker is written (Journal::mark()).
     base::Nanos mark_after = std::chrono::milliseconds(10);
 };
 
 class Journal {
 public:
-    /// `seed`: another one each time.
+    /// `seed` generates the checksum salts of new files, and must differ on every start.
     Journal(Folder& folder, MemberId owner, std::uint64_t seed, Standing standing,
             const JournalLimits& limits = {});
 
-    /// Goes on where the log has ended, in a new file, with a copy of the newest one: what was read
-    /// of that may have been in memory alone, and a sync that failed once can't be made good.
+    /// Opens the log for appending. Copies the newest segment, if any, into a new segment and syncs
+    /// the copy. The blocks that recovery read may have existed only in the page cache, and
+    /// retrying an fsync that failed earlier would not make them durable.
     Result<> begin();
 
     Result<> add(const raft::HardState& state);
@@ -72,28 +74,33 @@ public:
     Result<> add(const Identity& identity);
     Result<> add(const Applied& applied);
     Result<> add(const Acted& acted);
-    /// A `received` one replaces all; else the entries up to it are no longer needed.
+    /// Records a snapshot as the new start of the log. A snapshot `received` from the leader
+    /// replaces the whole log; a local snapshot makes only the entries up to its index obsolete.
     Result<> add(const SavedState& state, bool received);
     Result<> write();
     Result<> sync();
-    /// Says what the last sync has covered, where no next block says it: what can't be read of that
-    /// is damaged, not torn. Not synced itself, so that it costs next to nothing.
+    /// Appends a sync marker, unless a block already records the last fsync. The marker lets
+    /// recovery classify an unreadable block from that fsync as damage rather than a torn write.
+    /// The marker itself is not synced, so it is cheap.
     Result<> mark();
     bool is_marked() const { return told_ == synced_; }
-    /// Whether the next file is to be made by now, or some of it: else it holds up what needs it.
+    /// Returns true if preallocation of the next segment is behind schedule. Any part that is not
+    /// preallocated delays the write that starts the segment.
     bool lacks_room() const { return segments_.lack(room_wanted()); }
     Result<> make_room() { return segments_.make_ahead(room_wanted()); }
-    /// The disk has none: it is made when it is needed.
+    /// Abandons preallocation after a shortage. The next segment is then created on demand.
     void do_without_room() { segments_.do_without(); }
-    /// Lets go of the files that nobody needs, now that the state is on disk.
+    /// Releases the segments and older snapshots that the latest snapshot has made obsolete. Does
+    /// nothing while any block is unsynced.
     Result<> forget();
-    /// Says that all is there: what can't be read from now on is damaged, not torn.
+    /// Syncs the log, then appends and syncs a stop block. Recovery then treats any unreadable
+    /// earlier block as damage rather than a torn write.
     Result<> stop();
 
     std::uint64_t run() const { return standing_.end.run; }
-    /// As Stored has it.
+    /// Returns true if the machine rebooted since the last run; see LogStore::Stored::rebooted.
     bool rebooted() const { return rebooted_; }
-    /// For a state's file.
+    /// Allocates the file number and checksum key for a new segment or snapshot file.
     FileKey next_key() { return {owner_, standing_.next_file++, random_.next()}; }
     const Standing& standing() const { return standing_; }
 
@@ -101,7 +108,7 @@ private:
     Result<> add(Block::Kind kind, std::string_view content);
     void close_entries();
     Result<> begin_file(const std::string& blocks, std::uint64_t first_block);
-    /// To the newest file. They are left longer than they were.
+    /// Writes `blocks` at the end of the newest segment. May append zero padding to the argument.
     Result<> append(std::string& blocks);
     std::uint64_t room_wanted() const;
     Result<std::string> copy_of(const Standing::LogFile& file, const FileKey& key) const;
@@ -117,13 +124,13 @@ private:
     Standing standing_;
     SegmentPool segments_;
     bool rebooted_ = false;
-    FileKey key_;  ///< of the newest file
+    FileKey key_;  ///< checksum key of the newest segment
     std::unique_ptr<File> file_;
-    std::uint64_t written_ = 0;              ///< bytes in it
-    std::string waiting_;                    ///< bytes behind those
-    std::optional<std::size_t> entries_at_;  ///< in them, a block that takes more entries
-    std::uint64_t synced_ = 0;               ///< block
-    std::uint64_t told_ = 0;                 ///< so much of that is said in the file
+    std::uint64_t written_ = 0;              ///< bytes written to the newest segment
+    std::string waiting_;                    ///< buffered blocks that are not yet written
+    std::optional<std::size_t> entries_at_;  ///< offset in waiting_ of the open entries block
+    std::uint64_t synced_ = 0;               ///< number of the last synced block
+    std::uint64_t told_ = 0;                 ///< the latest value of synced_ recorded in the log
 };
 
 }  // namespace quorate::storage

@@ -1,4 +1,5 @@
-// What a member's log has come to, as each of its files says of all before it.
+// LogEnd summarizes the member's persistent state at one position in the log. The first block of
+// each segment stores the LogEnd of all preceding segments.
 #pragma once
 
 #include <cstddef>
@@ -15,20 +16,21 @@ namespace quorate::storage {
 
 struct LogEnd {
     static constexpr std::size_t words = 14;
-    static constexpr std::size_t fewest_words = 12;  ///< without those of the machine's starts
+    static constexpr std::size_t fewest_words = 12;  ///< length without the two boot ids
     raft::HardState hard_state;
     SavedState state;
-    raft::Index last = 0;  ///< entry
+    raft::Index last = 0;  ///< index of the last log entry
     MemberId self;
-    std::uint64_t run = 0;    ///< the how many-th start
-    raft::Index applied = 0;  ///< what the component has been told of
-    base::Nanos acted{};      ///< the latest moment of an action that was done
-    std::uint64_t boot = 0;  ///< during which start of the machine the last run began; 0: not known
-    std::uint64_t acted_boot = 0;  ///< … and that action was done
+    std::uint64_t run = 0;    ///< how many times the member has been started
+    raft::Index applied = 0;  ///< index of the last entry delivered to the component
+    base::Nanos acted{};      ///< scheduled time of the latest executed action
+    std::uint64_t boot = 0;   ///< the machine's boot id when the last run started; 0 if unknown
+    std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
 
     void note_act(base::Nanos at);
-    /// Whether that is another one than the last run's; and if there was an action, than that
-    /// one's, whose moment may be of a clock that begins anew with the machine.
+    /// Returns true if the machine has rebooted since the last executed action or, if there was no
+    /// action, since the last run. The action's boot matters because `acted` may come from a clock
+    /// that restarts at boot. Returns false if either boot id is unknown.
     bool is_before(std::uint64_t this_boot) const;
 
     std::string text() const;

@@ -61,14 +61,16 @@ Result<> LogReading::find_files() {
             standing.next_file = std::max(standing.next_file, number + 1);
         }
     }
-    // A member's first file is its log, and it never lets go of the newest one.
+    // A member creates a segment before any snapshot or spare, and never removes its newest
+    // segment. Snapshots or spares without any segment therefore indicate damage.
     if (logs_.empty() && !(states_.empty() && standing.spares.empty())) {
         return Error{ErrorCode::unusable_data, "all files of its log are missing"};
     }
     return Done{};
 }
 
-/// Up to where states stand for the log, by what its newest file says.
+/// Returns the index of the latest snapshot according to the newest segment, or nullopt if that
+/// segment is unreadable.
 std::optional<raft::Index> LogReading::find_covered() {
     auto newest = open(logs_.back());
     if (!newest) return std::nullopt;
@@ -85,14 +87,15 @@ std::optional<raft::Index> LogReading::find_covered() {
     return covered;
 }
 
-/// Files that are of use to a replay alone are not read, but noted.
+/// Finds the first segment that must be read. Earlier segments are fully covered by the latest
+/// snapshot and serve only replays, so they are listed but their entries are not read.
 void LogReading::skip_covered() {
     if (logs_.empty()) return;
     const auto covered = find_covered();
     for (std::size_t place = logs_.size(); place > 0; --place) {
         first_to_read_ = place - 1;
         const auto beginning = BlockReader::look(folder_, owner_, logs_[first_to_read_]);
-        if (!beginning || !covered) return;  // it is looked into where it is told
+        if (!beginning || !covered) return;  // read_log() will report the damage
         if (beginning->before.last <= *covered) {
             found_.standing.last_block = beginning->block - 1;
             return skip_files_before(first_to_read_, *beginning);
@@ -100,7 +103,9 @@ void LogReading::skip_covered() {
     }
 }
 
-/// Where one can't be read, replays begin behind it, and all before it goes.
+/// Lists the segments before position `first`, newest first. If the start of a segment is
+/// unreadable, that segment and all older segments are scheduled for removal, and replays start
+/// after it.
 void LogReading::skip_files_before(std::size_t first, BlockReader::Beginning next) {
     Standing& standing = found_.standing;
     bool leads_on = true;
@@ -118,8 +123,9 @@ void LogReading::skip_files_before(std::size_t first, BlockReader::Beginning nex
     }
 }
 
-/// Each file ends where the next one begins. One that the next begins at the same block as is there
-/// twice: it was being copied.
+/// Reads the segments in order; each ends at the block where the next begins. If two consecutive
+/// segments start at the same block, the second is a copy made by Journal::begin(), and the first
+/// is scheduled for removal.
 Result<> LogReading::read_log() {
     std::optional<Result<BlockReader>> next;
     for (std::size_t i = first_to_read_; i < logs_.size(); ++i) {
@@ -127,7 +133,7 @@ Result<> LogReading::read_log() {
         auto file = next ? std::move(*next) : open(logs_[i]);
         next.reset();
         if (!file) return file.error();
-        std::uint64_t end = 0;  // the newest one's isn't known
+        std::uint64_t end = 0;  // the next segment's first block; 0 if unknown
         if (i + 1 < logs_.size()) {
             next = open(logs_[i + 1]);
             if (*next) end = (*next)->number();
@@ -151,7 +157,7 @@ Result<> LogReading::read_file(BlockReader& file, std::uint64_t number, std::uin
         const std::uint64_t at = file.offset();
         const auto block = file.next();
         if (!block) {
-            // Of the newest file, a power cut may have torn what was written last.
+            // The newest segment may end in a torn write from a power loss, which is discarded.
             if (end == 0 && file.is_torn()) break;
             return damage_at(number, at, "what stood there was kept for sure");
         }
@@ -264,7 +270,8 @@ Result<> LogReading::put_together(const raft::MakeStateReader& read) {
     return Done{};
 }
 
-/// Those from which the log that is there leads on to the last one. All others go.
+/// Keeps the older snapshots from which the remaining segments reach the latest snapshot. Schedules
+/// all other snapshots, except the latest, for removal.
 void LogReading::find_earlier_states() {
     Standing& standing = found_.standing;
     const auto beginning = standing.files.empty()
@@ -294,7 +301,7 @@ void LogReading::find_state(const raft::MakeStateReader& read, std::set<std::uin
         }
         const SavedState saved{number, (*state)->index, (*state)->term};
         if (!replay_) replay_.emplace(place_of(saved), saved.index);
-        // Behind the log that can be read, it stands for all of that.
+        // A snapshot beyond the end of the readable log replaces that whole log.
         const bool newer = saved.index > replay_->last_index();
         if (!replay_->take(Base{place_of(saved), newer}) || !replay_->is_whole()) continue;
         found_.standing.end.state = saved;
@@ -311,7 +318,7 @@ void LogReading::note_end() {
     found_.stored.acted = end.acted;
 }
 
-/// All that was read, behind that state.
+/// Stores the snapshot `base` in the result, with the hard state and entries that were read.
 void LogReading::keep(std::shared_ptr<const raft::Snapshot> base) {
     found_.stored.base = std::move(base);
     found_.stored.hard_state = replay_->hard_state();

@@ -1,4 +1,5 @@
-// One reading of a member's files: what recovery.h stands on.
+// Performs one pass over a member's segments and snapshots. The functions in recovery.h are built
+// on this class.
 //
 //   LogReading log(folder, owner);
 //   if (auto whole = log.read(read_state); !whole) return whole.error();
@@ -20,23 +21,26 @@ class LogReading {
 public:
     LogReading(Folder& folder, MemberId owner) : folder_(folder), owner_(owner) {}
 
-    /// All that a start needs: the last state, and what stands behind it.
+    /// Reads the latest snapshot and the log after it into found(). Returns an error if either is
+    /// damaged.
     Result<> read(const raft::MakeStateReader& read);
 
-    // After damage, there may be many pieces of a log. Copies share what find_files() has found.
+    /// Lists the files in the directory. To salvage a damaged log, call this once, then call
+    /// read_from() on a copy of this object for each readable fragment.
     Result<> find_files();
-    /// From the file of that place on as far as it goes, behind the newest state that leads there.
-    /// `damaged`: states that can't be read; it adds to them. Returns the place from which to try
-    /// next.
+    /// Reads segments from position `place` in the segment list until the first damage, and pairs
+    /// them with the newest snapshot that leaves no gap. Skips the snapshots in `damaged`, and adds
+    /// any other unreadable snapshots to that set. Returns the position at which to try the next
+    /// fragment.
     std::size_t read_from(std::size_t place, const raft::MakeStateReader& read,
                           std::set<std::uint64_t>& damaged);
     std::size_t files() const { return logs_.size(); }
 
     Recovered& found() { return found_; }
-    /// The last thing in it says that the member has ended by itself.
+    /// Returns true if the last block read records a clean shutdown.
     bool stopped() const { return stopped_; }
-    /// Grows with what was found: whether there is a state, and the last entry, as Raft compares
-    /// logs (section 3.6.1).
+    /// Returns a key for choosing the best fragment: whether a snapshot was found, then the last
+    /// term and index, which is how Raft compares logs (thesis section 3.6.1).
     std::tuple<bool, raft::Term, raft::Index> extent() const;
 
 private:
@@ -61,9 +65,9 @@ private:
     Folder& folder_;
     const MemberId owner_;
     std::vector<std::uint64_t> logs_;
-    std::size_t first_to_read_ = 0;  ///< of those
-    std::size_t reached_ = 0;        ///< likewise
-    bool keeps_covered_ = false;     ///< also entries that a later state stands for
+    std::size_t first_to_read_ = 0;  ///< position in logs_ of the first segment to read
+    std::size_t reached_ = 0;        ///< position in logs_ of the last segment attempted
+    bool keeps_covered_ = false;     ///< keep entries even if a later local snapshot covers them
     std::vector<std::uint64_t> states_;
     std::optional<Replay> replay_;
     Recovered found_;

@@ -14,7 +14,8 @@ Result<> LogWriter::add(const io::LogStore::Write& write) {
     });
 }
 
-/// What follows stands on it.
+/// Writes a snapshot received from the leader in full before returning, because later records
+/// depend on it. Abandons any local snapshot in progress.
 Result<> LogWriter::take(const Base& received) {
     next_state_.reset();
     if (writer_) drop_state();

@@ -1,13 +1,14 @@
-// Puts a member's writes on its disk: the log as they come, and between them, piece by piece, the
-// state that takes the place of the log's beginning.
+// Writes a member's log and snapshots to disk. Log records are appended as they arrive. A snapshot
+// for compaction is written in chunks, between log writes.
 //
 //   for (auto& write : all_that_wait) writer.add(write);
-//   writer.sync();                                 // one for all of them
-//   if (writer.lacks_room()) writer.make_room();   // for what comes next
+//   writer.sync();                                 // one fsync for the whole batch
+//   if (writer.lacks_room()) writer.make_room();   // preallocate the next segment
 //   if (writer.has_state()) writer.write_piece();
 //   if (nothing_waits) writer.mark();
 //
-// Errors: unusable_data; then it is over (journal.h). One thread; blocks.
+// Calls block, and return unusable_data on failure. After a failed log write, the writer must not
+// be used again (journal.h). Not thread-safe.
 #pragma once
 
 #include "storage/journal.h"
@@ -24,23 +25,25 @@ public:
 
     Result<> begin() { return journal_.begin(); }
     Result<> add(const io::LogStore::Write& write);
-    /// To the system alone.
+    /// Writes buffered records to the page cache, without an fsync.
     Result<> write() { return journal_.write(); }
     Result<> sync() { return journal_.sync(); }
-    /// As Journal has them.
+    /// Appends a sync marker if one is needed; see Journal::mark().
     Result<> mark() { return journal_.mark(); }
     bool is_marked() const { return journal_.is_marked(); }
-    /// A newer one takes the place of one that is being written.
+    /// Queues a snapshot for write_piece(), replacing any queued snapshot that has not been
+    /// started. A snapshot that is already being written is finished first.
     void compact(std::shared_ptr<const raft::Snapshot> state) { next_state_ = std::move(state); }
     bool has_state() const { return next_state_ || writer_; }
     Result<> write_piece();
     bool lacks_room() const { return journal_.lacks_room(); }
     Result<> make_room();
     void do_without_room() { journal_.do_without_room(); }
-    /// Whether what is written at this moment can wait, as a state can, and needn't hold up the
-    /// log.
+    /// Returns true during background work (a snapshot chunk or preallocation), which can be
+    /// abandoned so that it does not delay the log.
     bool works_ahead() const { return works_ahead_; }
-    /// What is there of it goes; the next one comes by itself.
+    /// Abandons the snapshot being written and removes its file. A later compaction will supply a
+    /// new snapshot.
     void drop_state();
     Result<> stop() { return journal_.stop(); }
     std::uint64_t run() const { return journal_.run(); }

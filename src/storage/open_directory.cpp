@@ -19,7 +19,8 @@ Result<MemberId> find_owner(Folder& folder, const std::string& path, const std::
         return owner;
     }
     if ((*label)->group.empty()) {
-        // Recovered from a directory that couldn't say it any more.
+        // The directory was recovered without a readable metadata file, so it has no group name
+        // yet.
         const DataLabel named{group, (*label)->owner};
         if (auto written = write_label(folder, named); !written) return written.error();
     } else if ((*label)->group != group) {
@@ -28,7 +29,8 @@ Result<MemberId> find_owner(Folder& folder, const std::string& path, const std::
     return (*label)->owner;
 }
 
-/// Whether this member founds no group. Once it has data of its own, that says so.
+/// Returns true if the member was repaired and has no data yet, so it must not found a group.
+/// Removes the `joins` marker once the member has data.
 Result<bool> only_joins_groups(Folder& folder, bool has_data) {
     const auto names = folder.names();
     if (!names) return names.error();

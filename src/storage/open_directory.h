@@ -1,5 +1,5 @@
-// A durable member's data directory: whose it is, what is in it, and the disk that goes on from
-// there.
+// Opens a durable member's data directory: checks its metadata, loads the stored state, and starts
+// the Disk that appends to the log.
 //
 //   auto data = open_data_directory("feeder.A", member, random, wake);
 //   GroupLoop loop(…, data->disk.get(), std::move(data->stored));
@@ -20,9 +20,9 @@ struct DataDirectory {
     io::LogStore::Stored stored;
 };
 
-/// That of `member`, by its options. Makes it if there is none. Blocks until all of it is read, and
-/// this start is on disk. `wake`: as Disk has it. Errors: unusable_data: in use, another group's,
-/// or damaged.
+/// Opens `member.data_dir`, creating it if necessary. Blocks until the stored state is loaded and
+/// this start is recorded on disk. `wake` is passed to Disk::open(). Returns unusable_data if the
+/// directory is in use, belongs to another group, or is damaged.
 Result<DataDirectory> open_data_directory(const std::string& group, const MemberOptions& member,
                                           base::Random& random, std::function<void()> wake);
 

@@ -37,8 +37,9 @@ std::optional<Shortage> shortage(int why) {
     return std::nullopt;
 }
 
-/// Tries again as long as something is short, and somebody waits for it. Nothing was done then, so
-/// nothing is lost by that; a sync that fails is another matter.
+/// Calls `attempt`, and retries while it fails for lack of space or descriptors and the
+/// `when_short` callback returns true. Retrying is safe because such a failed call has no effect.
+/// That does not hold for fsync, which must not be retried.
 template <class Attempt>
 auto unless_short(const WhenShort& when_short, Attempt&& attempt) {
     while (true) {
@@ -53,8 +54,8 @@ auto unless_short(const WhenShort& when_short, Attempt&& attempt) {
     }
 }
 
-/// Of the whole file, by this opening of it: gone when that is closed, and any other is told who
-/// has it without getting it.
+/// Returns a write lock request for a whole file. As an open file description (OFD) lock, it is
+/// released when the file is closed, and other openers can test for it without acquiring it.
 struct flock whole_file() {
     struct flock lock {};
     lock.l_type = F_WRLCK;
@@ -100,8 +101,7 @@ public:
     }
 
     Result<> sync() override {
-        // Once it has failed, what was to be written may be gone from memory, too: never tried
-        // again.
+        // Never retry a failed sync: the kernel may already have dropped the dirty pages.
         if (fdatasync(file_.get()) != 0) return problem("can't sync", path_);
         return Done{};
     }
@@ -115,13 +115,13 @@ private:
     const WhenShort when_short_;
 };
 
-/// Makes the folder, and those above it, where they aren't there. Each is on disk once the one that
-/// names it is synced.
+/// Creates the directory `path` and any missing ancestors. Syncs the parent of each new directory
+/// to make the creation durable.
 Result<> make_folders(const std::filesystem::path& path) {
     std::error_code refused;
     std::vector<std::filesystem::path> naming;
     std::filesystem::path each = std::filesystem::absolute(path, refused).lexically_normal();
-    if (!each.has_filename()) each = each.parent_path();  // it ended with a slash
+    if (!each.has_filename()) each = each.parent_path();  // strip a trailing slash
     for (; !std::filesystem::exists(each, refused) && each.has_relative_path();
          each = each.parent_path()) {
         naming.push_back(each.parent_path());
@@ -174,14 +174,14 @@ Result<std::unique_ptr<RealFolder>> RealFolder::look(const std::string& path) {
 }
 
 Result<std::vector<std::string>> RealFolder::names() const {
-    // Not by its path: the program may have gone elsewhere since.
+    // Reopen by descriptor, not by path: the working directory may have changed.
     Descriptor again(
         [&] { return openat(folder_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     DIR* entries = again.get() < 0 ? nullptr : fdopendir(again.get());
     if (entries == nullptr) return problem("can't read", path_);
-    (void)again.release();  // closed with them
+    (void)again.release();  // closedir() closes the descriptor
     std::vector<std::string> names;
-    errno = 0;  // at the end, readdir() leaves it as it was
+    errno = 0;  // readdir() leaves errno unchanged at the end of the directory
     while (const dirent* entry = readdir(entries)) {
         const std::string name = entry->d_name;
         if (name != "." && name != ".." && name != lock_name) names.push_back(name);
@@ -197,7 +197,8 @@ Result<std::vector<std::string>> RealFolder::names() const {
 Result<std::unique_ptr<File>> RealFolder::open_file(const std::string& name, int flags) {
     const std::string path = path_ + "/" + name;
     const int access = only_read_ ? O_RDONLY : O_RDWR;
-    io::hold_standard_descriptors();  // what is printed must not get into it for a moment either
+    // Keep the file off descriptors 0 to 2 even briefly, or printed output could corrupt it.
+    io::hold_standard_descriptors();
     Descriptor file;
     unless_short(when_short_, [&] {
         file = Descriptor([&] {

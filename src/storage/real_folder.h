@@ -1,8 +1,9 @@
-// A folder of this machine's file system, used by one process at a time.
+// Implements Folder on a real directory, with a lock that admits one writer at a time.
 //
-//   auto folder = RealFolder::lock("/var/lib/relay");    // made if it isn't there
+//   auto folder = RealFolder::lock("/var/lib/relay");    // creates the directory if necessary
 //
-// Errors: unusable_data, with the path and what the system says. Any thread, one at a time.
+// Failures return unusable_data, with the path and the system's error text. Any thread may use a
+// RealFolder, but only one thread at a time.
 #pragma once
 
 #include <memory>
@@ -15,11 +16,12 @@ namespace quorate::storage {
 
 class RealFolder final : public Folder {
 public:
-    /// Locks it until its end: another process, and another RealFolder, is told that it is in use.
+    /// Opens the directory, creating it if necessary, and locks it until the RealFolder is
+    /// destroyed. Fails if another RealFolder, in any process, holds the lock.
     static Result<std::unique_ptr<RealFolder>> lock(const std::string& path);
-    /// To read alone, whoever uses it.
+    /// Opens the directory for reading without locking it, even if a member is using it.
     static Result<std::unique_ptr<RealFolder>> look(const std::string& path);
-    /// Of one that is only looked at: somebody has locked it.
+    /// Returns true if the directory was locked when look() opened it.
     bool in_use() const { return in_use_; }
 
     Result<std::vector<std::string>> names() const override;

@@ -1,4 +1,4 @@
-// What a member's disk holds: records, one behind the other. They are only ever added.
+// Defines the record types of a member's append-only log on disk.
 #pragma once
 
 #include <memory>
@@ -10,33 +10,34 @@
 
 namespace quorate::storage {
 
-/// Entries from here on are forgotten.
+/// Discards the log entries from index `from` onwards.
 struct Truncation {
     raft::Index from = 0;
 };
-/// The log goes on behind this state. One that was `received` replaces everything; otherwise it
-/// stands for entries that are on the disk.
+/// Makes the log start after `snapshot`. A snapshot `received` from the leader replaces the whole
+/// log; a local snapshot covers entries that are already on disk.
 struct Base {
     std::shared_ptr<const raft::Snapshot> snapshot;
     bool received = false;
 };
-/// It goes by this id from here on.
+/// Sets the member's id from this point in the log onwards.
 struct Identity {
     MemberId self;
 };
-/// The component has been told of all entries up to here.
+/// Records that all entries up to index `up_to` have been delivered to the component.
 struct Applied {
     raft::Index up_to = 0;
 };
-/// An action was done at that moment.
+/// Records that the timed action scheduled for `at` was executed.
 struct Acted {
     base::Nanos at{};
 };
 using Record =
     std::variant<raft::HardState, Truncation, Base, raft::Entry, Identity, Applied, Acted>;
 
-/// Each goes to `take`, in the order in which they have to be there after a crash: a vote before
-/// what it allows, a new end of the log before what stands behind it. Ends with the first error.
+/// Calls `take` for each record in `write`, and stops at the first error. The order is crash-safe:
+/// the term and vote precede the records that depend on them, and a snapshot or truncation precedes
+/// the entries that follow it.
 template <class Take>
 Result<> take_records(const io::LogStore::Write& write, Take&& take) {
     Result<> taken = Done{};
@@ -52,7 +53,7 @@ Result<> take_records(const io::LogStore::Write& write, Take&& take) {
     if (write.applied > 0) next(Applied{write.applied});
     return taken;
 }
-/// The same as values, for what keeps them one by one.
+/// Returns the records of `write` as a vector, in the same order as take_records().
 std::vector<Record> records_of(const io::LogStore::Write& write);
 
 }  // namespace quorate::storage

@@ -10,7 +10,8 @@ namespace quorate::storage {
 
 namespace {
 
-/// After damage: of all that can still be read the longest log, in the greatest term of any.
+/// Salvages a damaged log. Returns the most up-to-date readable fragment, combined with the hard
+/// state that has the highest term in any fragment.
 Survey salvage(Folder& folder, MemberId owner, const raft::MakeStateReader& read) {
     std::optional<LogReading> longest;
     raft::HardState last;

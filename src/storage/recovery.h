@@ -1,12 +1,12 @@
-// What a member's disk has kept, read when the member starts again.
+// Loads a member's persistent state from its data directory at startup.
 //
 //   auto found = recover(folder, owner, read_state);
-//   if (!found) return found.error();               // damaged: it says which file, and where
+//   if (!found) return found.error();               // names the damaged file and byte offset
 //   Journal journal(folder, owner, std::move(found->standing));
 //
-// A power cut leaves the last blocks torn, in any order: they are cut off, and nobody was told of
-// them. Anything else that can't be read was on disk once, and is never passed over. Changes
-// nothing.
+// A power loss can tear any of the blocks written since the last fsync. Such blocks were never
+// acknowledged, so they are discarded. Any other unreadable block was once durable, and is reported
+// as damage rather than skipped. These functions do not modify the directory.
 #pragma once
 
 #include "io/log_store.h"
@@ -16,24 +16,30 @@
 namespace quorate::storage {
 
 struct Recovered {
-    io::LogStore::Stored stored;  ///< its run is the last one; `rebooted`: Disk says that
+    /// `run` is the previous run's number; `rebooted` is set later, from Disk
+    io::LogStore::Stored stored;
     Standing standing;
 };
 
-/// `read`: as MakeStateReader; null: the state is its bytes. `replay_from`: the component wants to
-/// hear entries from there on again; stored.earlier has them as far as they are there.
+/// Returns the stored state, or an error if the data is damaged. `read` creates the snapshot
+/// decoder; if it is null, the snapshot is kept as raw bytes. If `replay_from` is set,
+/// `stored.earlier` receives the already compacted entries from that index on, as far as they are
+/// still on disk.
 Result<Recovered> recover(Folder& folder, MemberId owner, const raft::MakeStateReader& read,
                           std::optional<raft::Index> replay_from = std::nullopt);
 
-/// The same for people, who can go on with it after damage, too: then it is the longest log that
-/// can still be read, behind a state that can.
+/// The result of survey(), which serves inspection and disaster recovery. Unlike recover(),
+/// survey() tolerates damage: it then returns the most up-to-date readable log that follows a
+/// readable snapshot.
 struct Survey : Recovered {
-    bool stopped = false;         ///< the member has ended by itself
-    std::optional<Error> damage;  ///< what keeps the member from starting, or else a replay
+    bool stopped = false;  ///< true if the member shut down cleanly
+    /// Damage that prevents a start or, failing that, damage that affects only replays
+    std::optional<Error> damage;
     std::vector<CheckedFile> files;
 };
 Survey survey(Folder& folder, MemberId owner, const raft::MakeStateReader& read);
-/// Whose files these are, by what one of them says of itself.
+/// Returns the directory id from the first valid segment or snapshot header, or nullopt if there is
+/// none.
 std::optional<MemberId> owner_of(Folder& folder);
 
 }  // namespace quorate::storage

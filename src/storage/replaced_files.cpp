@@ -16,7 +16,8 @@ using Names = std::vector<std::string>;
 
 constexpr const char* aside_prefix = "set-aside-";
 
-/// What is done to a directory. Unless all of it was done, it is taken back, the last step first.
+/// A sequence of changes to a directory. The destructor undoes them in reverse order unless
+/// all_done() was called.
 class Steps {
 public:
     Steps(Folder& folder, std::string path) : folder_(folder), path_(std::move(path)) {}
@@ -44,8 +45,9 @@ public:
         on_the_way_back([this, from, to] { (void)folder_.rename(to, from); });
         return Done{};
     }
-    /// Files, from one place in the directory to another; one of them is the directory itself (""),
-    /// the other ends with a slash. They are on disk before what is done next, in both directions.
+    /// Moves files between the data directory and a subdirectory. One of `from` and `to` is "" (the
+    /// data directory), and the other ends with a slash. The move is synced before the next step,
+    /// and so is its rollback.
     Result<> move(const Names& names, const std::string& from, const std::string& to) {
         for (const std::string& name : names) {
             if (auto moved = rename(from + name, to + name); !moved) return moved;
@@ -56,7 +58,7 @@ public:
         return Done{};
     }
 
-    /// The directory, and one in it.
+    /// Syncs the subdirectory `inner`, then the data directory.
     Result<> sync(const std::string& inner) {
         auto there = RealFolder::look(inner);
         if (!there) return there.error();
@@ -83,7 +85,8 @@ bool is_aside(const std::string& name) {
     return is_numbered(name, aside_prefix);
 }
 
-/// All places: after an interruption the old files are in several.
+/// Returns the path of the set-aside directory, a glob pattern if there are several (as after an
+/// interruption), or an empty string if there is none.
 Result<std::string> places_aside(const Steps& steps) {
     auto names = steps.folder().names();
     if (!names) return names.error();
@@ -92,8 +95,9 @@ Result<std::string> places_aside(const Steps& steps) {
     return steps.in(names->size() == 1 ? names->front() : aside_prefix + std::string("*"));
 }
 
-/// Without its label a log is refused, whatever else is there: half of it is never used. So the
-/// label goes before the other files. `first`: goes with it, if it is there.
+/// Moves the member's files into a new set-aside directory. The metadata file moves first, along
+/// with any names in `first` that exist. A member refuses a log without a metadata file, so a
+/// partly moved log is never used.
 Result<> move_aside(Steps& steps, Names first) {
     const auto names = steps.folder().names();
     if (!names) return names.error();
@@ -105,7 +109,7 @@ Result<> move_aside(Steps& steps, Names first) {
         if (!stays && is_members_own(name)) rest.push_back(name);
     }
     if (first.empty() && rest.empty()) {
-        // One that was interrupted has moved them, but perhaps not on disk.
+        // An interrupted run already moved the files, but may not have synced the directories.
         for (const std::string& name : *names) {
             if (!is_aside(name)) continue;
             if (auto synced = steps.sync(steps.in(name)); !synced) return synced;
@@ -121,8 +125,9 @@ Result<> move_aside(Steps& steps, Names first) {
     return steps.move(rest, "", aside + '/');
 }
 
-/// The new files, once the old are out of their way; the label comes last. From the folder's new
-/// name on, all that is there is new.
+/// Moves the staged files into the data directory, the metadata file last. The old files must
+/// already be set aside. The staging directory is renamed first, which records that all of the
+/// member's files in the data directory are new.
 Result<> move_in(Steps& steps) {
     const auto begins = steps.has(beginning_name);
     if (!begins) return begins.error();
@@ -157,7 +162,8 @@ void remove_new_files(const std::string& path) {
 
 Result<std::string> set_aside(Folder& folder, const std::string& path) {
     Steps steps(folder, path);
-    // First of all: whatever happens from here on, it founds no group.
+    // Write the `joins` marker first, so that the member cannot found a group even if the repair is
+    // interrupted.
     const auto names = folder.names();
     if (!names) return names.error();
     if (!is_among(only_joins, *names)) {
@@ -174,7 +180,7 @@ Result<std::string> set_aside(Folder& folder, const std::string& path) {
 
 Result<std::string> replace(Folder& folder, const std::string& path,
                             const std::function<Result<>(const std::string& path)>& write) {
-    remove_new_files(path);  // of one that was interrupted
+    remove_new_files(path);  // left over from an interrupted replacement
     Steps steps(folder, path);
     steps.on_the_way_back([&] { remove_new_files(path); });
     if (auto written = write(steps.in(beginning_name)); !written) return written.error();

@@ -1,12 +1,13 @@
-// A data directory whose files are set aside, or replaced by others: all of them, or none. Nothing
-// but a member's own files is touched. After a crash in the middle no member starts there until the
-// same is done again.
+// Moves a member's files aside (repair) or replaces them with new files (recovery), all or nothing.
+// Other files in the data directory are not touched. After a crash midway, no member can start in
+// the directory until the operation is repeated.
 //
-//   const auto aside = set_aside(folder, path);                    // where the old files are
-//   const auto aside = replace(folder, path, write_new_files);     // … what was written is there
+//   const auto aside = set_aside(folder, path);
+//   const auto aside = replace(folder, path, write_new_files);
 //
-// Where they are: one folder or, after an interruption, several: `path/set-aside-*`. Empty: there
-// were none. Errors: unusable_data, and nothing has changed. Block until all is on disk.
+// The functions return the location of the old files: one subdirectory, `path/set-aside-*` if there
+// are several, or an empty string if there is none. They block until the changes are synced. On
+// failure they roll back their changes and return unusable_data.
 #pragma once
 
 #include <functional>
@@ -19,11 +20,12 @@ namespace quorate::storage {
 
 Result<std::string> set_aside(Folder& folder, const std::string& path);
 
-/// `write`: makes the new files in a directory of that path, the label last.
+/// Replaces the member's files. `write` must create the new files in the staging directory whose
+/// path it receives, and must write the metadata file last.
 Result<std::string> replace(Folder& folder, const std::string& path,
                             const std::function<Result<>(const std::string& path)>& write);
-/// Goes on with a replacement that was interrupted. Nothing: there is none, or not all of its new
-/// files were written.
+/// Completes an interrupted replace(). Returns nullopt if there is none to complete, or if it was
+/// interrupted before it moved any old file.
 Result<std::optional<std::string>> finish_replacement(Folder& folder, const std::string& path);
 
 }  // namespace quorate::storage

@@ -10,14 +10,15 @@ bool Replay::take(Record record) {
 }
 
 bool Replay::add(const raft::HardState& state) {
-    // Before another incarnation's state it begins anew.
+    // The term never decreases, except that the hard state is reset before the snapshot of a new
+    // incarnation.
     if (state.term < hard_state_.term && state != raft::HardState{}) return false;
     hard_state_ = state;
     return true;
 }
 
 bool Replay::add(const Truncation& truncation) {
-    if (truncation.from <= base_->index) return false;  // what a state covers is committed
+    if (truncation.from <= base_->index) return false;  // a snapshot's entries are committed
     if (last_index() >= truncation.from) {
         entries_.shorten_to(truncation.from - 1 - std::min(before_, truncation.from - 1));
     }
@@ -27,7 +28,8 @@ bool Replay::add(const Truncation& truncation) {
 
 bool Replay::add(Base& base) {
     const raft::Index index = base.snapshot->index;
-    // Index 0 is a founding: another incarnation, in place of one in which nothing was decided.
+    // A snapshot at index 0 founds a new incarnation, which replaces an incarnation that committed
+    // nothing. Otherwise the snapshot index never decreases.
     if (index < base_->index && index != 0) return false;
     if (base.received) {
         applied_ = 0;

@@ -1,4 +1,4 @@
-// What a disk's records come to, read from the first to the last.
+// Rebuilds Raft's persistent state by applying the log's records in order.
 //
 //   Replay replay(founding);
 //   while (auto record = next()) {
@@ -6,7 +6,7 @@
 //   }
 //   Raft raft(options, now, replay.base(), replay.hard_state(), replay.entries());
 //
-// Pure value.
+// Replay is a value type and performs no I/O.
 #pragma once
 
 #include <algorithm>
@@ -20,24 +20,26 @@ class Replay {
 public:
     explicit Replay(std::shared_ptr<const raft::Snapshot> base)
         : base_(std::move(base)), before_(base_ ? base_->index : 0) {}
-    /// The entries between `base` and `last` stood in front of what is read. Then a later base has
-    /// to cover them.
+    /// Starts in the middle of the log, after index `last`. The entries between `base` and `last`
+    /// are not read, so a later snapshot must cover them (see is_whole()).
     Replay(std::shared_ptr<const raft::Snapshot> base, raft::Index last)
         : base_(std::move(base)), before_(last) {}
 
-    /// False, and nothing has changed: no member would have written this behind the others.
+    /// Applies `record`. Returns false, and changes nothing, if it cannot validly follow the
+    /// previous records.
     bool take(Record record);
 
     const std::shared_ptr<const raft::Snapshot>& base() const { return base_; }
     const raft::HardState& hard_state() const { return hard_state_; }
-    /// Of what is there.
+    /// Returns the applied index, clamped to the range from the snapshot to the last entry.
     raft::Index applied() const { return std::clamp(applied_, base_->index, last_index()); }
     const raft::Entries& entries() const { return entries_; }
     raft::Index last_index() const { return before_ + entries_.size(); }
     raft::Term last_term() const { return entries_.empty() ? base_->term : entries_.back().term; }
-    /// No entry is missing behind the base.
+    /// Returns true if there is no gap between the snapshot and the first entry.
     bool is_whole() const { return before_ == base_->index; }
-    /// Whether an entry of this index and term, or a state that covers it, is there.
+    /// Returns true if the log has an entry with this index and term, or the snapshot covers
+    /// `index`.
     bool holds(raft::Index index, raft::Term term) const;
 
 private:
@@ -52,8 +54,8 @@ private:
     std::shared_ptr<const raft::Snapshot> base_;
     raft::HardState hard_state_;
     raft::Index applied_ = 0;
-    raft::Index before_;     ///< the last entry that isn't in entries_
-    raft::Entries entries_;  ///< behind the base
+    raft::Index before_;     ///< the index just before the first entry in entries_
+    raft::Entries entries_;  ///< the entries after the snapshot
 };
 
 }  // namespace quorate::storage

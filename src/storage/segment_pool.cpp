@@ -9,10 +9,11 @@ namespace quorate::storage {
 
 namespace {
 
-/// As many as one state lets go of, or more.
+/// The maximum number of spares, chosen to hold all segments that one compaction releases.
 constexpr std::size_t most_spares = 8;
 constexpr std::uint64_t zeros_at_once = 256 << 10;
-/// One that was made ahead. There is one at most, and no file of the log has that number.
+/// The number in the name of the preallocated spare. There is at most one such spare, and no
+/// segment has number 0.
 constexpr std::uint64_t made_ahead = 0;
 
 }  // namespace
@@ -62,7 +63,7 @@ Result<> SegmentPool::make_ahead(std::uint64_t bytes) {
 
 void SegmentPool::do_without() {
     next_.file.reset();
-    (void)folder_.remove(unfinished_log);  // else at the next start
+    (void)folder_.remove(unfinished_log);  // on failure, the next start removes it
     does_without_ = true;
 }
 

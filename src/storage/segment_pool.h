@@ -1,11 +1,11 @@
-// Files for the log to go on in. To write where something was written before is quicker than to
-// make a file longer. So those that nobody needs any more are used again; and where there is none,
-// the next one is filled with zeros ahead, a piece at a time between the log's own writes.
+// Supplies the files for new log segments. Overwriting a file is faster than extending it, so
+// obsolete segments are recycled as spares. If there is no spare, the next segment is preallocated
+// by filling it with zeros, in chunks between log writes.
 //
-//   if (pool.lack(bytes)) pool.make_ahead(bytes);     // so much of the next one
-//   auto room = pool.take(bytes);                       // what is missing by now is made at once
+//   if (pool.lack(bytes)) pool.make_ahead(bytes);     // preallocate `bytes` of the next segment
+//   auto room = pool.take(bytes);                     // fills any remainder immediately
 //
-// Errors: as Folder has them. One thread; blocks.
+// Calls block, and pass on the errors of Folder. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -20,24 +20,24 @@ namespace quorate::storage {
 
 class SegmentPool {
 public:
-    /// `file_bytes`: of each. `names`: those that are there.
+    /// `file_bytes` is the segment size, and `names` lists the existing spares.
     SegmentPool(Folder& folder, std::uint64_t file_bytes, std::vector<std::string> names)
         : folder_(folder), file_bytes_(file_bytes), names_(std::move(names)) {}
 
-    /// Takes that file of the log, under another name. The change of names has to be on disk before
-    /// the next take(). False: there are enough.
+    /// Renames segment `file` to a spare. The caller must sync the directory before the next
+    /// take(). Returns false, and leaves the file alone, if there are already enough spares.
     Result<bool> keep(std::uint64_t file);
 
     struct Room {
         std::string name;
         std::unique_ptr<File> file;
     };
-    /// Of at least so many bytes, which were all written before.
+    /// Returns a file of at least `bytes` bytes, all of which have been written before.
     Result<Room> take(std::uint64_t bytes);
 
     bool lack(std::uint64_t bytes) const;
     Result<> make_ahead(std::uint64_t bytes);
-    /// There is no room for it now: it is made when it is taken.
+    /// Abandons preallocation after a shortage. take() then creates the segment on demand.
     void do_without();
 
 private:
@@ -47,7 +47,7 @@ private:
     Folder& folder_;
     const std::uint64_t file_bytes_;
     std::vector<std::string> names_;
-    Room next_;  ///< not whole yet
+    Room next_;  ///< the segment being preallocated
     bool does_without_ = false;
 };
 

@@ -18,14 +18,14 @@ void put_piece(std::string& bytes, const FileKey& key, std::string_view piece) {
     bytes += piece;
 }
 
-/// Reads what put_piece() wrote, from the file's beginning on.
+/// Reads and verifies the chunks written by put_piece(), starting after the file header.
 class Pieces {
 public:
     Pieces(const File& file, const FileKey& key) : file_(file), key_(key) {}
 
     Result<Payload> next(std::size_t bytes) {
         if (file_.size() < at_ + word + bytes) return damage();
-        // Whole words, for Cap'n Proto.
+        // Allocate whole words, because Cap'n Proto needs word alignment.
         const auto room =
             std::make_shared_for_overwrite<std::uint64_t[]>(1 + (bytes + word - 1) / word);
         auto* text = reinterpret_cast<char*>(room.get());
@@ -81,7 +81,7 @@ Result<> StateWriter::begin() {
 
 void StateWriter::remove() {
     file_.reset();
-    (void)folder_.remove(unfinished(key_));  // else at the next start
+    (void)folder_.remove(unfinished(key_));  // on failure, the next start removes it
 }
 
 Result<bool> StateWriter::go_on() {

@@ -1,8 +1,9 @@
-// A state in a file of its own, written in pieces, so that the log can go on between them.
+// Reads and writes snapshot files. A snapshot is written in chunks, so that log writes can proceed
+// in between.
 //
 //   StateWriter writer(folder, key, snapshot);
 //   while (!*writer.go_on()) write_what_waits();
-//   journal.add(writer.saved(), false);          // from here on the log begins behind it
+//   journal.add(writer.saved(), false);          // the log now starts after the snapshot
 #pragma once
 
 #include <memory>
@@ -14,7 +15,8 @@
 
 namespace quorate::storage {
 
-/// Which file has it, and which entry was the last before it. File 0: there is none.
+/// Identifies a snapshot on disk: its file number (0 if there is no snapshot), and the index and
+/// term of the last entry that it covers.
 struct SavedState {
     std::uint64_t file = 0;
     raft::Index index = 0;
@@ -24,14 +26,15 @@ struct SavedState {
 
 class StateWriter {
 public:
-    static constexpr std::uint32_t usual_piece = 1 << 20;  ///< bytes
+    static constexpr std::uint32_t usual_piece = 1 << 20;  ///< default chunk size in bytes
 
     StateWriter(Folder& folder, FileKey key, std::shared_ptr<const raft::Snapshot> snapshot,
                 std::uint32_t piece_bytes = usual_piece);
 
-    /// Writes and syncs the next piece. True: all of it is on disk, under its name.
+    /// Writes and syncs the next chunk. Returns true once the snapshot is complete and durable
+    /// under its final name.
     Result<bool> go_on();
-    /// Of one that isn't whole.
+    /// Removes the temporary file of an incomplete snapshot.
     void remove();
     SavedState saved() const { return {key_.number, snapshot_->index, snapshot_->term}; }
 
@@ -43,13 +46,14 @@ private:
     const std::shared_ptr<const raft::Snapshot> snapshot_;
     const std::uint32_t piece_bytes_;
     std::unique_ptr<File> file_;
-    std::uint64_t end_ = 0;    ///< of what is in the file
-    std::size_t written_ = 0;  ///< of the state
+    std::uint64_t end_ = 0;    ///< bytes written to the file
+    std::size_t written_ = 0;  ///< bytes of the snapshot's state written so far
 };
 
-/// What the file says of itself; nothing: it can't be read.
+/// Reads only the header of snapshot number `file`. Returns nullopt if it is unreadable.
 std::optional<SavedState> look_at_state(Folder& folder, MemberId owner, std::uint64_t file);
-/// Null for `read`: the state is its bytes. Errors: unusable_data.
+/// Reads snapshot number `file`. `read` creates the decoder; if it is null, the state is kept as
+/// raw bytes. Returns unusable_data if the file is unreadable or damaged.
 Result<std::shared_ptr<const raft::Snapshot>> read_state(Folder& folder, MemberId owner,
                                                          std::uint64_t file,
                                                          const raft::MakeStateReader& read);

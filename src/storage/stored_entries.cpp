@@ -7,7 +7,7 @@ namespace quorate::storage {
 
 namespace {
 
-// The kinds stand on disks by these numbers.
+// These numeric values are part of the disk format.
 static_assert(static_cast<int>(raft::EntryKind::noop) == 0);
 static_assert(static_cast<int>(raft::EntryKind::configuration) == 1);
 static_assert(static_cast<int>(raft::EntryKind::command) == 2);
@@ -34,7 +34,7 @@ std::optional<raft::Entry> EntryReader::next() {
     const std::uint64_t about = word_at(rest_, 1);
     const std::size_t bytes = about & 0xffffffff;
     const std::uint64_t kind = about >> 32;
-    // Rounded up, a length near 4 GiB is 0 where size_t has 32 bits.
+    // Check `bytes` before rounding it up: with a 32-bit size_t, a length near 4 GiB wraps to 0.
     if (kind > static_cast<std::uint64_t>(raft::EntryKind::application) || bytes > rest_.size() ||
         whole_words(bytes) > rest_.size() - before_content) {
         return std::nullopt;

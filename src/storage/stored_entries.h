@@ -1,10 +1,10 @@
-// Entries of Raft's log as a block on disk has them, one behind the other.
+// Encodes and decodes the sequence of Raft log entries in the content of an entries block.
 //
 //   put_entry(content, entry);
 //
 //   EntryReader entries(block.content, memory);
 //   while (!entries.at_end()) {
-//       if (auto entry = entries.next()) …          // nothing: that is none
+//       if (auto entry = entries.next()) …          // nullopt if the entry is malformed
 //   }
 #pragma once
 
@@ -18,12 +18,12 @@
 
 namespace quorate::storage {
 
-/// Without its index: where it stands says that.
+/// Appends `entry` to `content`. The index is not stored; it follows from the entry's position.
 void put_entry(std::string& content, const raft::Entry& entry);
 
 class EntryReader {
 public:
-    /// What is read refers to `memory`, which holds `content`.
+    /// `memory` must own `content`. The returned entries point into it and keep it alive.
     EntryReader(std::string_view content, std::shared_ptr<const void> memory)
         : rest_(content), memory_(std::move(memory)) {}
 
