@@ -12,19 +12,21 @@ namespace {
 /// is never freed: the next owner reuses it. A forked child does not drain the stacks of its
 /// parent's workers, and so keeps at most the blocks that existed at the fork.
 struct ReturnStack {
-    std::atomic<ReturnedBlock*> top{nullptr};  ///< &closed while it has no owner
+    std::atomic<ReturnedBlock*> top{nullptr};  ///< points to `closed` while there is no owner
     ReturnedBlock closed;
-    ReturnStack* next = nullptr;  ///< in all_return_stacks
+    ReturnStack* next = nullptr;  ///< the next stack in the all_return_stacks list
 };
 
-/// Stored behind each block. glibc rounds a power of two up by one word anyway.
+/// Identifies a block's owner, and is stored directly after the block. It costs no memory, because
+/// glibc pads a power-of-two allocation by one word anyway.
 struct OwnerTag {
     ReturnStack* stack = nullptr;
 };
 
 constinit std::atomic<ReturnStack*> all_return_stacks{nullptr};
 constinit thread_local ReturnStack* own_return_stack = nullptr;
-/// The owner detaches its whole stack at once, which rules out the ABA problem.
+/// Returned blocks that this thread has detached from its stack but not yet popped. The owner
+/// detaches the whole stack at once, which rules out the ABA problem.
 constinit thread_local ReturnedBlock* detached_blocks = nullptr;
 
 ReturnStack* claim_return_stack() {

@@ -1,13 +1,13 @@
-// Blocks of one size, for threads that must not call malloc.
+// A pool of fixed-size memory blocks, for threads that must not call malloc.
 //
 //   base::BlockPool pool(512, 4096);     // reserves 4,096 blocks of 512 bytes
 //   void* block = pool.take();
 //   pool.give_back(block);
 //
-// The most recently returned block is taken first, so reserved pages stay untouched until they are
-// needed. A pool that runs out reserves as many blocks again, and frees nothing until it is
-// destroyed. One thread at a time. Under AddressSanitizer every block comes from operator new, so
-// that a late use is detected.
+// The most recently returned block is reused first, so reserved pages stay untouched until they are
+// needed. When the pool runs out, it allocates another region of the initial size. It frees no
+// memory until it is destroyed. Not thread-safe. Under AddressSanitizer every block comes from
+// operator new, so that a use after free is detected.
 #pragma once
 
 #include <cstddef>
@@ -53,7 +53,7 @@ private:
     const std::size_t block_bytes_;
     const std::size_t region_bytes_;
     std::vector<std::unique_ptr<std::byte[]>> regions_;
-    std::size_t used_bytes_ = 0;  ///< of the last region
+    std::size_t used_bytes_ = 0;  ///< bytes handed out from the last region
     Free* free_ = nullptr;
 };
 

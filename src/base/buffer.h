@@ -1,4 +1,4 @@
-// A string that bytes go through, again and again.
+// Bounds the memory that a std::string retains when it is reused as a buffer.
 #pragma once
 
 #include <cstddef>
@@ -6,8 +6,8 @@
 
 namespace quorate::base {
 
-/// Empties it. A longer one than `most_kept` gives its memory back, which it doesn't do when an
-/// empty string is assigned to it.
+/// Clears `buffer`, and frees its memory if its capacity exceeds `most_kept` bytes. Assigning an
+/// empty string would not free the memory.
 inline void empty_buffer(std::string& buffer, std::size_t most_kept) {
     if (buffer.capacity() > most_kept) std::string().swap(buffer);
     buffer.clear();

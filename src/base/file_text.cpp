@@ -26,7 +26,8 @@ void append_utf8(std::string& text, std::uint32_t character) {
     add(0x80 | (character & 0x3F));
 }
 
-/// Nothing if it is no well-formed UTF-16, or has a zero, which no text has.
+/// Converts UTF-16 to UTF-8. Returns nullopt if the input is malformed or contains a NUL character,
+/// which indicates binary data.
 std::optional<std::string> from_utf16(std::string_view bytes, bool little_endian) {
     if (bytes.size() % 2 != 0) return std::nullopt;
     const auto unit = [&](std::size_t i) {
@@ -49,7 +50,7 @@ std::optional<std::string> from_utf16(std::string_view bytes, bool little_endian
     return text;
 }
 
-/// Whether it is UTF-8, in lines.
+/// Returns true if `bytes` is valid UTF-8 with no control characters other than CR, LF and tab.
 bool is_plain(std::string_view bytes) {
     while (!bytes.empty()) {
         const std::size_t end = std::min(bytes.find_first_of("\r\n\t"), bytes.size());
@@ -59,11 +60,12 @@ bool is_plain(std::string_view bytes) {
     return true;
 }
 
-/// UTF-8 of `bytes`, without a byte-order mark; nothing if they are no text.
+/// Returns `bytes` as UTF-8 without a byte-order mark, or nullopt if they are not text.
 std::optional<std::string> to_utf8(std::string_view bytes) {
     if (bytes.starts_with("\xFF\xFE")) return from_utf16(bytes.substr(2), true);
     if (bytes.starts_with("\xFE\xFF")) return from_utf16(bytes.substr(2), false);
-    // Without a mark, a text that begins as ours do, with a letter or sign of ASCII, shows itself.
+    // Detect UTF-16 without a byte-order mark: our files start with an ASCII character, so exactly
+    // one of the first two bytes is zero.
     if (bytes.size() >= 2 && bytes[0] != 0 && bytes[1] == 0) return from_utf16(bytes, true);
     if (bytes.size() >= 2 && bytes[0] == 0 && bytes[1] != 0) return from_utf16(bytes, false);
     if (bytes.starts_with("\xEF\xBB\xBF")) bytes.remove_prefix(3);

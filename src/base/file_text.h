@@ -1,12 +1,12 @@
-// Files as people save them. Pure; any thread.
+// Normalizes the encoding and line endings of hand-edited text files. Thread-safe; performs no I/O.
 #pragma once
 
 #include <string>
 
 namespace quorate::base {
 
-/// A file's bytes as the text that was meant: UTF-8, also where it was saved as UTF-16, without a
-/// byte-order mark, lines that end with \n. What is no text comes back as it is.
+/// Returns a file's contents as UTF-8 with \n line endings and no byte-order mark, converting from
+/// UTF-16 if necessary. Returns `bytes` unchanged if they are not text.
 std::string as_text(std::string bytes);
 
 }  // namespace quorate::base

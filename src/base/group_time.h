@@ -1,5 +1,6 @@
-// Group time as one member knows it: a value that any thread may be handed, and read a clock by.
-// How it comes about: group/voting/group_clock.h.
+// GroupTime is one member's estimate of the group clock, the time base that all members share. It
+// is a plain value, so any thread can use a copy to read that clock. group/voting/group_clock.h
+// computes the estimate.
 #pragma once
 
 #include <cstdint>
@@ -11,32 +12,39 @@
 namespace quorate::base {
 
 struct GroupTime {
-    IncarnationId incarnation;   ///< whose time it is; none: this member has not heard of any
-    std::uint64_t term = 0;      ///< whose leader's clock it follows
-    Nanos offset{};              ///< group time less Moment::raw, as well as it is known
-    Nanos error = never;         ///< the bound on that at `since`, to either side; never: none
-    Nanos since{};               ///< Moment::raw
-    Nanos slept{};               ///< Moment::elapsed less raw: who has slept since has no bound
-    std::int64_t drift_ppm = 0;  ///< how fast the bound grows
-    /// The sum of what leaders may have been off by when they took the time over; between two
-    /// moments, it is the bound on how far the timeline has strayed from itself. 0: no time yet.
+    /// The incarnation that the clock belongs to; empty if not yet known
+    IncarnationId incarnation;
+    std::uint64_t term = 0;  ///< the term of the leader whose clock is followed
+    Nanos offset{};          ///< best estimate of group time minus Moment::raw
+    /// Bound on the error (±) of `offset` at `since`; `never` if there is no bound
+    Nanos error = never;
+    Nanos since{};  ///< the Moment::raw at which `error` was valid
+    /// Moment::elapsed minus Moment::raw. A system suspend changes that difference and invalidates
+    /// the error bound.
+    Nanos slept{};
+    std::int64_t drift_ppm = 0;  ///< growth rate of the error bound
+    /// The accumulated clock error: the sum of the errors that leaders may have introduced when
+    /// they took over the clock. The difference between two values bounds how far the group clock
+    /// has shifted in between. 0 means that the clock has not started.
     Nanos strayed{};
 
     bool operator==(const GroupTime&) const = default;
 
     bool has_begun() const { return strayed != Nanos{0}; }
-    /// 0 before anything is known.
+    /// Returns the group time at the local Moment::raw `raw`, or 0 if the clock has not started.
     Nanos read(Nanos raw) const { return has_begun() ? raw + offset : Nanos{0}; }
     std::optional<Nanos> error_at(const Moment& now) const {
         if (error == never || now.elapsed - now.raw != slept) return std::nullopt;
         return error + grown(now.raw - since, drift_ppm);
     }
-    /// What belongs to it of a moment that was agreed on when the timeline had strayed by `then`.
+    /// Returns the clock error accumulated since `strayed` had the value `then`. A time that was
+    /// agreed at that point may be off by this much.
     Nanos strayed_since(Nanos then) const {
         return strayed > then ? strayed - then : then - strayed;
     }
 
-    /// How far two clocks can drift apart in `time`; never too little, and without an overflow.
+    /// Returns an upper bound on the drift between two clocks over `time` at `ppm`. The computation
+    /// rounds up and avoids overflow.
     static Nanos grown(Nanos time, std::int64_t ppm) {
         if (time <= Nanos{0} || ppm == 0) return Nanos{0};
         return Nanos(time.count() / 1000 * ppm / 1000 + ppm / 1000 + 1);

@@ -1,4 +1,5 @@
-// For what is inside of a class that users see: it stays out of a shared library's symbols.
+// QUORATE_HIDDEN keeps an internal member of a public class out of the shared library's exported
+// symbols.
 #pragma once
 
 #define QUORATE_HIDDEN [[gnu::visibility("hidden")]]

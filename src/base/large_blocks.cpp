@@ -18,7 +18,8 @@ constexpr unsigned smallest_large_bits = 12;  ///< 4 KiB
 constexpr std::size_t large_sizes = 10;
 static_assert(std::size_t{1} << (smallest_large_bits + large_sizes - 1) == longest_kept_block);
 constexpr Nanos idle_for = std::chrono::seconds(1);
-/// malloc reuses shorter blocks rather than returning them to the system.
+/// Smaller blocks are freed at once, because malloc reuses them instead of returning them to the
+/// system.
 constexpr std::size_t shortest_released_gradually = 256 << 10;
 
 constinit thread_local GradualRelease* gradual_release = nullptr;
@@ -27,10 +28,11 @@ struct Block {
     Block* next = nullptr;
 };
 
+/// The free list for one block size.
 struct Shelf {
     Block* first = nullptr;
     std::size_t length = 0;
-    std::size_t least = 0;  ///< blocks that were there all the time since idle ones were looked for
+    std::size_t least = 0;  ///< minimum `length` since the last check for idle blocks
 };
 
 struct Store {
@@ -39,11 +41,11 @@ struct Store {
     std::size_t kept_bytes = 0;
     Nanos looked_at{};
 };
-/// Nothing ends it: threads may outlive everything else.
+/// Never destroyed, because threads may still use it during static destruction.
 constinit Store store;
 
-/// The store, unless another thread is at it. After fork() a child may never get it again, and does
-/// without.
+/// A scoped try-lock on the cache; converts to false if another thread holds the lock. A child of
+/// fork() may inherit a held lock, and then works without the cache.
 class Turn {
 public:
     Turn() : has_it_(!store.busy.test_and_set(std::memory_order_acquire)) {}
@@ -74,8 +76,8 @@ Block* take_from(Shelf& shelf) {
     return block;
 }
 
-/// On pages of 2 MiB, where there are any: with small ones, touching them all costs more than
-/// whatever is done with the bytes.
+/// Maps a new block, with 2 MiB huge pages if available. With small pages, the page faults would
+/// cost more than processing the data.
 void* take_from_system(std::size_t bytes) {
     void* const block =
         mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -86,11 +88,11 @@ void* take_from_system(std::size_t bytes) {
 
 }  // namespace
 
-/// Stored in the first bytes of the block itself.
+/// A block that awaits release. This header is stored in the first bytes of the block itself.
 struct GradualRelease::Pending {
     Pending* next = nullptr;
     std::size_t bytes = 0;
-    bool mapped = false;  ///< by mmap, not by allocate_block()
+    bool mapped = false;  ///< true if from mmap(), false if from allocate_block()
 };
 
 void* take_large_block(std::size_t bytes) {
@@ -145,7 +147,7 @@ void GradualRelease::release_some(std::size_t bytes) noexcept {
     while (first_ != nullptr && bytes > 0) {
         Pending* const block = first_;
         const Pending was = *block;
-        // A mapping shrinks from its end, to a multiple of 2 MiB: that is a page boundary.
+        // Unmap from the end, and keep a multiple of 2 MiB so that the split is page-aligned.
         const std::size_t kept = was.mapped && was.bytes > bytes
                                      ? (was.bytes - bytes) / longest_kept_block * longest_kept_block
                                      : 0;

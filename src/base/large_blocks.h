@@ -1,14 +1,14 @@
-// Memory for long frames and long lists of events, shared by all threads: a block that one thread
-// has given back is given out to any. malloc returns what a burst needed to the system, and then
-// each page of the next burst costs a fault: more than all that is done with the bytes. (With
-// malloc alone, `quorate bench broadcast` has two fifths fewer.)
+// A process-wide cache of large memory blocks, for large frames and event batches. Any thread can
+// reuse a block that another thread returned. Without the cache, malloc returns a burst's memory to
+// the system, and the page faults of the next burst cost more than processing its data. (With plain
+// malloc, `quorate bench broadcast` has 40% less throughput.)
 //
 //   void* block = take_large_block(100'000);
 //   give_large_block_back(block, 100'000);            // any thread
-//   let_go_of_idle_blocks(now);                       // now and then
+//   let_go_of_idle_blocks(now);                       // periodically
 //
-// What is kept is bounded, and follows what was needed within the last second. Nobody waits: where
-// two threads come at once, one of them is served by malloc.
+// The cache is bounded, and shrinks to the demand of the last second. It never blocks: a thread
+// that finds the cache locked falls back to malloc.
 #pragma once
 
 #include <cstddef>
@@ -17,34 +17,37 @@
 
 namespace quorate::base {
 
-/// All that is kept for all threads together.
+/// The maximum total size of the cache, in bytes.
 inline constexpr std::size_t most_large_bytes = 16 << 20;
-/// A longer block comes from the system each time, all zeros, and is never reused.
+/// The largest cached block size. A larger block is freshly mapped and zero-filled on every
+/// allocation, and is never reused.
 inline constexpr std::size_t longest_kept_block = 2 << 20;
 
 void* take_large_block(std::size_t bytes);
-/// How long the block is that serves for `bytes`.
+/// Returns the actual size of the block that take_large_block() returns for `bytes`.
 std::size_t large_block_length(std::size_t bytes);
-/// `bytes` as it was taken.
+/// Caches or frees `block`. `bytes` must be the size that was passed to take_large_block().
 void give_large_block_back(void* block, std::size_t bytes) noexcept;
-/// Those that nobody needed for a second go back to the system. `now`: CLOCK_MONOTONIC.
+/// Frees the cached blocks that have been unused for a second. `now` is CLOCK_MONOTONIC.
 void let_go_of_idle_blocks(Nanos now);
-/// 0 as well while another thread is at them.
+/// Returns the number of cached bytes, or 0 if another thread has the cache locked.
 std::size_t large_bytes_kept();
 
-/// While one exists, long blocks that its thread gives back are returned to the system gradually,
-/// by release_some(). Unmapping takes time in proportion to the bytes, and a log compaction frees
-/// hundreds of MiB at once. Taking a long block first releases as many bytes, so the delay does not
-/// raise the peak of memory use. At most one per thread.
+/// While a GradualRelease exists, large uncached blocks that its thread frees are queued, and
+/// release_some() returns them to the system gradually. This avoids a long pause: unmapping takes
+/// time proportional to the size, and a log compaction frees hundreds of MiB at once. Allocating a
+/// new large block first releases the same number of bytes, so the delay does not raise peak memory
+/// use. A thread may have at most one GradualRelease.
 class GradualRelease {
 public:
     GradualRelease();
-    /// Releases all that is pending.
+    /// Releases all queued blocks.
     ~GradualRelease();
     GradualRelease(const GradualRelease&) = delete;
     GradualRelease& operator=(const GradualRelease&) = delete;
 
-    /// Releases about `bytes`: at most longest_kept_block more, and less only if none then remain.
+    /// Releases at least `bytes` of the queued memory, or all of it if less is queued. May release
+    /// up to longest_kept_block more than requested.
     void release_some(std::size_t bytes) noexcept;
     std::size_t pending_bytes() const { return pending_bytes_; }
 

@@ -1,12 +1,12 @@
-// Where the program that uses the library is wrong, and not the library: it is stopped at once, as
-// by a broken CHECK, but told so in a sentence that is about itself. Any thread.
+// Reports API misuse by the application. The process aborts, as after a failed QUORATE_CHECK, but
+// the message describes the application's mistake rather than a library bug. Thread-safe.
 #pragma once
 
 #include <string>
 
 namespace quorate::base {
 
-/// `where`: what of the library it used.
+/// Calls the check handler, prints `what` and aborts. `where` names the misused part of the API.
 [[noreturn]] void misused(const std::string& where, const std::string& what);
 
 }  // namespace quorate::base

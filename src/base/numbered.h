@@ -1,12 +1,13 @@
-// Values by number, for numbers that mostly grow and are taken about in that order, as those of
-// requests: one is found without a search, and adding one costs no allocation of its own.
+// A map from sequence numbers to values, optimized for keys that mostly increase and are removed in
+// roughly the same order, such as request ids. A lookup usually needs no search, and an insertion
+// needs no per-element allocation.
 //
 //   numbered.add(7, value);
 //   std::optional<Value> value = numbered.take(7);
 //
-// A number that was taken leaves a gap. Gaps go with those before them, and when there are more of
-// them than values: so a value that stays for long doesn't keep the room of all behind it. Pure
-// value.
+// Removing a value leaves an empty slot. Empty slots are dropped when they reach the front, or when
+// they outnumber the values, so one long-lived value does not pin all the slots after it. Numbered
+// is a value type and performs no I/O.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +23,7 @@ namespace quorate::base {
 template <class Value>
 class Numbered {
 public:
-    /// In place of the one that has this number, if there is one.
+    /// Stores `value` under `number`, replacing any existing value.
     void add(std::uint64_t number, Value value) {
         const std::size_t place = place_of(number);
         if (place == places_.size() || places_[place].number != number) {
@@ -31,7 +32,7 @@ public:
         if (!places_[place].value) ++held_;
         places_[place].value = std::move(value);
     }
-    /// Nothing if it isn't there.
+    /// Removes and returns the value for `number`, or returns nullopt if there is none.
     std::optional<Value> take(std::uint64_t number) {
         const std::size_t place = place_of(number);
         if (!holds(place, number)) return std::nullopt;
@@ -40,7 +41,8 @@ public:
         close_gaps();
         return taken;
     }
-    /// Takes each for which `wanted(value)`, in the order of their numbers: `taken(number, value)`.
+    /// Removes every value for which `wanted(value)` is true, and calls `taken(number, value)` for
+    /// each in ascending order.
     template <class Wanted, class Taken>
     void take_if(Wanted&& wanted, Taken&& taken) {
         for (Place& place : places_) {
@@ -54,20 +56,21 @@ public:
     bool contains(std::uint64_t number) const { return holds(place_of(number), number); }
     std::size_t size() const { return held_; }
     bool empty() const { return held_ == 0; }
-    /// There must be one.
+    /// Returns the lowest number. The map must not be empty.
     std::uint64_t lowest() const { return places_.front().number; }
-    /// How many values and gaps take room.
+    /// Returns the number of slots, including empty slots.
     std::size_t places() const { return places_.size(); }
 
 private:
     struct Place {
         std::uint64_t number = 0;
-        std::optional<Value> value;  ///< nothing: a gap. Never at the front
+        std::optional<Value> value;  ///< nullopt marks an empty slot; the first slot is never empty
     };
     using Places = RecyclingDeque<Place>;
 
-    /// Where it stands, or would. Each number is higher than the one before, so it is no further
-    /// from the front than their difference: there, where none was left out.
+    /// Returns the index at which `number` is stored or would be inserted. Numbers strictly
+    /// increase, so the index is at most `number` minus the first number, and exactly that if no
+    /// number was skipped.
     std::size_t place_of(std::uint64_t number) const {
         if (places_.empty() || places_.back().number < number) return places_.size();
         const std::uint64_t first = places_.front().number;
@@ -92,7 +95,7 @@ private:
     }
     static constexpr std::size_t few_gaps = 64;
 
-    Places places_;  ///< by number
+    Places places_;  ///< sorted by number
     std::size_t held_ = 0;
 };
 

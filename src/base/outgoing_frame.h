@@ -1,4 +1,4 @@
-// A frame that is to be sent. Plain values.
+// Defines OutgoingFrame, a value type that holds the bytes of a frame to send.
 #pragma once
 
 #include <array>
@@ -10,12 +10,12 @@
 
 namespace quorate::base {
 
-/// Frames that several receivers get differ at the beginning alone: the rest is held once for all
-/// of them. The rest may also be the long payload that ends a frame, which is then not copied.
+/// A frame in two parts, to avoid copies. Frames for several receivers differ only in `beginning`
+/// and share `rest`. `rest` can also refer to a large payload at the end of a frame.
 struct OutgoingFrame {
     Payload beginning;
     Payload rest = {};
-    std::size_t padding = 0;  ///< zero bytes after `rest`, up to the next word: at most 7
+    std::size_t padding = 0;  ///< zero bytes after `rest`, to a word boundary (0 to 7)
 
     OutgoingFrame(Payload whole) : beginning(std::move(whole)) {}
     OutgoingFrame(Payload own, Payload shared, std::size_t zeros = 0)

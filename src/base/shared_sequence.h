@@ -1,13 +1,13 @@
-// A sequence that is handed on without a copy of what is in it: its copies, and parts of it, have
-// the same elements in the same memory.
+// A sequence of immutable elements that is cheap to copy and slice. Elements are stored in
+// reference-counted chunks (Piece), which copies and slices share.
 //
 //   log.push_back(entry);
-//   const auto part = log.part(5, 100);  // it costs a few pointers
-//   log.drop_front(50);                  // part stays as it is
+//   const auto part = log.part(5, 100);  // copies only a few pointers
+//   log.drop_front(50);                  // does not affect `part`
 //
-// Elements don't change. They go with the last sequence that has them, or stands on their piece of
-// memory. A sequence has one thread at a time; others that share its elements may have other ones.
-// Iterators hold until their sequence changes.
+// An element is destroyed when no sequence references its chunk any more. A single sequence is not
+// thread-safe, but different threads may use sequences that share elements. Modifying a sequence
+// invalidates its iterators.
 #pragma once
 
 #include <algorithm>
@@ -26,8 +26,8 @@ class SharedSequence {
     struct Piece {
         std::shared_ptr<T[]> memory;
         T* first = nullptr;
-        std::size_t before = 0;  ///< elements in front of it, with those dropped since
-        std::size_t count = 0;   ///< never 0 once push_back() has returned
+        std::size_t before = 0;  ///< elements before this chunk, including dropped elements
+        std::size_t count = 0;   ///< number of elements; never 0 outside push_back()
     };
 
 public:
@@ -73,7 +73,7 @@ public:
         reserve(static_cast<std::size_t>(std::distance(begin, end)));
         for (; begin != end; ++begin) push_back(*begin);
     }
-    /// What is added to the copy stands in memory of its own.
+    /// Shares the elements of `other`. Elements appended to the copy go into a new chunk.
     SharedSequence(const SharedSequence& other)
         : pieces_(other.pieces_), dropped_(other.dropped_), size_(other.size_) {}
     SharedSequence(SharedSequence&& other) noexcept { swap(other); }
@@ -87,7 +87,7 @@ public:
     bool empty() const { return size_ == 0; }
     const_iterator begin() const { return {pieces_.data(), 0}; }
     const_iterator end() const { return {pieces_.data() + pieces_.size(), 0}; }
-    /// Of that position, or end().
+    /// Returns an iterator to `position`, or end() if `position` equals size().
     const_iterator find(std::size_t position) const {
         if (position == size_) return end();
         const Piece& piece = piece_of(position);
@@ -97,7 +97,7 @@ public:
     const T& front() const { return *pieces_.front().first; }
     const T& back() const { return pieces_.back().first[pieces_.back().count - 1]; }
 
-    /// The next piece has room for so many.
+    /// Makes the next newly allocated chunk hold at least `count` elements.
     void reserve(std::size_t count) { wanted_ = count; }
     void push_back(T element) {
         if (room_ == 0) begin_piece();
@@ -106,7 +106,8 @@ public:
         --room_;
         ++size_;
     }
-    /// Of another sequence. Shares them, where they are enough to be worth a piece.
+    /// Appends the elements of another sequence. Large chunks are shared, and small chunks are
+    /// copied.
     void append(const SharedSequence& more) {
         for (const Piece& piece : more.pieces_) {
             if (piece.count < usual / 2) {
@@ -120,7 +121,8 @@ public:
             next_ = 1;
         }
     }
-    /// `count` of them from `from` on: so many there must be.
+    /// Returns the `count` elements starting at position `from`. The range must be within the
+    /// sequence.
     SharedSequence part(std::size_t from, std::size_t count) const {
         SharedSequence part;
         if (count == 0) return part;
@@ -145,10 +147,10 @@ public:
         if (skipped > 0) move_to_own_memory(*first);
         pieces_.erase(pieces_.begin(), first);
     }
-    /// Forgets all behind the first `count`, which there must be.
+    /// Truncates the sequence to its first `count` elements. `count` must not exceed size().
     void shorten_to(std::size_t count) {
         if (count == size_) return;
-        // Others may still have what stands behind them.
+        // Do not reuse the truncated slots: other sequences may still share those elements.
         room_ = 0;
         size_ = count;
         const std::size_t end = dropped_ + count;
@@ -171,7 +173,8 @@ private:
             [](std::size_t wanted, const Piece& piece) { return wanted < piece.before; });
         return *std::prev(after);
     }
-    /// They begin short, and so again behind a shared one.
+    /// Allocates a new chunk. Chunk sizes start at one element and double up to `usual`; they start
+    /// over after append() shares a chunk.
     void begin_piece() {
         const std::size_t room = std::max(next_, std::exchange(wanted_, 0));
         auto memory = std::allocate_shared<T[]>(RecyclingAllocator<T>{}, room);
@@ -180,7 +183,8 @@ private:
         room_ = room;
         next_ = std::min(2 * next_, usual);
     }
-    /// What was dropped would else stay as long as what stands beside it.
+    /// Copies the remaining elements of a partly dropped chunk into new memory, so that they do not
+    /// keep the dropped elements alive.
     void move_to_own_memory(Piece& piece) {
         auto memory = std::allocate_shared<T[]>(RecyclingAllocator<T>{}, piece.count);
         std::copy_n(piece.first, piece.count, memory.get());
@@ -200,9 +204,9 @@ private:
     RecyclingVector<Piece> pieces_;
     std::size_t dropped_ = 0;
     std::size_t size_ = 0;
-    std::size_t room_ = 0;    ///< behind the last element, and nobody else's
-    std::size_t next_ = 1;    ///< how many the next own piece has room for
-    std::size_t wanted_ = 0;  ///< … if it is to have more
+    std::size_t room_ = 0;    ///< free slots in the last chunk that only this sequence may fill
+    std::size_t next_ = 1;    ///< capacity of the next chunk to allocate
+    std::size_t wanted_ = 0;  ///< minimum capacity of the next chunk, from reserve()
 };
 
 }  // namespace quorate::base

@@ -1,6 +1,7 @@
-// Threads that a library starts must not take the signals that its host waits for (signalfd,
-// sigwait) or blocks: a thread inherits the mask of the one that starts it. Faults are the thread's
-// own, and stay with the host's handler for them.
+// Keeps the library's threads from receiving signals that the host program blocks or waits for
+// (signalfd, sigwait). A new thread inherits its creator's signal mask, so the creator blocks
+// signals while it starts the thread. Fault signals such as SIGSEGV stay unblocked, so that the
+// host's handlers still run for them.
 //
 //   const io::BlockedSignals while_starting;
 //   thread_ = std::thread([this] { run(); });
@@ -10,7 +11,8 @@
 
 namespace quorate::io {
 
-/// While it lives, the calling thread takes no signals, and neither will those that it starts.
+/// Blocks all signals except faults in the calling thread until it is destroyed. Threads started in
+/// the meantime keep those signals blocked.
 class BlockedSignals {
 public:
     BlockedSignals() {

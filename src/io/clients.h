@@ -1,5 +1,6 @@
-// What passes between a member's loop and whoever serves clients from its registry: an inproc
-// socket in src/group, a recorder in tests/sim.
+// Defines the messages between a member's loop and the server that gives ZooKeeper clients access
+// to the member's registry. In src/group they travel over an inproc socket; in tests/sim a recorder
+// takes the server's place.
 #pragma once
 
 #include <cstdint>
@@ -12,33 +13,37 @@
 
 namespace quorate::io {
 
-/// What clients ask for, and that they are there.
+/// Client requests and keepalives that the server passes to the loop.
 struct ClientRequests {
-    /// OpenClient, ChangeRegistry and CloseClient, in their order. The loop says who serves.
+    /// OpenClient, ChangeRegistry and CloseClient commands, in order. The loop fills in the serving
+    /// member.
     std::vector<consensus::Command> commands;
-    std::vector<std::uint64_t> heard;  ///< sessions: their clients gave a sign of life
+    std::vector<std::uint64_t> heard;  ///< sessions whose clients were recently heard from
 };
 
-/// What has become of it.
+/// Request results, registry changes and session updates that the loop passes to the server.
 struct ClientNews {
-    std::vector<registry::Recorded> changes;  ///< of the registry, since the last news
-    bool lists_all = true;                    ///< of them
-    std::uint64_t changed_at = 0;             ///< the number of the last one
+    std::vector<registry::Recorded> changes;  ///< registry changes since the previous update
+    bool lists_all = true;                    ///< false if `changes` is incomplete
+    std::uint64_t changed_at = 0;             ///< the number of the latest registry change
     std::vector<consensus::ClientOpened> opened;
-    std::vector<consensus::ClientChanged> changed;  ///< and closed
-    /// Whoever came by that link or an earlier one is served no more.
+    std::vector<consensus::ClientChanged> changed;  ///< results of change and close requests
+    /// A session that this member no longer serves on the connection `link` or any earlier
+    /// connection.
     struct Gone {
         std::uint64_t session = 0;
         std::uint64_t link = 0;
-        bool is_over = false;  ///< else it goes on elsewhere
+        /// True if the session ended, false if it moved to another connection
+        bool is_over = false;
     };
     std::vector<Gone> gone;
     struct Kept {
-        base::Nanos asked{};                  ///< Moment::elapsed
-        std::vector<std::uint64_t> sessions;  ///< go on for their whole timeout from then on
+        base::Nanos asked{};  ///< when the leader was queried (Moment::elapsed)
+        /// Sessions that stay valid for a full timeout after `asked`
+        std::vector<std::uint64_t> sessions;
     };
     std::vector<Kept> kept;
-    /// Nobody can tell what became of anything before, and whose session goes on.
+    /// True if the outcome of all earlier requests and the state of all sessions are now unknown.
     bool begins_anew = false;
 
     bool empty() const {
@@ -47,16 +52,17 @@ struct ClientNews {
     }
 };
 
-// ---- how a client's timeout is divided among who serves it and who leads ----
-// Whoever serves it tells the leader of signs of life, but not of each. The leader ends the session
-// so much later that no client is ended within its timeout of its last sign.
+// ---- session timeouts ----
+// The serving member forwards a client's keepalives to the leader at a limited rate. The leader
+// delays session expiry by that interval, so no session expires within its timeout of the client's
+// last keepalive.
 
-/// So long the leader needn't be told of a client again.
+/// Returns the minimum interval between two keepalives forwarded to the leader for one session.
 inline base::Nanos told_for(base::Nanos timeout) {
     return timeout / 10;
 }
-/// So long after it was told last, the leader ends the session. `drift`: how much the clocks
-/// differ.
+/// Returns how long after the last forwarded keepalive the leader expires a session. `drift` is the
+/// maximum relative difference between the clock rates.
 inline base::Nanos ended_after(base::Nanos timeout, double drift) {
     return base::longer_than(timeout + told_for(timeout), drift);
 }

@@ -1,6 +1,6 @@
-// The set of descriptors that a child of fork() closes before fork() returns, so that it cannot
-// keep its parent's port, connections or directory lock. Descriptor (descriptor.h) maintains the
-// set.
+// Tracks the descriptors that a child process closes before fork() returns, so that the child
+// cannot keep its parent's port, connections or directory lock. Descriptor (descriptor.h) adds and
+// removes the entries of this set.
 //
 // The kernel's descriptor table and the set must agree when fork() copies them. A thread therefore
 // changes both under a ForkDelay. Using a descriptor needs no ForkDelay.
@@ -24,13 +24,13 @@
 
 namespace quorate::io {
 
-/// While an instance lives, fork() waits, for about a second at most. Instances may nest, and never
-/// wait for each other. The constructor waits only for a fork() that is already in progress, and
-/// also for about a second at most. Preserves errno.
+/// While a ForkDelay exists, fork() waits, for about a second at most. Instances may nest, and
+/// never wait for each other. The constructor waits only for a fork() that is already in progress,
+/// also for about a second at most, and preserves errno.
 class ForkDelay {
 public:
     ForkDelay() {
-        // Counted before the wait, so that a series of forks cannot starve this thread.
+        // Register before waiting, so that a series of forks cannot starve this thread.
         if (++state_ >= one_fork) await_fork();
     }
     ~ForkDelay() {
@@ -42,9 +42,10 @@ public:
 private:
     friend class CloseOnFork;
 
-    /// A fork handler that the host registered before this library was loaded runs while the fork()
-    /// is in progress. It may wait for a lock that this thread holds, or call the library itself.
-    /// After one timeout, no thread waits for that fork() again.
+    /// Waits for the fork() in progress, with a timeout. The timeout prevents a deadlock with a
+    /// fork handler that the host registered before this library was loaded: that handler may wait
+    /// for a lock that this thread holds, or call the library itself. After one timeout, no thread
+    /// waits for the same fork() again.
     static void await_fork() {
         const int saved = errno;
         constexpr long pause[2] = {0, 10'000'000};  // SYS_futex takes longs, whatever time_t is
@@ -57,9 +58,10 @@ private:
         errno = saved;
     }
 
-    /// Blocks no thread as it waits: a worker that dials must not wait for a slow disk by way of a
-    /// fork(). The time limit covers a hung file system, and a fork() in a signal handler; the
-    /// child may then keep the one descriptor that was being opened or closed.
+    /// Waits until no ForkDelay exists. New instances are not blocked meanwhile; otherwise a worker
+    /// opening a connection could wait, through the fork(), for another thread's slow disk. The
+    /// timeout covers a hung file system and a fork() in a signal handler. After a timeout, the
+    /// child may keep the descriptor that was being opened or closed.
     static void before_fork() {
         fork_is_overdue_ = false;
         constexpr timespec pause{0, 1'000'000};
@@ -83,11 +85,12 @@ private:
     const ForkWatch fork_;
 };
 
-/// Any thread; lock-free. Callers hold a ForkDelay, except for a descriptor that stays open across
-/// the call.
+/// The set of descriptors to close in a forked child. Thread-safe and lock-free. Callers must hold
+/// a ForkDelay, unless the descriptor is open both before and after the call.
 class CloseOnFork {
 public:
-    /// Allocates only for a number above 8,191. If that fails, a child inherits the descriptor.
+    /// Adds `fd` to the set. Allocates only for descriptors above 8,191; if the allocation fails, a
+    /// child inherits the descriptor.
     static void add(int fd) {
         if (Word* word = word_of(fd)) *word |= bit_of(fd);
     }
@@ -106,7 +109,7 @@ private:
     using Word = std::atomic<std::uint32_t>;
     static constexpr int word_bits = 32;
     static constexpr int page_words = 256;
-    /// One bit for each of 8,192 consecutive numbers. Pages are never freed.
+    /// A bitmap for 8,192 consecutive descriptor numbers. Pages are never freed.
     struct Page {
         std::array<Word, page_words> words;
         std::atomic<Page*> next;
@@ -133,7 +136,8 @@ private:
         return &page->words[static_cast<std::size_t>(index)];
     }
 
-    /// Async-signal-safe. Only close(): shutdown() or an unlock would affect the parent, too.
+    /// Closes every descriptor in the set. Async-signal-safe. Calls only close(), because
+    /// shutdown() or an unlock would also affect the parent.
     static void after_fork_in_child() {
         const int saved = errno;
         int first = 0;
@@ -150,8 +154,9 @@ private:
     }
 };
 
-/// Prepare handlers run in reverse order of registration. Registering early lets the host's
-/// handlers take their locks first, which a thread may hold while it constructs a ForkDelay.
+/// Installs the handlers at load time. Prepare handlers run in reverse order of registration, so
+/// the host's handlers take their locks before before_fork() runs. This avoids a deadlock with a
+/// thread that constructs a ForkDelay while it holds such a lock.
 inline const bool close_on_fork_installed = CloseOnFork::install();
 
 }  // namespace quorate::io

@@ -1,6 +1,6 @@
-// A file descriptor with one owner, who closes it. It is never 0, 1 or 2 (standard_descriptors.h).
-// A child of fork() closes it at once (close_on_fork.h); there the owner is empty, so it never uses
-// or closes a number that the child has reused.
+// Descriptor owns a file descriptor and closes it on destruction. The descriptor is never 0, 1 or 2
+// (standard_descriptors.h). A child process closes it during fork() (close_on_fork.h). In the child
+// the Descriptor is then empty, so it never uses or closes a number that the child has reused.
 //
 //   const Descriptor event([] { return eventfd(0, EFD_CLOEXEC); });
 #pragma once
@@ -40,11 +40,12 @@ private:
             errno = why;
             return moved;
         }
-        hold_standard_descriptors();  // the others, so that the next one is above them
-        // In one step: a number that is free for a moment may go to another library's thread.
+        hold_standard_descriptors();  // so that later opens get numbers above 2
+        // Replace `fd` atomically with /dev/null. If the number were briefly free, another
+        // library's thread could take it.
         const int nothing = open("/dev/null", O_PATH | O_CLOEXEC);
         if (nothing < 0 || dup3(nothing, fd, O_CLOEXEC) < 0) {
-            close(fd);  // it must not stay what was opened
+            close(fd);  // `fd` must not keep referring to the opened file
             hold_standard_descriptors();
         }
         if (nothing > STDERR_FILENO) close(nothing);

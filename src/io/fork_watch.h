@@ -1,11 +1,11 @@
-// fork() copies a process with all of its memory, and of its threads the one that called it alone.
-// What stands on threads can neither work in the child nor be ended there, and a lock that was held
-// stays held for ever.
+// Detects that the process is a child of fork(). A child inherits all memory but only the forking
+// thread. Objects that depend on other threads can neither work nor be shut down in the child, and
+// a lock that was held during the fork stays locked forever.
 //
-//   const io::ForkWatch fork_;                        // of whoever starts threads
-//   if (fork_.in_child()) return forked_error();      // before any lock, and before any join
+//   const io::ForkWatch fork_;                        // a member of the class that starts threads
+//   if (fork_.in_child()) return forked_error();      // check before any lock or join
 //
-// Any thread; costs a load.
+// in_child() is thread-safe and costs one atomic load.
 #pragma once
 
 #include <pthread.h>
@@ -22,7 +22,7 @@ public:
             nullptr, nullptr, [] { forks_.fetch_add(1, std::memory_order_relaxed); });
         (void)watched;
     }
-    /// Whether this is a child of the process in which this object was made.
+    /// Returns true in a forked child of the process that constructed this object.
     bool in_child() const { return forks_.load(std::memory_order_relaxed) != born_after_; }
 
 private:
@@ -30,8 +30,8 @@ private:
     unsigned born_after_;
 };
 
-/// Instead of its end, which would wait for threads that are the parent's. What is left stays
-/// reachable, so that nobody takes it for a leak.
+/// Deliberately leaks `object` in a forked child, where its destructor would wait for the parent's
+/// threads. The object stays reachable, so that leak checkers do not report it.
 template <class T>
 void leave_to_parent(std::unique_ptr<T> object) {
     struct Left {

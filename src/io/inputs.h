@@ -1,4 +1,4 @@
-// All that can happen to a member between two turns of its loop.
+// Defines the inputs that a member collects between two iterations of its loop.
 #pragma once
 
 #include <vector>
@@ -9,12 +9,12 @@
 
 namespace quorate::io {
 
-/// Handled in this order.
+/// The loop processes these fields in declaration order.
 struct Inputs {
-    std::vector<Written> written;         ///< on disk now
-    std::vector<TransportEvent> arrived;  ///< from the network
-    std::vector<Command> commands;        ///< what the component asks for, and actions that woke
-    std::vector<ClientRequests> clients;  ///< what clients ask for whom the component serves
+    std::vector<Written> written;         ///< results of disk writes
+    std::vector<TransportEvent> arrived;  ///< network events
+    std::vector<Command> commands;        ///< component requests and timed action wake-ups
+    std::vector<ClientRequests> clients;  ///< requests of the clients that this member serves
 
     bool empty() const {
         return written.empty() && arrived.empty() && commands.empty() && clients.empty();

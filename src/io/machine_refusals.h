@@ -1,4 +1,5 @@
-// What a machine refuses when it has no more of it, and what to raise then.
+// Error messages for exhausted system resources (descriptors, threads, memory). Each names the
+// limit to raise.
 #pragma once
 
 #include <string>
@@ -15,12 +16,13 @@ inline constexpr const char* how_to_get_memory =
 inline constexpr const char* how_to_get_descriptors =
     "raise RLIMIT_NOFILE (ulimit -n, LimitNOFILE=)";
 
-/// `what` for: "the group feeder.A".
+/// Returns the error for running out of file descriptors. `what` names the object that needs them,
+/// such as "the group feeder.A".
 inline Error no_descriptors(const std::string& what) {
     return {ErrorCode::not_permitted,
             "there are no file descriptors left for " + what + ": " + how_to_get_descriptors};
 }
-/// `why`: what the system said.
+/// Returns the error for failing to start a thread for `what`. `why` is the system's error text.
 inline Error no_threads(const std::string& what, const std::string& why) {
     return {ErrorCode::not_permitted, "the machine has no thread to give for " + what + " (" + why +
                                           "): " + how_to_get_threads};

@@ -1,4 +1,4 @@
-// Locking for threads of different priorities.
+// A mutex and a condition variable that avoid priority inversion between threads.
 //
 //   io::Mutex mutex;
 //   io::Signal changed;
@@ -15,8 +15,9 @@
 namespace quorate::io {
 
 /// A mutex with priority inheritance: its owner runs at the priority of the highest waiter, so a
-/// thread of middle priority cannot prolong the wait. It is a plain mutex where the kernel lacks
-/// support. Only the locking thread may unlock it, which excludes the child of a fork().
+/// medium-priority thread cannot prolong the wait. Falls back to a plain mutex if the kernel lacks
+/// support. Only the locking thread may unlock it, so a child of fork() cannot unlock an inherited
+/// lock.
 class Mutex {
 public:
     Mutex() {
@@ -38,8 +39,9 @@ private:
     pthread_mutex_t mutex_{};
 };
 
-/// A condition variable for one waiter whose notify() never blocks. glibc's condition variable has
-/// an internal lock without priority inheritance, and its signal can wait for a preempted waiter.
+/// A condition variable for a single waiter, with a notify() that never blocks. glibc's condition
+/// variable is unsuitable: its internal lock has no priority inheritance, and pthread_cond_signal()
+/// can wait for a preempted waiter.
 class Signal {
 public:
     Signal() { sem_init(&semaphore_, 0, 0); }
@@ -47,11 +49,11 @@ public:
     Signal(const Signal&) = delete;
     Signal& operator=(const Signal&) = delete;
 
-    /// Wakes the waiter. Call it after the condition was changed under the mutex.
+    /// Wakes the waiter. Call this after changing the condition under the mutex.
     void notify() {
         int posted = 0;
         sem_getvalue(&semaphore_, &posted);
-        // The waiter checks the condition again after it has consumed an earlier post.
+        // One pending post is enough, because the waiter rechecks the condition after consuming it.
         if (posted <= 0) sem_post(&semaphore_);
     }
 

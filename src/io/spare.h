@@ -1,5 +1,6 @@
-// Whether the machine has so much to spare, for whoever would abort, or go on by halves, where it
-// runs out in the middle. It is had at once, and given back.
+// Checks that enough descriptors or threads are available, by acquiring and immediately releasing
+// them. Call these functions before code that would abort, or continue half-initialized, if it ran
+// out midway.
 #pragma once
 
 #include <sys/eventfd.h>
@@ -15,7 +16,8 @@
 
 namespace quorate::io {
 
-/// `user`: who wants them, for the sentence. Error: not_permitted.
+/// Returns not_permitted unless `count` more descriptors can be opened. `user` names the object
+/// that needs them, for the error message.
 inline Result<> try_descriptors(std::size_t count, const std::string& user) {
     std::vector<Descriptor> all;
     while (all.size() < count) {
@@ -25,7 +27,8 @@ inline Result<> try_descriptors(std::size_t count, const std::string& user) {
     return Done{};
 }
 
-/// Likewise. The host's signals must be blocked.
+/// Returns not_permitted unless `count` more threads can be started. The caller must have blocked
+/// signals (blocked_signals.h).
 inline Result<> try_threads(std::size_t count, const std::string& user) {
     std::vector<std::thread> all;
     std::promise<void> enough;

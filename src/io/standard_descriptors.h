@@ -1,11 +1,11 @@
-// Descriptors 0, 1 and 2 are the program's, also where it has closed them, as daemons do. Whatever
-// is opened next gets the lowest free number, and what the program prints would land there.
+// Reserves descriptors 0, 1 and 2 if the host program has closed them, as daemons do. Otherwise the
+// next file or socket would get one of those numbers and receive the program's printed output.
 //
-//   io::hold_standard_descriptors();                // before another library opens its own
+//   io::hold_standard_descriptors();                // before another library opens descriptors
 //   void* const context = zmq_ctx_new();
 //
-// What the project itself opens has an owner that sees to it: descriptor.h. Any thread; two system
-// calls.
+// Descriptor (descriptor.h) does this automatically for Quorate's own descriptors. Thread-safe;
+// normally costs two system calls.
 #pragma once
 
 #include <fcntl.h>
@@ -13,9 +13,9 @@
 
 namespace quorate::io {
 
-/// Takes the numbers of those that are closed. Whoever reads or writes them is told EBADF, as
-/// before, and the program may put there what it likes. They stay taken: the threads of other
-/// libraries open more at any time.
+/// Opens a placeholder on each standard descriptor that is closed. Reading or writing a placeholder
+/// still fails with EBADF, and the program may replace it. The placeholders stay open, because
+/// other libraries' threads can open descriptors at any time.
 inline void hold_standard_descriptors() {
     int fd = STDIN_FILENO;
     while (fd >= STDIN_FILENO && fd <= STDERR_FILENO) fd = open("/dev/null", O_PATH | O_CLOEXEC);

@@ -1,4 +1,4 @@
-// Times as system calls take them.
+// Converts durations to the timespec that system calls take.
 #pragma once
 
 #include <chrono>
@@ -8,7 +8,7 @@
 
 namespace quorate::io {
 
-/// `time` is not negative.
+/// Returns `time` as a timespec. `time` must not be negative.
 inline timespec to_timespec(base::Nanos time) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(time);
     return {static_cast<time_t>(seconds.count()), static_cast<long>((time - seconds).count())};
