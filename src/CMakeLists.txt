@@ -1,4 +1,5 @@
-# One library a module; who may see whom is told in docs/internals/architecture.md and checked by a test.
+# Builds one library per module. docs/internals/architecture.md lists the allowed dependencies between modules, and
+# tests/house/check_layers.py enforces them.
 quorate_schema(quorate_schemas log.capnp wire.capnp)
 
 quorate_module(base)
@@ -25,20 +26,21 @@ endif()
 quorate_module(group quorate_wire quorate_net quorate_storage)
 target_link_libraries(quorate_group PRIVATE PkgConfig::ZMQ Threads::Threads)
 target_include_directories(quorate_group SYSTEM PRIVATE ${CPPZMQ_HEADERS})
-# ZooKeeper's clients, served by a member.
+# Lets a member serve ZooKeeper clients.
 quorate_module(serving FOLDER zookeeper/serving quorate_group quorate_zookeeper)
-# Recipes stand on the public headers alone.
+# The recipes depend only on the public headers.
 quorate_module(recipes)
 target_link_libraries(quorate_recipes PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 quorate_module(observe quorate_group)
 target_link_libraries(quorate_observe PRIVATE PkgConfig::ZMQ PkgConfig::PROMETHEUS civetweb-cpp
                                               spdlog::spdlog)
-# Copies between ensembles: in the same library. Compiled apart, so that only a program that copies is linked with it.
+# The code that copies trees between ZooKeeper ensembles is part of quorate_observe. It is excluded from the unity
+# build, so that it is linked only into programs that use it.
 file(GLOB copying CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/zookeeper/copying/*.cpp)
 set_source_files_properties(${copying} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_sources(quorate_observe PRIVATE ${copying})
 target_link_libraries(quorate_observe PRIVATE quorate_zookeeper)
-# The registry on a ZooKeeper ensemble: a library of its own, where Apache's C library is installed.
+# The registry backend for a ZooKeeper ensemble is a separate library, built only if Apache's C client is installed.
 find_library(ZOOKEEPER_C_LIBRARY zookeeper_mt)
 find_path(ZOOKEEPER_C_HEADERS zookeeper/zookeeper.h)
 if(ZOOKEEPER_C_LIBRARY AND ZOOKEEPER_C_HEADERS)
@@ -48,11 +50,11 @@ if(ZOOKEEPER_C_LIBRARY AND ZOOKEEPER_C_HEADERS)
                                                  $<INSTALL_INTERFACE:zookeeper_mt> Threads::Threads)
 endif()
 
-# What the library consists of, each below what needs it.
+# The modules that make up the main library, each listed before the modules that depend on it.
 set(quorate_modules schemas base raft registry consensus codec storage wire net group zookeeper serving recipes)
 set(quorate_modules ${quorate_modules} PARENT_SCOPE)
 
-# What users link: the modules as they are, or put together as shared libraries (BUILD_SHARED_LIBS).
+# The targets that users link: either the static modules or, with BUILD_SHARED_LIBS, shared libraries made from them.
 if(BUILD_SHARED_LIBS)
   include(shared.cmake)
   if(TARGET quorate_ensemble)
@@ -62,7 +64,7 @@ if(BUILD_SHARED_LIBS)
 else()
   add_library(quorate INTERFACE)
   target_link_libraries(quorate INTERFACE quorate_recipes quorate_serving CapnProto::capnp)
-  # What shows groups to others: metrics for Prometheus, logs through spdlog, questions to running members.
+  # The observability library: Prometheus metrics, logging through spdlog, and queries to running members.
   add_library(quorate_observability INTERFACE)
   target_link_libraries(quorate_observability INTERFACE quorate quorate_observe)
   quorate_public_headers(quorate INTERFACE)

@@ -1,5 +1,5 @@
-# quorate_shared_libraries(LIBRARY OBSERVE [ENSEMBLE]): targets of these names for libquorate.so, libquorate_observe.so and
-# libquorate_ensemble.so, which are the modules put together, with the public headers' symbols alone.
+# quorate_shared_libraries(LIBRARY OBSERVE [ENSEMBLE]) creates targets with these names for libquorate.so,
+# libquorate_observe.so and libquorate_ensemble.so. Each library combines modules and exports only the public API.
 function(quorate_shared_libraries library observe)
   set(ensemble ${ARGN})
   set(exports ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/exports.map)
@@ -15,7 +15,7 @@ function(quorate_shared_libraries library observe)
   endif()
   quorate_public_headers(${library} PUBLIC)
 
-  # It has copies of its own of what both use inside, and doesn't show them.
+  # The observability library links its own hidden copies of the internal modules that it shares with the main library.
   add_library(${observe} SHARED)
   target_sources(${observe} PRIVATE $<TARGET_OBJECTS:quorate_observe>)
   target_link_libraries(${observe} PUBLIC ${library}
@@ -23,7 +23,7 @@ function(quorate_shared_libraries library observe)
                                            civetweb-cpp spdlog::spdlog)
   target_link_options(${observe} PRIVATE -Wl,--exclude-libs,ALL)
 
-  # Likewise.
+  # The ensemble library also links hidden copies of the internal modules.
   if(ensemble)
     add_library(${ensemble} SHARED)
     target_sources(${ensemble} PRIVATE $<TARGET_OBJECTS:quorate_ensemble>)
