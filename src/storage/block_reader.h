@@ -1,4 +1,4 @@
-// Reads the blocks of one log segment in order, and tells a torn write apart from damage.
+// Reads the blocks of one log segment in order, and distinguishes a torn write from damage.
 //
 //   auto file = BlockReader::open(folder, owner, 7);
 //   while (const auto block = file->next()) …      // block->content points into memory()
