@@ -27,12 +27,12 @@ Result<BlockReader> BlockReader::open(Folder& folder, MemberId owner, std::uint6
     const std::string_view bytes(text, size);
     const auto header = read_header(bytes, FileKind::log, number, owner);
     if (const auto* problem = std::get_if<NoHeader>(&header)) {
-        return Error{ErrorCode::unusable_data, name + " can't be read: " + problem->why};
+        return Error{ErrorCode::unusable_data, "cannot read " + name + ": " + problem->why};
     }
     const auto& found = std::get<FileHeader>(header);
     if (length < found.more[1]) {
-        return Error{ErrorCode::unusable_data, name + " has been cut short: it ends at byte " +
-                                                   std::to_string(length) + " of " +
+        return Error{ErrorCode::unusable_data, name + " is truncated: it has " +
+                                                   std::to_string(length) + " bytes, expected " +
                                                    std::to_string(found.more[1])};
     }
     return BlockReader(found, bytes, memory);

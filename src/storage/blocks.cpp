@@ -54,22 +54,27 @@ std::string FileHeader::text() const {
 std::variant<FileHeader, NoHeader> read_header(std::string_view bytes, FileKind kind,
                                                std::uint64_t number, MemberId owner) {
     if (bytes.size() < FileHeader::bytes) {
-        return NoHeader{"it ends at byte " + std::to_string(bytes.size()) + ", within its header"};
+        return NoHeader{"the file ends at byte " + std::to_string(bytes.size()) +
+                        ", inside its header"};
     }
-    if (!bytes.starts_with(magic)) return NoHeader{"no header stands at byte 0"};
+    if (!bytes.starts_with(magic)) return NoHeader{"no quorate file header at byte 0"};
     const std::uint64_t version = word_at(bytes, 1) & 0xffffffff;
     if (version > format_version) {
-        return NoHeader{"a newer version of quorate wrote it, in format " +
-                        std::to_string(version)};
+        return NoHeader{"the file was written by a newer version of quorate (format " +
+                        std::to_string(version) + "; this version supports format " +
+                        std::to_string(format_version) + ")"};
     }
     FileHeader header{
         kind, {{word_at(bytes, 2), word_at(bytes, 3)}, word_at(bytes, 4), word_at(bytes, 5)}, {}};
     for (std::size_t i = 0; i < header.more.size(); ++i) header.more[i] = word_at(bytes, 6 + i);
     if (header.text() != bytes.substr(0, FileHeader::bytes)) {
-        return NoHeader{"its header, at byte 0, is damaged"};
+        return NoHeader{"the file header at byte 0 is damaged"};
     }
-    if (header.key.owner != owner) return NoHeader{"it is another member's"};
-    if (header.key.number != number) return NoHeader{"it has another file's name"};
+    if (header.key.owner != owner) return NoHeader{"the file belongs to another member"};
+    if (header.key.number != number) {
+        return NoHeader{"the file was renamed: its header has file number " +
+                        std::to_string(header.key.number) + ", expected " + std::to_string(number)};
+    }
     return header;
 }
 

@@ -68,12 +68,13 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
                                     const std::string& path, base::Random& random) {
     if (!self) {
         return unusable_directory(
-            path, "no readable file has its member's id: recover from another member's directory");
+            path,
+            "no readable file contains the member's id: recover from another member's directory");
     }
     const consensus::MemberRecord* record = machine.find_member(self);
     if (record == nullptr) {
         return unusable_directory(path,
-                                  "its member had left the group or was evicted: recover from "
+                                  "the member had left the group or been evicted: recover from "
                                   "another member's directory");
     }
     if (record->role != Role::member) {
@@ -157,12 +158,15 @@ Result<std::string> recover_data(const std::string& path) {
     if (!whose) return whose.error();
     std::uint64_t seed = 0;
     if (getrandom(&seed, sizeof seed, 0) != sizeof seed) {
-        return unusable_directory(path, "this machine gives no randomness for new ids");
+        return unusable_directory(path, "getrandom() failed, so no new ids can be generated");
     }
     base::Random random(seed);
     const storage::Survey found = survey(**folder, whose->label.owner);
     const auto machine = replay(found.stored);
-    if (!machine) return unusable_directory(path, "it holds nothing that a group could begin with");
+    if (!machine) {
+        return unusable_directory(
+            path, "it has no readable snapshot: recover from another member's directory");
+    }
     auto founding = refound(*machine, found.stored.self, path, random);
     if (!founding) return founding.error();
 

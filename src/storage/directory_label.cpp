@@ -73,7 +73,7 @@ bool is_kept_data(const std::string& name) {
 }  // namespace
 
 Error unusable_directory(const std::string& path, const std::string& why) {
-    return {ErrorCode::unusable_data, "the data directory " + path + " can't be used: " + why};
+    return {ErrorCode::unusable_data, "cannot use the data directory " + path + ": " + why};
 }
 
 Result<std::optional<DataLabel>> read_label(Folder& folder, const std::string& path) {
@@ -87,27 +87,27 @@ Result<std::optional<DataLabel>> read_label(Folder& folder, const std::string& p
         // Check for an interrupted repair first, because a repair also moves aside the files that
         // an interrupted recovery left behind.
         if (has(only_joins)) {
-            return unusable_directory(path,
-                                      "its repair was interrupted: run `quorate repair` again");
+            return unusable_directory(path, "a repair was interrupted: run `quorate repair` again");
         }
         return unusable_directory(
-            path, recovered
-                      ? "its recovery was interrupted: `quorate recover --yes` goes on with it"
-                      : "its file 'member' is missing");
+            path, recovered ? "a recovery was interrupted: run `quorate recover --yes` to finish it"
+                            : "the metadata file 'member' is missing");
     }
     const auto text = text_in(folder);
     if (!text) return text.error();
     if (auto label = label_in(*text)) return label;
     const auto newer = newer_format(*text);
     return unusable_directory(
-        path, newer ? "a newer version of quorate wrote it, in format " + std::to_string(*newer)
-                    : "its file 'member' is damaged");
+        path, newer ? "it was written by a newer version of quorate (format " +
+                          std::to_string(*newer) + "; this version supports format " +
+                          std::to_string(format_version) + ")"
+                    : "the metadata file 'member' is damaged");
 }
 
 Result<FoundLabel> find_label(Folder& folder, const std::string& path) {
     const auto label = read_label(folder, path);
     if (label && *label) return FoundLabel{**label, {}};
-    if (label) return unusable_directory(path, "no member has used it");
+    if (label) return unusable_directory(path, "it contains no member data");
     const auto text = text_in(folder);
     const auto owner = text && newer_format(*text) ? std::nullopt : owner_of(folder);
     if (!owner) return label.error();

@@ -54,7 +54,7 @@ void check_log(BlockReader& file, std::uint64_t number, std::uint64_t end, Check
         const auto block = file.next();
         if (!block && end == 0 && file.is_torn()) return;
         if (!block || !log.take(*block, file.memory())) {
-            checked.damage = damage_at(number, at, "what stood there can't be read");
+            checked.damage = damage_at(number, at, "the block is missing or corrupt");
             return;
         }
     }

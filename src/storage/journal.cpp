@@ -54,8 +54,9 @@ Result<std::string> Journal::copy_of(const Standing::LogFile& file, const FileKe
         const auto block = blocks->next();
         if (!block) {
             return Error{ErrorCode::unusable_data,
-                         name_of(FileKind::log, file.number) + " reads otherwise than a moment " +
-                             "ago, from byte " + std::to_string(blocks->offset()) + " on"};
+                         name_of(FileKind::log, file.number) +
+                             " changed during startup: the block at byte " +
+                             std::to_string(blocks->offset()) + " is no longer readable"};
         }
         put_block(copy, key, {block->kind, block->number, file.first_block - 1, block->content});
     }

@@ -64,7 +64,7 @@ Result<> LogReading::find_files() {
     // A member creates a segment before any snapshot or spare, and never removes its newest
     // segment. Snapshots or spares without any segment therefore indicate damage.
     if (logs_.empty() && !(states_.empty() && standing.spares.empty())) {
-        return Error{ErrorCode::unusable_data, "all files of its log are missing"};
+        return Error{ErrorCode::unusable_data, "all log segments (log-*) are missing"};
     }
     return Done{};
 }
@@ -150,7 +150,7 @@ Result<> LogReading::read_log() {
 Result<> LogReading::read_file(BlockReader& file, std::uint64_t number, std::uint64_t end) {
     Standing& standing = found_.standing;
     if (!standing.files.empty() && file.number() != standing.last_block + 1) {
-        return damage_at(number, 0, "a file before it is missing");
+        return damage_at(number, 0, "the preceding log segment is missing");
     }
     standing.files.push_back({number, file.number(), 0, file.file_bytes()});
     while (end == 0 || file.number() < end) {
@@ -159,10 +159,10 @@ Result<> LogReading::read_file(BlockReader& file, std::uint64_t number, std::uin
         if (!block) {
             // The newest segment may end in a torn write from a power loss, which is discarded.
             if (end == 0 && file.is_torn()) break;
-            return damage_at(number, at, "what stood there was kept for sure");
+            return damage_at(number, at, "a block that was already synced is missing or corrupt");
         }
         if (!take(*block, file.memory())) {
-            return damage_at(number, at, "it can't follow what is before it");
+            return damage_at(number, at, "the block is inconsistent with the preceding log");
         }
         standing.last_block = block->number;
     }
@@ -264,7 +264,8 @@ Result<> LogReading::put_together(const raft::MakeStateReader& read) {
     auto state = read_state(folder_, owner_, standing.end.state.file, read);
     if (!state) return state.error();
     if (!replay_->is_whole()) {
-        return damage_at(standing.files.front().number, 0, "entries before it are missing");
+        return damage_at(standing.files.front().number, 0,
+                         "entries between the snapshot and this segment are missing");
     }
     keep(std::move(*state));
     return Done{};

@@ -24,7 +24,8 @@ Result<MemberId> find_owner(Folder& folder, const std::string& path, const std::
         const DataLabel named{group, (*label)->owner};
         if (auto written = write_label(folder, named); !written) return written.error();
     } else if ((*label)->group != group) {
-        return unusable_directory(path, "it is of the group " + (*label)->group + ", not " + group);
+        return unusable_directory(path,
+                                  "it belongs to the group " + (*label)->group + ", not " + group);
     }
     return (*label)->owner;
 }

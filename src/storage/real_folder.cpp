@@ -77,8 +77,12 @@ public:
         while (bytes > 0) {
             const ssize_t got = pread(file_.get(), into, bytes, static_cast<off_t>(offset));
             if (got < 0 && errno == EINTR) continue;
-            if (got < 0) return problem("can't read", path_);
-            if (got == 0) return Error{ErrorCode::unusable_data, path_ + " ends too early"};
+            if (got < 0) return problem("cannot read", path_);
+            if (got == 0) {
+                return Error{ErrorCode::unusable_data, "cannot read " + path_ +
+                                                           ": unexpected end of file at byte " +
+                                                           std::to_string(offset)};
+            }
             into += got;
             offset += static_cast<std::uint64_t>(got);
             bytes -= static_cast<std::size_t>(got);
@@ -92,7 +96,7 @@ public:
                 return pwrite(file_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
             });
             if (put < 0 && errno == EINTR) continue;
-            if (put < 0) return problem("can't write to", path_);
+            if (put < 0) return problem("cannot write to", path_);
             offset += static_cast<std::uint64_t>(put);
             bytes.remove_prefix(static_cast<std::size_t>(put));
         }
@@ -102,7 +106,7 @@ public:
 
     Result<> sync() override {
         // Never retry a failed sync: the kernel may already have dropped the dirty pages.
-        if (fdatasync(file_.get()) != 0) return problem("can't sync", path_);
+        if (fdatasync(file_.get()) != 0) return problem("cannot sync", path_);
         return Done{};
     }
 
@@ -129,13 +133,13 @@ Result<> make_folders(const std::filesystem::path& path) {
     if (naming.empty()) return Done{};
     std::filesystem::create_directories(path, refused);
     if (refused) {
-        return Error{ErrorCode::unusable_data,
-                     "can't make the data directory " + path.string() + ": " + refused.message()};
+        return Error{ErrorCode::unusable_data, "cannot create the data directory " + path.string() +
+                                                   ": " + refused.message()};
     }
     for (const std::filesystem::path& above : naming) {
         const Descriptor folder(
             [&] { return ::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
-        if (folder.get() < 0 || fsync(folder.get()) != 0) return problem("can't sync", above);
+        if (folder.get() < 0 || fsync(folder.get()) != 0) return problem("cannot sync", above);
     }
     return Done{};
 }
@@ -145,11 +149,11 @@ Result<> make_folders(const std::filesystem::path& path) {
 Result<std::unique_ptr<RealFolder>> RealFolder::lock(const std::string& path) {
     if (auto made = make_folders(path); !made) return made.error();
     Descriptor folder([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
-    if (folder.get() < 0) return problem("can't open the data directory", path);
+    if (folder.get() < 0) return problem("cannot open the data directory", path);
     Descriptor held([&] {
         return openat(folder.get(), lock_name, O_RDWR | O_CREAT | O_CLOEXEC, for_its_user);
     });
-    if (held.get() < 0) return problem("can't write to the data directory", path);
+    if (held.get() < 0) return problem("cannot write to the data directory", path);
     struct flock whole = whole_file();
     if (fcntl(held.get(), F_OFD_SETLK, &whole) != 0) {
         return Error{
@@ -162,7 +166,7 @@ Result<std::unique_ptr<RealFolder>> RealFolder::lock(const std::string& path) {
 
 Result<std::unique_ptr<RealFolder>> RealFolder::look(const std::string& path) {
     Descriptor folder([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
-    if (folder.get() < 0) return problem("can't open the data directory", path);
+    if (folder.get() < 0) return problem("cannot open the data directory", path);
     Descriptor lock([&] { return openat(folder.get(), lock_name, O_RDONLY | O_CLOEXEC); });
     struct flock whole = whole_file();
     const bool in_use =
@@ -178,7 +182,7 @@ Result<std::vector<std::string>> RealFolder::names() const {
     Descriptor again(
         [&] { return openat(folder_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     DIR* entries = again.get() < 0 ? nullptr : fdopendir(again.get());
-    if (entries == nullptr) return problem("can't read", path_);
+    if (entries == nullptr) return problem("cannot read", path_);
     (void)again.release();  // closedir() closes the descriptor
     std::vector<std::string> names;
     errno = 0;  // readdir() leaves errno unchanged at the end of the directory
@@ -190,7 +194,7 @@ Result<std::vector<std::string>> RealFolder::names() const {
     const int why = errno;
     closedir(entries);
     errno = why;
-    if (why != 0) return problem("can't read", path_);
+    if (why != 0) return problem("cannot read", path_);
     return names;
 }
 
@@ -207,7 +211,7 @@ Result<std::unique_ptr<File>> RealFolder::open_file(const std::string& name, int
         return file.get();
     });
     struct stat about {};
-    if (file.get() < 0 || fstat(file.get(), &about) != 0) return problem("can't open", path);
+    if (file.get() < 0 || fstat(file.get(), &about) != 0) return problem("cannot open", path);
     return std::unique_ptr<File>(std::make_unique<RealFile>(
         path, std::move(file), static_cast<std::uint64_t>(about.st_size), when_short_));
 }
@@ -225,12 +229,12 @@ Result<> RealFolder::rename(const std::string& from, const std::string& to) {
         return renameat(folder_.get(), from.c_str(), folder_.get(), to.c_str());
     });
     if (renamed == 0) return Done{};
-    return problem("can't rename", path_ + "/" + from);
+    return problem("cannot rename", path_ + "/" + from);
 }
 
 Result<> RealFolder::remove(const std::string& name) {
     if (unlinkat(folder_.get(), name.c_str(), 0) == 0 || errno == ENOENT) return Done{};
-    return problem("can't remove", path_ + "/" + name);
+    return problem("cannot remove", path_ + "/" + name);
 }
 
 std::uint64_t RealFolder::boot() const {
@@ -241,7 +245,7 @@ std::uint64_t RealFolder::boot() const {
 
 Result<> RealFolder::sync() {
     if (fsync(folder_.get()) == 0) return Done{};
-    return problem("can't sync", path_);
+    return problem("cannot sync", path_);
 }
 
 }  // namespace quorate::storage

@@ -37,7 +37,8 @@ public:
     }
     Error damage() const {
         return {ErrorCode::unusable_data, name_of(FileKind::state, key_.number) +
-                                              " is damaged behind byte " + std::to_string(at_)};
+                                              " is damaged at or after byte " +
+                                              std::to_string(at_)};
     }
 
 private:
@@ -52,7 +53,7 @@ Result<FileHeader> header_of(const File& file, MemberId owner, std::uint64_t num
     auto opened = read_header(begin, FileKind::state, number, owner);
     if (const auto* problem = std::get_if<NoHeader>(&opened)) {
         return Error{ErrorCode::unusable_data,
-                     name_of(FileKind::state, number) + " can't be read: " + problem->why};
+                     "cannot read " + name_of(FileKind::state, number) + ": " + problem->why};
     }
     return std::get<FileHeader>(opened);
 }
