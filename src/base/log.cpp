@@ -61,9 +61,10 @@ std::string all_names(std::size_t count) {
 
 Error no_levels(std::string_view text) {
     return {ErrorCode::bad_argument,
-            "a log level is one of " + all_names<LogLevel>(log_levels) +
-                ", for all modules or as MODULE=LEVEL,… where a module is one of " +
-                all_names<LogModule>(log_modules) + "; \"" + std::string(text) + "\" is neither"};
+            "invalid log level \"" + std::string(text) +
+                "\": expected LEVEL or MODULE=LEVEL,... where LEVEL is one of " +
+                all_names<LogLevel>(log_levels) + " and MODULE is one of " +
+                all_names<LogModule>(log_modules)};
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 
 #include "base/endpoint.h"
+#include "base/text.h"
 #include "quorate/spec.h"
 #include "support/address_lookup.h"
 
@@ -34,13 +35,14 @@ std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
         return Error{
             ErrorCode::bad_argument,
             "MemberOptions::beacon (" + options.beacon +
-                ") must be HOST:PORT with HOST in digits and a port from 1 to 65535, or off"};
+                ") must be HOST:PORT with a numeric IP address and a port from 1 to 65535, "
+                "or off"};
     }
     if (options.beacon_interface.size() > longest_interface ||
         options.beacon_interface.find('/') != std::string::npos) {
         return Error{ErrorCode::bad_argument,
                      "MemberOptions::beacon_interface (" + options.beacon_interface +
-                         ") must be an interface's name, as `ip link` shows it"};
+                         ") must be a network interface name, as listed by `ip link`"};
     }
     return std::nullopt;
 }
@@ -72,24 +74,32 @@ std::optional<Error> find_problem_in_bounds(const MemberOptions& options) {
     }
     // Written so that "not a number" is refused as well.
     if (!(options.clock_drift >= 0 && options.clock_drift <= 0.2)) {
-        return Error{ErrorCode::bad_argument, "clock_drift must be 0 to 0.2"};
+        return Error{ErrorCode::bad_argument,
+                     "clock_drift (" + std::to_string(options.clock_drift) + ") must be 0 to 0.2"};
     }
     if (options.clock_error &&
         (*options.clock_error < Duration::zero() || *options.clock_error > std::chrono::hours(1))) {
-        return Error{ErrorCode::bad_argument, "MemberOptions::clock_error must be 0 to 1 h"};
+        return Error{ErrorCode::bad_argument, "MemberOptions::clock_error (" +
+                                                  base::in_milliseconds(*options.clock_error) +
+                                                  " ms) must be 0 to 1 h"};
     }
     if (options.container_grace < Duration::zero() ||
         options.container_grace > std::chrono::hours(24)) {
-        return Error{ErrorCode::bad_argument, "container_grace must be 0 to 24 h"};
+        return Error{ErrorCode::bad_argument, "container_grace (" +
+                                                  base::in_milliseconds(options.container_grace) +
+                                                  " ms) must be 0 to 24 h"};
     }
     if (options.component_timeout < Duration::zero() ||
         options.component_timeout > std::chrono::hours(24)) {
-        return Error{ErrorCode::bad_argument, "component_timeout must be 0 to 24 h"};
+        return Error{ErrorCode::bad_argument, "component_timeout (" +
+                                                  base::in_milliseconds(options.component_timeout) +
+                                                  " ms) must be 0 to 24 h"};
     }
     if (options.clock_error && options.clock == ActionClock::group) {
         return Error{
             ErrorCode::bad_argument,
-            "MemberOptions::clock_error is not for the group's own clock, which knows its error"};
+            "MemberOptions::clock_error cannot be used with ActionClock::group: the group clock "
+            "measures its own error"};
     }
     return std::nullopt;
 }

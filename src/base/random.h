@@ -18,7 +18,7 @@ public:
     std::uint64_t next() { return engine_(); }
     /// Uniform in [0, bound); bound > 0. The modulo bias is below 2^-32 for bounds below 2^32.
     std::uint64_t below(std::uint64_t bound) {
-        QUORATE_CHECK(bound > 0, "an empty range has no element to draw");
+        QUORATE_CHECK(bound > 0, "the range of a random number must not be empty");
         return next() % bound;
     }
     /// Uniform in [low, high].

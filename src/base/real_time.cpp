@@ -21,14 +21,13 @@ std::optional<Error> find_problem(const std::string& thread, const ThreadOptions
     if (!real_time && options.priority != 0) {
         return Error{ErrorCode::bad_argument,
                      "ThreadOptions::priority (" + priority + ", for the " + thread +
-                         " thread) takes the policy fifo or rr (ThreadOptions::policy)"};
+                         " thread) requires ThreadOptions::policy to be fifo or rr"};
     }
     for (const int cpu : options.cpus) {
         if (cpu >= 0 && cpu < max_cpus) continue;
         return Error{ErrorCode::bad_argument,
                      "ThreadOptions::cpus (" + std::to_string(cpu) + ", for the " + thread +
-                         " thread) takes processors by number, from 0 to " +
-                         std::to_string(max_cpus - 1)};
+                         " thread) must be a CPU number from 0 to " + std::to_string(max_cpus - 1)};
     }
     return std::nullopt;
 }

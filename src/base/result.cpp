@@ -75,9 +75,9 @@ namespace detail {
 void bad_result_access(const Error* error) {
     const std::string where = "quorate::Result";
     if (error == nullptr) {
-        base::misused(where, "the program asked why something failed that has not");
+        base::misused(where, "error() was called on a successful Result");
     }
-    base::misused(where, "the program used the result of something that failed: " +
+    base::misused(where, "the program accessed the value of a failed Result: " +
                              std::string(to_string(error->code)) + ": " + error->message);
 }
 

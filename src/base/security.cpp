@@ -24,22 +24,24 @@ std::optional<Error> find_problem(const Security& security) {
     if (!security.enabled()) {
         if (security.authorized_keys.empty() && security.token.empty()) return std::nullopt;
         return Error{ErrorCode::bad_argument,
-                     "Security::authorized_keys and Security::token protect nothing without "
-                     "Security::secret_key: give this member's secret key too"};
+                     "Security::authorized_keys and Security::token have no effect without "
+                     "Security::secret_key: set this member's secret key too"};
     }
     // Never the key itself: sentences end up in logs.
     if (!is_z85(security.secret_key)) {
         return Error{ErrorCode::bad_argument,
-                     "Security::secret_key must hold a secret key of 40 characters, as quorate "
-                     "keygen writes it"};
+                     "Security::secret_key is invalid: expected a secret key of 40 Z85 characters, "
+                     "as written by `quorate keygen`"};
     }
     if (security.authorized_keys.empty()) {
         return Error{ErrorCode::bad_argument,
-                     "Security::secret_key needs Security::authorized_keys too: the directory of "
-                     "the keys that are let in"};
+                     "Security::secret_key requires Security::authorized_keys, the directory of "
+                     "public keys that may connect"};
     }
     if (security.token.size() > max_token_bytes) {
-        return Error{ErrorCode::bad_argument, "Security::token: a token has at most " +
+        return Error{ErrorCode::bad_argument, "Security::token: the token has " +
+                                                  std::to_string(security.token.size()) +
+                                                  " bytes, but must have at most " +
                                                   std::to_string(max_token_bytes) + " bytes"};
     }
     return std::nullopt;

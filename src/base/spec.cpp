@@ -29,11 +29,12 @@ std::optional<Error> find_problem(const Timing& timing) {
                                  {"Timing::peer_timeout", timing.peer_timeout}};
     for (const auto& [option, time] : ordered) {
         if (time <= Duration::zero()) {
-            return Error{ErrorCode::bad_argument, std::string(option) + " must be greater than 0"};
+            return Error{ErrorCode::bad_argument,
+                         std::string(option) + " " + shown(time) + " must be greater than 0"};
         }
         if (time > max_timing) {
-            return Error{ErrorCode::bad_argument,
-                         std::string(option) + " must be at most " + text_of(max_timing)};
+            return Error{ErrorCode::bad_argument, std::string(option) + " " + shown(time) +
+                                                      " must be at most " + text_of(max_timing)};
         }
     }
     for (std::size_t i = 1; i < std::size(ordered); ++i) {
@@ -54,8 +55,9 @@ std::optional<Error> find_problem(Duration refound_after, const Timing& timing) 
                                                   shown(timing.election_max)};
     }
     if (refound_after > max_refound_after) {
-        return Error{ErrorCode::bad_argument, "GroupSpec::refound_after must be at most " +
-                                                  text_of(max_refound_after) + ", or 'never'"};
+        return Error{ErrorCode::bad_argument, "GroupSpec::refound_after " + shown(refound_after) +
+                                                  " must be at most " + text_of(max_refound_after) +
+                                                  ", or 'never'"};
     }
     return std::nullopt;
 }
@@ -83,7 +85,8 @@ std::optional<Error> find_problem(const GroupSpec& spec) {
     if (spec.durable && spec.kind == Kind::default_kind) {
         return Error{
             ErrorCode::bad_argument,
-            "GroupSpec::durable: a group of kind membership agrees on nothing that could be kept"};
+            "GroupSpec::durable requires Kind::coordinated: a group of kind membership has no "
+            "replicated state to store"};
     }
     if (auto problem = find_problem(spec.timing)) return problem;
     if (spec.refound_after) return find_problem(*spec.refound_after, spec.timing);
@@ -126,9 +129,8 @@ std::optional<std::string> find_difference(const GroupSpec& theirs, const GroupS
 
 std::optional<Error> find_problem_in_name(const std::string& part) {
     if (base::is_identifier(part)) return std::nullopt;
-    return Error{
-        ErrorCode::bad_argument,
-        "a group's type and instance must each be 1 to 64 of letters, digits, '_' and '-'"};
+    return Error{ErrorCode::bad_argument, "invalid group type or instance \"" + part +
+                                              "\": expected 1 to 64 letters, digits, '_' or '-'"};
 }
 
 }  // namespace quorate

@@ -9,9 +9,9 @@
 namespace quorate::io {
 
 inline constexpr const char* how_to_get_threads =
-    "raise RLIMIT_NPROC (ulimit -u, LimitNPROC=) or the cgroup's pids.max, and mind the memory";
+    "raise RLIMIT_NPROC (ulimit -u, LimitNPROC=) or the cgroup's pids.max, or free some memory";
 inline constexpr const char* how_to_get_memory =
-    "raise RLIMIT_MEMLOCK (ulimit -l, LimitMEMLOCK=) where memory is locked, or RLIMIT_AS "
+    "raise RLIMIT_MEMLOCK (ulimit -l, LimitMEMLOCK=) if memory is locked, or RLIMIT_AS "
     "(ulimit -v), or the cgroup's memory.max";
 inline constexpr const char* how_to_get_descriptors =
     "raise RLIMIT_NOFILE (ulimit -n, LimitNOFILE=)";
@@ -20,12 +20,12 @@ inline constexpr const char* how_to_get_descriptors =
 /// such as "the group feeder.A".
 inline Error no_descriptors(const std::string& what) {
     return {ErrorCode::not_permitted,
-            "there are no file descriptors left for " + what + ": " + how_to_get_descriptors};
+            "no file descriptors left for " + what + ": " + how_to_get_descriptors};
 }
 /// Returns the error for failing to start a thread for `what`. `why` is the system's error text.
 inline Error no_threads(const std::string& what, const std::string& why) {
-    return {ErrorCode::not_permitted, "the machine has no thread to give for " + what + " (" + why +
-                                          "): " + how_to_get_threads};
+    return {ErrorCode::not_permitted,
+            "cannot start a thread for " + what + " (" + why + "): " + how_to_get_threads};
 }
 
 }  // namespace quorate::io
