@@ -2,7 +2,7 @@
 // obsolete segments are recycled as spares. If there is no spare, the next segment is preallocated
 // by filling it with zeros, in chunks between log writes.
 //
-//   if (pool.lack(bytes)) pool.make_ahead(bytes);     // preallocate `bytes` of the next segment
+//   if (pool.lack(bytes)) pool.make_ahead(bytes);     // between log writes
 //   auto room = pool.take(bytes);                     // fills any remainder immediately
 //
 // Calls block, and pass on the errors of Folder. Not thread-safe.
