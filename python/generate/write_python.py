@@ -19,10 +19,11 @@ _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 def _in_python(comment: str) -> str:
     """Converts a C++ doc comment to a docstring.
 
-    Drops indented lines (C++ examples) and the note "The component's thread.", because any Python thread may make any
-    call. Replaces C++ spellings such as `::` and `null` with Python's.
+    Drops indented lines (C++ examples). Also drops the sentence "Use it only on the component's thread.", because any
+    Python thread may make any call. Replaces C++ spellings such as `::` and `null` with Python's.
     """
-    text = re.sub(r"(?m)^  .*\n| ?The component's thread\.", "", comment)
+    text = re.sub(r"(?m)^  .*\n", "", comment)
+    text = re.sub(r"\s*" + r"\s+".join(r"Use it only on the component's thread\.".split()), "", text)
     text = text.replace("::", ".").replace("await()", "wait()")
     return re.sub(r"\bnull\b", "None", re.sub(r"\n{3,}", "\n\n", text)).strip()
 
