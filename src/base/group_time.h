@@ -12,11 +12,11 @@
 namespace quorate::base {
 
 struct GroupTime {
-    /// The incarnation that the clock belongs to; empty if not yet known
+    /// The incarnation that the clock belongs to; empty if not yet known.
     IncarnationId incarnation;
     std::uint64_t term = 0;  ///< the term of the leader whose clock is followed
     Nanos offset{};          ///< best estimate of group time minus Moment::raw
-    /// Bound on the error (±) of `offset` at `since`; `never` if there is no bound
+    /// Bound on the error (±) of `offset` at `since`; `never` if there is no bound.
     Nanos error = never;
     Nanos since{};  ///< the Moment::raw at which `error` was valid
     /// Moment::elapsed minus Moment::raw. A system suspend changes that difference and invalidates

@@ -33,13 +33,13 @@ struct ClientNews {
     struct Gone {
         std::uint64_t session = 0;
         std::uint64_t link = 0;
-        /// True if the session ended, false if it moved to another connection
+        /// True if the session ended, false if it moved to another connection.
         bool is_over = false;
     };
     std::vector<Gone> gone;
     struct Kept {
         base::Nanos asked{};  ///< when the leader was queried (Moment::elapsed)
-        /// Sessions that stay valid for a full timeout after `asked`
+        /// Sessions that stay valid for a full timeout after `asked`.
         std::vector<std::uint64_t> sessions;
     };
     std::vector<Kept> kept;

@@ -62,7 +62,7 @@ private:
     std::shared_ptr<const void> memory_;
     std::uint64_t number_;
     std::uint64_t file_bytes_;
-    /// The last block that was synced before the file was renamed to its final name
+    /// The last block that was synced before the file was renamed to its final name.
     std::uint64_t named_with_;
     std::uint64_t offset_ = FileHeader::bytes;
 };

@@ -91,7 +91,7 @@ void Disk::work() {
     std::unique_lock lock(mutex_);
     while (outcome) {
         if (state_) log_writer_.compact(std::exchange(state_, nullptr));
-        // Abandon any unfinished snapshot; the log still has its entries
+        // Abandon any unfinished snapshot; the log still has its entries.
         if (ends_ && waiting_.empty()) break;
         const bool ahead = (log_writer_.lacks_room() || log_writer_.has_state()) && !ends_ &&
                            (waiting_.empty() || wrote_log);

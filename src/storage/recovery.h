@@ -16,7 +16,7 @@
 namespace quorate::storage {
 
 struct Recovered {
-    /// `run` is the previous run's number; `rebooted` is set later, from Disk
+    /// `run` is the previous run's number; `rebooted` is set later, from Disk.
     io::LogStore::Stored stored;
     Standing standing;
 };
@@ -33,7 +33,7 @@ Result<Recovered> recover(Folder& folder, MemberId owner, const raft::MakeStateR
 /// readable snapshot.
 struct Survey : Recovered {
     bool stopped = false;  ///< true if the member shut down cleanly
-    /// Damage that prevents a start or, failing that, damage that affects only replays
+    /// Damage that prevents a start or, failing that, damage that affects only replays.
     std::optional<Error> damage;
     std::vector<CheckedFile> files;
 };
