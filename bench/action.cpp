@@ -76,7 +76,9 @@ void measure(const Profile& profile, const Report& report, bool fifo) {
     for (std::size_t i = 0; i < members.size(); ++i) {
         members.member(i).say("acts " + std::to_string(rounds));
         const Samples its = Samples::parse(members.member(i).expect("acts", burst_bound));
-        if (its.size() != rounds) throw Failed("a member has missed an action");
+        if (its.size() != rounds)
+            throw Failed("a member performed " + std::to_string(its.size()) + " of " +
+                         std::to_string(rounds) + " timed actions");
         acted.add(its);
     }
     Figure figure{.name = fifo ? "action-lateness/fifo" : "action-lateness",
@@ -84,7 +86,8 @@ void measure(const Profile& profile, const Report& report, bool fifo) {
     acted.describe(figure);
     figure.baseline_p50_us = slept.median_us();
     report(figure);
-    Figure bare{.name = figure.name + "/bare", .baseline = "the baseline of the one above"};
+    Figure bare{.name = figure.name + "/bare",
+                .baseline = "none: this is the baseline of the previous row"};
     slept.describe(bare);
     report(bare);
 }

@@ -47,14 +47,17 @@ void meet(Ensemble& group, Spreads& into) {
         member.say("met " + std::to_string(actions_a_turn));
         acted.push_back(Samples::parse(member.expect("met", burst_bound)));
         shown.push_back(Samples::parse(member.expect("shown", burst_bound)));
-        if (acted.back().size() != actions_a_turn) throw Failed("a member has missed an action");
+        if (acted.back().size() != actions_a_turn) {
+            throw Failed("a member performed " + std::to_string(acted.back().size()) + " of " +
+                         std::to_string(actions_a_turn) + " timed actions");
+        }
     }
     into.acts.add(spread_of(acted));
     into.clocks.add(spread_of(shown));
 }
 
 void tell(const Report& report, const char* name, const Samples& ours, const Samples& baseline) {
-    Figure figure{.name = name, .baseline = "the same by one CLOCK_MONOTONIC"};
+    Figure figure{.name = name, .baseline = "5 members that share one CLOCK_MONOTONIC"};
     ours.describe(figure);
     figure.baseline_p50_us = baseline.median_us();
     report(figure);
@@ -75,7 +78,8 @@ void measure_action_spread(const Profile& profile, const Report& report) {
     }
     tell(report, "action-spread", by_group.acts, by_one_clock.acts);
     tell(report, "action-spread/clocks", by_group.clocks, by_one_clock.clocks);
-    Figure baseline{.name = "action-spread/monotonic", .baseline = "the baseline of the first"};
+    Figure baseline{.name = "action-spread/monotonic",
+                    .baseline = "none: this is the baseline of the first row"};
     by_one_clock.acts.describe(baseline);
     report(baseline);
 }

@@ -34,8 +34,8 @@ public:
     BareSleeper& operator=(const BareSleeper&) = delete;
 
     const char* what() const {
-        return comes_first_ ? "threads that only sleep, before all others on their processors"
-                            : "a thread of its own that only sleeps, on the same busy machine";
+        return comes_first_ ? "wake-up latency of one sleeping top-priority thread per CPU"
+                            : "wake-up latency of a sleeping thread on the same busy machine";
     }
     /// Returns the maximum wake-up latency since the previous call, in nanoseconds.
     std::int64_t latest() { return latest_.exchange(0); }

@@ -27,7 +27,7 @@ void measure(Ensemble& members, ZooKeeperServers& zookeeper, std::uint64_t outst
         ours.take(told);
         theirs.add(beside);
     }
-    Figure figure{.name = name, .baseline = "Apache's ZooKeeper, its files in memory"};
+    Figure figure{.name = name, .baseline = "Apache ZooKeeper with its data in /dev/shm"};
     describe(ours, theirs, figure);
     report(figure);
 }
@@ -47,7 +47,7 @@ void measure(ZooKeeperServers& ours, ZooKeeperServers& theirs, const std::string
     }
     Figure figure{
         .name = "serve-" + verb + (outstanding > 1 ? '/' + std::to_string(outstanding) : ""),
-        .baseline = "Apache's servers, by the same client"};
+        .baseline = "Apache ZooKeeper with the same client"};
     describe(mine, beside, figure);
     report(figure);
 }
@@ -62,7 +62,7 @@ void measure_serve(const Profile& /*profile*/, const Report& report) {
             measure(ours, theirs, verb, outstanding, report);
         }
     }
-    Figure memory{.name = "serve-memory", .baseline = "Apache's", .samples = 1};
+    Figure memory{.name = "serve-memory", .baseline = "Apache ZooKeeper", .samples = 1};
     memory.resident_kib = ours.resident_kib();
     memory.baseline_resident_kib = theirs.resident_kib();
     report(memory);
@@ -73,7 +73,7 @@ void measure_serve(const Profile& /*profile*/, const Report& report) {
         gaps.add(ours.kill_leader());
         their_gaps.add(theirs.kill_leader());
     }
-    Figure failover{.name = "serve-failover", .baseline = "Apache's"};
+    Figure failover{.name = "serve-failover", .baseline = "Apache ZooKeeper"};
     gaps.describe(failover);
     failover.baseline_p50_us = their_gaps.median_us();
     report(failover);

@@ -35,7 +35,7 @@ void measure_broadcast(const Profile& profile, const Report& report) {
         theirs.push_back(without);
     }
     Figure figure{.name = "broadcast",
-                  .baseline = "bare libzmq: the same hops, a PUSH socket for each receiver"};
+                  .baseline = "bare libzmq: the same hops, with one PUSH socket per receiver"};
     figure.samples = bursts * messages;
     figure.per_second = median(ours);
     figure.baseline_per_second = median(theirs);

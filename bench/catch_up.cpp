@@ -129,7 +129,7 @@ private:
             }
             mark = latest_mark();
         }
-        throw Failed("the follower did not catch up in time");
+        throw Failed("timed out waiting for the follower to catch up");
     }
 
     static std::uint64_t index_in(const std::string& status) {
@@ -182,7 +182,7 @@ void measure(Ensemble& members, const Timing& timing, const Case& each, const Re
             ++i;
         } catch (const Deposed&) {
             for (std::size_t m = 0; m < members.size(); ++m) members.member(m).signal(SIGCONT);
-            if (++deposed > 5) throw Failed("the leader keeps losing its leadership");
+            if (++deposed > 5) throw Failed("the leader lost leadership more than 5 times");
         }
     }
     const char* before = "the same leader, before the follower was stopped";

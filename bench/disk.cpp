@@ -54,7 +54,7 @@ void measure_wal_append(const Profile&, const Report& report) {
             bare.add(without);
         }
         Figure figure{.name = "wal-append/" + std::to_string(batch),
-                      .baseline = "the same bytes by write and fdatasync, to a file that grows"};
+                      .baseline = "appending the same bytes to a file with write and fdatasync"};
         describe(ours, bare, figure);
         report(figure);
     }

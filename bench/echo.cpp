@@ -29,7 +29,7 @@ void measure_send_leader_echo(const Profile& profile, const Report& report) {
         theirs.add(without);
     }
     Figure figure{.name = "send-leader-echo",
-                  .baseline = "bare libzmq: the same inproc and TCP hops there and back"};
+                  .baseline = "bare libzmq: a round trip over the same inproc and TCP hops"};
     ours.describe(figure);
     figure.baseline_p50_us = theirs.median_us();
     report(figure);

@@ -47,8 +47,10 @@ void measure_election_cold(const Profile& profile, const Report& report) {
         ours.add(elect_once(profile.timing));
         theirs.add(greet_once());
     }
-    Figure figure{.name = "election-cold",
-                  .baseline = "bare libzmq: 5 processes, from their start until each heard all"};
+    Figure figure{
+        .name = "election-cold",
+        .baseline =
+            "bare libzmq: from starting 5 processes until each has a message from all others"};
     ours.describe(figure);
     figure.baseline_p50_us = theirs.median_us();
     report(figure);

@@ -85,7 +85,7 @@ private:
                 }
             }
         }
-        throw Failed("no survivor says that it leads");
+        throw Failed("no surviving member reports that it is the leader");
     }
 
     Ensemble members_;
@@ -180,7 +180,7 @@ void measure_failover_kill(const Profile& profile, const Report& report) {
         floor.add(theirs.strike());
     }
     const char* baseline =
-        "bare libzmq: two survivors see the killed one's connection close, and make one round trip";
+        "bare libzmq: two survivors detect the closed connection and make one round trip";
     const double floor_us = floor.median_us();
     report_samples("failover-kill/leader-known", baseline, seen.leader_known, floor_us, report);
     report_samples("failover-kill/first-commit", baseline, seen.first_commit, floor_us, report);
@@ -199,7 +199,7 @@ void measure_failover_hang(const Profile& profile, const Report& report) {
         floor.add(theirs.strike());
     }
     const char* baseline =
-        "bare libzmq: who hears as many heartbeats waits for as long a random time after the last";
+        "bare libzmq: detecting missing heartbeats with the same interval and random timeout";
     const double floor_us = floor.median_us();
     report_samples("failover-hang/leader-known", baseline, seen.leader_known, floor_us, report);
     report_samples("failover-hang/first-commit", baseline, seen.first_commit, floor_us, report);

@@ -28,7 +28,7 @@ void await_leader(QuietGroup& group, const Timing& timing) {
         if (inside == group.processes.size() && lease) return;
         std::this_thread::sleep_for(std::chrono::milliseconds(20));
     }
-    throw Failed("the idle group did not settle in time");
+    throw Failed("timed out waiting for all members to join and for a leader to hold the lease");
 }
 
 void measure_group(std::size_t count, const Timing& timing, const Report& report) {
@@ -41,8 +41,8 @@ void measure_group(std::size_t count, const Timing& timing, const Report& report
 
     Figure processor{.name = "idle/processor-" + members,
                      .baseline =
-                         "bare libzmq processes that exchange heartbeats; processor time "
-                         "of one process in one second (1% of a core is 10,000 us)"};
+                         "bare libzmq processes that exchange heartbeats; CPU time "
+                         "per process per second (1% of a core is 10,000 us)"};
     cost.processor_a_second.describe(processor);
     processor.baseline_p50_us = floor.processor_a_second.median_us();
     report(processor);
@@ -55,7 +55,7 @@ void measure_group(std::size_t count, const Timing& timing, const Report& report
     report(memory);
 
     Figure frames{.name = "idle/frames-" + members,
-                  .baseline = "the same; frames a second in the whole group"};
+                  .baseline = "the same; frames per second in the whole group"};
     frames.samples =
         static_cast<std::size_t>(std::lround(cost.frames_a_second * quiet_seconds_watched));
     frames.per_second = cost.frames_a_second;

@@ -55,7 +55,9 @@ private:
     void await(const bool& told) {
         const std::int64_t deadline = monotonic_ns() + Duration(bound).count();
         while (!told) {
-            if (monotonic_ns() > deadline) throw Failed("the visitor is stuck");
+            if (monotonic_ns() > deadline) {
+                throw Failed("timed out waiting for the fourth member to join or leave");
+            }
             coordinator_.dispatch(std::chrono::milliseconds(100));
         }
     }
@@ -106,17 +108,19 @@ void measure_join_leave(const Profile& profile, const Report& report) {
         visit_bare(ports, theirs);
     }
     const char* baseline =
-        "bare libzmq: a context of its own, connections to three nodes and back, and a round trip";
+        "bare libzmq: create a context, connect to three nodes in both directions, one round trip";
     Figure joined{.name = "join-leave/join", .baseline = baseline};
     ours.joined.describe(joined);
     joined.baseline_p50_us = theirs.joined.median_us();
     report(joined);
     Figure left{.name = "join-leave/leave",
-                .baseline = "a round trip to each, and the context's end"};
+                .baseline = "bare libzmq: one round trip to each node, then close the context"};
     ours.left.describe(left);
     left.baseline_p50_us = theirs.left.median_us();
     report(left);
-    Figure rate{.name = "join-leave/rate", .baseline = "both; visits a second", .samples = rounds};
+    Figure rate{.name = "join-leave/rate",
+                .baseline = "both baselines above; join/leave cycles per second",
+                .samples = rounds};
     rate.per_second = per_second(ours);
     rate.baseline_per_second = per_second(theirs);
     report(rate);

@@ -41,7 +41,7 @@ void await_full_roster(QuietGroup& group) {
         if (all && count_of("\"quorum\":true", status) > 0) return;
         std::this_thread::sleep_for(std::chrono::milliseconds(50));
     }
-    throw Failed("a group of " + std::to_string(count) + " did not come together in time");
+    throw Failed("timed out waiting for a group of " + std::to_string(count) + " members to form");
 }
 
 std::int64_t last_of(std::vector<std::int64_t> moments) {
@@ -53,7 +53,8 @@ void measure_group(std::size_t count, const Timing& timing, const Report& report
 
     Figure together{
         .name = "members/together-" + members,
-        .baseline = "as many bare libzmq processes, until the last has heard the first"};
+        .baseline =
+            "the same number of bare libzmq processes, until all have received a heartbeat"};
     const std::int64_t begin = monotonic_ns();
     QuietGroup ours = start_quiet_members(count, timing);
     std::vector<std::int64_t> in;
@@ -74,8 +75,8 @@ void measure_group(std::size_t count, const Timing& timing, const Report& report
     const auto [cost, floor] = watch_both(ours, theirs);
     Figure frames{.name = "members/frames-" + members,
                   .baseline =
-                      "as many bare libzmq processes, each of which answers the heartbeats "
-                      "of the first; frames a second in the whole group"};
+                      "the same number of bare libzmq processes, which acknowledge one process's "
+                      "heartbeats; frames per second in the whole group"};
     frames.samples =
         static_cast<std::size_t>(std::lround(cost.frames_a_second * quiet_seconds_watched));
     frames.per_second = cost.frames_a_second;
@@ -84,8 +85,8 @@ void measure_group(std::size_t count, const Timing& timing, const Report& report
 
     Figure processor{.name = "members/processor-" + members,
                      .baseline =
-                         "the same; processor time of one process in one second (1% of a "
-                         "core is 10,000 us); the longest is mostly the leader's"};
+                         "the same; CPU time per process per second (1% of a "
+                         "core is 10,000 us); the maximum is usually the leader's"};
     cost.processor_a_second.describe(processor);
     processor.baseline_p50_us = floor.processor_a_second.median_us();
     report(processor);

@@ -11,7 +11,7 @@ namespace quorate::bench {
 namespace {
 
 constexpr const char* floor_of_messages =
-    "bare libzmq: a leader sends what waits to 2 followers, commits at one acknowledgement";
+    "bare libzmq: a leader sends batches to 2 followers and commits on the first acknowledgement";
 
 struct Outcome {
     Samples samples;
@@ -110,7 +110,7 @@ void measure_ordered_commit(const Profile& profile, const Report& report) {
     report(describe("ordered-commit", floor_of_messages,
                     alternate(members, floor.front(), one_by_one)));
     report(describe("ordered-commit/hop",
-                    "the same, with requests and outcomes passing inproc between two threads",
+                    "the same, plus an inproc hop between two threads for requests and results",
                     alternate(members, floor_with_hop.front(), one_by_one)));
 }
 
@@ -126,8 +126,8 @@ void measure_ordered_durable(const Profile& profile, const Report& report) {
     std::vector<Process> floor = bare::start_durable_floor();
     measure_rates(
         "ordered-durable",
-        "the same by bare libzmq: all three write and sync what waits, and one follower's "
-        "word is awaited",
+        "bare libzmq: all three nodes write and sync each batch, and the leader waits for "
+        "one follower's acknowledgement",
         members, floor.front(), {1, 64, 1000}, report);
 }
 

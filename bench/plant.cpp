@@ -49,7 +49,9 @@ void run_controller(const std::vector<std::string>& arguments) {
         if (!token.empty()) {
             const std::string act = arguments.at(1) + ' ' + std::to_string(getpid()) + ' ' + token +
                                     ' ' + std::to_string(monotonic_ns()) + '\n';
-            if (write(acts, act.data(), act.size()) < 0) throw Failed("its acts can't be noted");
+            if (write(acts, act.data(), act.size()) < 0) {
+                throw Failed("cannot append to " + arguments.at(0));
+            }
         }
         constexpr std::string_view alive = "WATCHDOG=1";
         if (watchdog >= 0) send(watchdog, alive.data(), alive.size(), MSG_NOSIGNAL);
@@ -66,7 +68,7 @@ void run_controller(const std::vector<std::string>& arguments) {
 Plant::Plant(std::string executable)
     : executable_(std::move(executable)),
       folder_(std::filesystem::temp_directory_path() / "quorate-plant-XXXXXX") {
-    if (mkdtemp(folder_.data()) == nullptr) throw Failed(folder_ + " can't be made");
+    if (mkdtemp(folder_.data()) == nullptr) throw Failed("cannot create the directory " + folder_);
     std::ofstream(folder_ + "/acts").close();
     acts_.open(folder_ + "/acts");
 }
@@ -108,7 +110,7 @@ void Plant::start_member(std::size_t host, const std::string& options) {
 }
 
 void Plant::await_end(std::size_t host) {
-    await("a member's end", [&] {
+    await("a member to exit", [&] {
         siginfo_t ended{};
         waitid(P_PID, static_cast<id_t>(member(host).pid()), &ended, WEXITED | WNOHANG | WNOWAIT);
         return ended.si_pid != 0;
@@ -141,9 +143,10 @@ void Plant::take(const Turn& act) {
     if (turns_.empty() || !is_its(turns_.back())) {
         if (!turns_.empty() &&
             (act.token < turns_.back().token || std::ranges::any_of(turns_, is_its))) {
-            throw Failed("host " + std::to_string(act.host) + " has acted in term " +
-                         std::to_string(act.token.second) + " after its successor, at " +
-                         std::to_string(act.first_ns));
+            throw Failed("host " + std::to_string(act.host) + " acted in term " +
+                         std::to_string(act.token.second) +
+                         " after its successor had taken over, at " + std::to_string(act.first_ns) +
+                         " ns");
         }
         turns_.push_back(act);
     }
@@ -153,18 +156,18 @@ void Plant::take(const Turn& act) {
 void Plant::await(const std::string& what, const std::function<bool()>& condition) {
     const std::int64_t deadline = monotonic_ns() + Duration(std::chrono::seconds(30)).count();
     while (!condition()) {
-        if (monotonic_ns() > deadline) throw Failed(what + " was not seen in time");
+        if (monotonic_ns() > deadline) throw Failed("timed out after 30 s waiting for " + what);
         poll(nullptr, 0, 5);
     }
 }
 
 void Plant::await_turn(std::size_t known) {
-    await("another controller's act", [&] { return turns().size() > known; });
+    await("another controller to take over", [&] { return turns().size() > known; });
 }
 
 Plant::Turn Plant::await_calm(Duration time) {
     for (std::size_t host = 0; host < hosts; ++host) {
-        await("a group that can spare a member", [&] {
+        await("the group to be able to tolerate a failure", [&] {
             Process status =
                 run(host, "'" + executable_ + "' status --json --timeout-ms 200 --connect " +
                               endpoint(host) + " 2>&1");
@@ -173,7 +176,7 @@ Plant::Turn Plant::await_calm(Duration time) {
         });
     }
     const std::int64_t since = monotonic_ns();
-    await("a controller that stays in charge", [&] {
+    await("one controller to stay active", [&] {
         return !turns().empty() &&
                turns_.back().last_ns - std::max(since, turns_.back().first_ns) >= time.count();
     });

@@ -17,7 +17,7 @@ Port bind_any(int socket) {
     socklen_t size = sizeof address;
     auto* plain = reinterpret_cast<sockaddr*>(&address);
     if (bind(socket, plain, size) != 0 || getsockname(socket, plain, &size) != 0) {
-        throw Failed("no free TCP port");
+        throw Failed("cannot find a free TCP port");
     }
     return ntohs(address.sin_port);
 }

@@ -28,7 +28,7 @@ struct Pipe {
 
 Pipe open_pipe() {
     int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0) throw Failed("out of file descriptors");
+    if (pipe2(ends, O_CLOEXEC) != 0) throw Failed("cannot create a pipe: out of file descriptors");
     return {ends[0], ends[1]};
 }
 
@@ -48,7 +48,7 @@ pid_t spawn(const std::string& program, const std::vector<std::string>& argument
     pid_t pid = -1;
     const int problem = posix_spawn(&pid, program.c_str(), &actions, nullptr, argv.data(), environ);
     posix_spawn_file_actions_destroy(&actions);
-    if (problem != 0) throw Failed("no process can be started");
+    if (problem != 0) throw Failed("cannot start " + program);
     return pid;
 }
 
@@ -119,7 +119,7 @@ void Process::signal(int number) {
 void Process::say(const std::string& line) {
     const std::string whole = line + '\n';
     if (write(input_, whole.data(), whole.size()) != static_cast<ssize_t>(whole.size())) {
-        throw Failed("a process of the measurement has ended");
+        throw Failed("a benchmark process exited unexpectedly");
     }
 }
 
@@ -128,8 +128,8 @@ std::string Process::expect(std::string_view word, std::chrono::nanoseconds with
     while (true) {
         if (auto line = take_line(word)) return *line;
         if (!read_more(deadline)) {
-            throw Failed("a process of the measurement did not say \"" + std::string(word) +
-                         "\" in time");
+            throw Failed("timed out waiting for a benchmark process to print \"" +
+                         std::string(word) + "\"");
         }
     }
 }
@@ -137,7 +137,9 @@ std::string Process::expect(std::string_view word, std::chrono::nanoseconds with
 std::string Process::next_line(std::chrono::nanoseconds within) {
     const std::int64_t deadline = monotonic_ns() + within.count();
     while (lines_.empty()) {
-        if (!read_more(deadline)) throw Failed("a process of the measurement said nothing in time");
+        if (!read_more(deadline)) {
+            throw Failed("timed out waiting for output from a benchmark process");
+        }
     }
     std::string line = std::move(lines_.front());
     lines_.pop_front();
@@ -168,7 +170,7 @@ bool Process::read_more(std::int64_t deadline_ns) {
     if (ready <= 0) return false;
     char bytes[64 * 1024];
     const ssize_t size = read(output_, bytes, sizeof bytes);
-    if (size <= 0) throw Failed("a process of the measurement has ended");
+    if (size <= 0) throw Failed("a benchmark process exited unexpectedly");
     const std::string_view read(bytes, static_cast<std::size_t>(size));
     std::size_t begin = 0;
     for (std::size_t end = read.find('\n'); end != read.npos; end = read.find('\n', begin)) {

@@ -28,7 +28,7 @@ constexpr unsigned tcp_established = 1;
 class SocketDiagnosis {
 public:
     SocketDiagnosis() : socket_(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG)) {
-        if (socket_ < 0) throw Failed("the kernel does not tell about sockets");
+        if (socket_ < 0) throw Failed("cannot open a NETLINK_SOCK_DIAG socket");
     }
     ~SocketDiagnosis() { close(socket_); }
     SocketDiagnosis(const SocketDiagnosis&) = delete;
@@ -47,7 +47,7 @@ public:
         question.request.idiag_ext = 1 << (INET_DIAG_INFO - 1);
         question.request.idiag_states = 1U << tcp_established;
         if (send(socket_, &question, sizeof question, 0) < 0) {
-            throw Failed("the kernel does not tell about sockets");
+            throw Failed("cannot query socket statistics with NETLINK_SOCK_DIAG");
         }
     }
 
@@ -57,12 +57,12 @@ public:
         alignas(nlmsghdr) char bytes[32 * 1024];
         while (true) {
             ssize_t left = recv(socket_, bytes, sizeof bytes, 0);
-            if (left <= 0) throw Failed("the kernel stopped telling about sockets");
+            if (left <= 0) throw Failed("cannot read socket statistics from NETLINK_SOCK_DIAG");
             for (auto* header = reinterpret_cast<nlmsghdr*>(bytes); NLMSG_OK(header, left);
                  header = NLMSG_NEXT(header, left)) {
                 if (header->nlmsg_type == NLMSG_DONE) return;
                 if (header->nlmsg_type == NLMSG_ERROR) {
-                    throw Failed("the kernel does not tell about sockets");
+                    throw Failed("cannot query socket statistics with NETLINK_SOCK_DIAG");
                 }
                 read_one(header, take);
             }
@@ -90,7 +90,9 @@ private:
 std::int64_t running_ns(const std::filesystem::path& thread) {
     std::ifstream file(thread / "schedstat");
     std::int64_t running = 0;
-    if (!(file >> running)) throw Failed("the kernel does not tell about processor time");
+    if (!(file >> running)) {
+        throw Failed("cannot read CPU time from " + (thread / "schedstat").string());
+    }
     return running;
 }
 
@@ -113,7 +115,9 @@ double resident_kib(pid_t pid) {
     std::ifstream file("/proc/" + std::to_string(pid) + "/statm");
     double all = 0;
     double resident = 0;
-    if (!(file >> all >> resident)) throw Failed("the kernel does not tell about memory");
+    if (!(file >> all >> resident)) {
+        throw Failed("cannot read memory usage from /proc/" + std::to_string(pid) + "/statm");
+    }
     return resident * static_cast<double>(sysconf(_SC_PAGESIZE)) / 1024.0;
 }
 

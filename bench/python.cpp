@@ -20,7 +20,7 @@ void need_python() {
             .expect("found", burst_bound);
     } catch (const Failed&) {
         throw Failed(
-            "python3 is missing, or can't import quorate: install the package python3-quorate, or "
+            "python3 is missing or cannot import quorate: install the package python3-quorate, or "
             "build the target quorate_python");
     }
 }
@@ -105,10 +105,9 @@ void measure_idle_loop(Ensemble& python, Ensemble& cpp, const Report& report) {
         std::this_thread::sleep_for(std::chrono::seconds(1));
         for (Meter& meter : meters) meter.look();
     }
-    report(compare("idle",
-                   "; processor time of one process in one second (1% of a core is 10,000 us)",
+    report(compare("idle", "; CPU time per process per second (1% of a core is 10,000 us)",
                    meters[0].samples(), meters[1].samples()));
-    report(compare("idle/thread", "; of the component's thread alone", meters[2].samples(),
+    report(compare("idle/thread", "; CPU time of the component's thread only", meters[2].samples(),
                    meters[3].samples()));
 }
 

@@ -27,7 +27,7 @@ struct Rates {
         double allocated = 0;
         double by_payloads = 0;
         if (!(words >> committed >> elapsed_ns >> steps >> allocated >> by_payloads)) {
-            throw Failed("a burst can't be read");
+            throw Failed("cannot parse the result from quorate_bench_core");
         }
         entries_per_second.push_back(committed * 1e9 / elapsed_ns);
         step_ns.push_back(elapsed_ns / steps);

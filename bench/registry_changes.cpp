@@ -9,7 +9,7 @@ namespace quorate::bench {
 namespace {
 
 constexpr int bursts = 8;
-constexpr const char* an_ordered_message = "an ordered message of as many bytes in the same group";
+constexpr const char* an_ordered_message = "an ordered message of the same size in the same group";
 
 /// Runs one burst and adds its result to `outcome`. Returns false if the leader lost leadership.
 bool run(Ensemble& members, const std::string& command, Rated& outcome) {
@@ -76,7 +76,8 @@ void measure_registry_transaction(const Profile& profile, const Report& report) 
 
 void measure_registry_get(const Profile& profile, const Report& report) {
     Ensemble members(3, profile.timing);
-    report(sample(members, "registry-get", "read 200", "none: no message and no system call"));
+    report(sample(members, "registry-get", "read 200",
+                  "none: a read needs no message or system call"));
 }
 
 void measure_registry_watch(const Profile& profile, const Report& report) {

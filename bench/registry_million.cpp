@@ -78,7 +78,7 @@ void measure(const std::string& name, const Profile& profile, const Report& repo
         add_lateness(members.member(i), late_meanwhile);
     }
     report_lateness(name + "/given-late", late_meanwhile, sleeper, report);
-    if (members.leader() != leader) throw Failed("the group has lost its leader meanwhile");
+    if (members.leader() != leader) throw Failed("the leader changed during the benchmark");
 }
 
 }  // namespace

@@ -48,7 +48,8 @@ void measure_registry_lock(const Profile& profile, const Report& report) {
         const auto before = released.find(std::prev(next)->first);
         if (before != released.end()) samples.add(next->second - before->second);
     }
-    Figure figure{.name = "registry-lock", .baseline = "none: a removal, and the next one is told"};
+    Figure figure{.name = "registry-lock",
+                  .baseline = "none: a handover is one node removal and one notification"};
     samples.describe(figure);
     report(figure);
 }

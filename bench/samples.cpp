@@ -21,7 +21,7 @@ Samples Samples::parse(std::string_view text) {
         }
         std::int64_t value = 0;
         const auto [after, problem] = std::from_chars(at, end, value);
-        if (problem != std::errc()) throw Failed("a worker's samples can't be read");
+        if (problem != std::errc()) throw Failed("cannot parse a worker's samples");
         samples.add(value);
         at = after;
     }
@@ -39,7 +39,7 @@ std::string Samples::text() const {
 }
 
 double Samples::quantile_us(double part) const {
-    if (all_.empty()) throw Failed("nothing was measured");
+    if (all_.empty()) throw Failed("no samples were collected");
     std::vector<std::int64_t> sorted = all_;
     const double rank = std::ceil(part * static_cast<double>(sorted.size()));
     const auto place = static_cast<std::ptrdiff_t>(std::max(rank, 1.0)) - 1;
@@ -55,7 +55,7 @@ void Samples::describe(Figure& figure) const {
 }
 
 double median(std::vector<double> values) {
-    if (values.empty()) throw Failed("nothing was measured");
+    if (values.empty()) throw Failed("no samples were collected");
     const auto middle = values.begin() + static_cast<std::ptrdiff_t>(values.size() / 2);
     std::nth_element(values.begin(), middle, values.end());
     return *middle;

@@ -53,7 +53,8 @@ public:
         Process& member = plant_.member(old.host);
         const pid_t guard = getsid(old.program);
         if (guard <= 0)
-            throw Failed("a controller has ended without a fault: the machine is too busy");
+            throw Failed(
+                "a controller exited before the fault was injected: the machine is too busy");
         switch (fault) {
             case Fault::program_killed:
                 kill(old.program, SIGKILL);
@@ -92,12 +93,12 @@ public:
         plant_.cut_off(1 - old.host);
         const std::int64_t end = monotonic_ns() + cut.count();
         plant_.member(2).say("create --sequential /setpoint- 1");
-        Plant::await("an act", [&] {
+        Plant::await("output from the active controller", [&] {
             return plant_.turns().back().last_ns >= end - Duration(500ms).count();
         });
         const std::size_t known = plant_.turns().size();
         plant_.member(old.host).signal(SIGKILL);
-        Plant::await("the cut's end", [&] { return monotonic_ns() >= end; });
+        Plant::await("the end of the partition", [&] { return monotonic_ns() >= end; });
         plant_.network().heal();
         const std::int64_t back = monotonic_ns();
         plant_.await_turn(known);
@@ -174,15 +175,17 @@ std::int64_t keepalived_after(Plant& plant, Fault fault, Duration interval) {
 /// Measures keepalived's failover for `fault`. Returns a Figure with only the baseline fields set.
 Figure baseline_for(Fault fault, const Profile& profile) {
     if (access(keepalived, X_OK) != 0) return {"", "none: keepalived is not installed"};
-    if (fault == Fault::program_hung) return {"", "none: keepalived hears no signs of life"};
+    if (fault == Fault::program_hung)
+        return {"", "none: keepalived receives no heartbeats from the program"};
     // The minimum interval of VRRP
     const Duration interval = std::max<Duration>(profile.timing.heartbeat, 10ms);
     Plant plant("");
     Samples samples;
     for (int i = 0; i < rounds; ++i) samples.add(keepalived_after(plant, fault, interval));
     return {.name = "",
-            .baseline = "keepalived, from the fault to MASTER; it advertises every " +
-                        std::to_string(interval / 1ms) + " ms",
+            .baseline =
+                "keepalived, from the fault until the backup is MASTER; advertisement interval " +
+                std::to_string(interval / 1ms) + " ms",
             .baseline_p50_us = samples.median_us()};
 }
 
@@ -206,7 +209,7 @@ void measure_standby(const Profile& profile, const Report& report) {
         }
     }
     Pair pair(profile, true);
-    const Figure alone{"", "none: keepalived holds no data"};
+    const Figure alone{"", "none: keepalived replicates no data"};
     measure(alone, "back after 1 to 2 s, behind",
             [&] { return pair.return_after(1s + some_of(1s)); });
     measure(alone, "back after 3 to 4 s, behind",

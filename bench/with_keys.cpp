@@ -9,7 +9,7 @@ namespace quorate::bench {
 
 namespace {
 
-constexpr const char* in_clear = "the same in clear";
+constexpr const char* in_clear = "the same without encryption";
 constexpr int bursts = 12;
 
 void measure_echo(Ensemble& with_keys, Ensemble& without, const Report& report) {

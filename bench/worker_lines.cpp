@@ -14,11 +14,13 @@ namespace quorate::bench {
 
 std::int64_t number_at(const Words& words, std::size_t place) {
     std::int64_t number = 0;
-    if (place >= words.size()) throw Failed("a number is missing in a command");
+    if (place >= words.size()) {
+        throw Failed("worker command lacks numeric argument " + std::to_string(place));
+    }
     const std::string& word = words[place];
     const auto [end, problem] = std::from_chars(word.data(), word.data() + word.size(), number);
     if (problem != std::errc() || end != word.data() + word.size()) {
-        throw Failed("a command has \"" + word + "\" where a number belongs");
+        throw Failed("invalid argument \"" + word + "\" in a worker command: expected a number");
     }
     return number;
 }

@@ -51,7 +51,7 @@ ZooKeeperServers::ZooKeeperServers(Whose whose, const std::string& where)
                                               (whose == Whose::apaches ? "-apaches" : "-ours"))),
       ports_(find_free_ports(3 * count)) {
     if (whose == Whose::apaches && !std::filesystem::exists(jar)) {
-        throw Failed("Debian's package zookeeper is missing");
+        throw Failed(std::string("cannot find ") + jar + ": install the Debian package zookeeper");
     }
     std::string ensemble;
     for (std::size_t i = 0; i < count; ++i) {
@@ -122,7 +122,7 @@ std::size_t ZooKeeperServers::find_leader() const {
         }
         std::this_thread::sleep_for(10ms);
     }
-    throw Failed("no server leads");
+    throw Failed("timed out waiting for the servers to elect a leader");
 }
 
 std::int64_t ZooKeeperServers::kill_leader() {
@@ -135,7 +135,9 @@ std::int64_t ZooKeeperServers::kill_leader() {
     start(leader);
     const std::int64_t deadline = monotonic_ns() + std::chrono::nanoseconds(burst_bound).count();
     while (ask(ports_[3 * leader + 2], "srvr").find("Mode: ") == std::string::npos) {
-        if (monotonic_ns() > deadline) throw Failed("a server that was killed doesn't come back");
+        if (monotonic_ns() > deadline) {
+            throw Failed("timed out waiting for the killed server to restart");
+        }
         std::this_thread::sleep_for(10ms);
     }
     return gap;

@@ -51,17 +51,19 @@ private:
 class KeptFile {
 public:
     KeptFile() : file_(open("/var/tmp", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600)) {
-        if (file_ < 0) throw Failed("no file can be made in /var/tmp");
+        if (file_ < 0) throw Failed("cannot create a temporary file in /var/tmp");
     }
     ~KeptFile() { close(file_); }
     KeptFile(const KeptFile&) = delete;
     KeptFile& operator=(const KeptFile&) = delete;
 
     void add(std::string_view bytes) {
-        if (write(file_, bytes.data(), bytes.size()) < 0) throw Failed("the disk is full");
+        if (write(file_, bytes.data(), bytes.size()) < 0) {
+            throw Failed("cannot write to a temporary file in /var/tmp: check for free space");
+        }
     }
     void sync() {
-        if (fdatasync(file_) != 0) throw Failed("the disk can't be synced");
+        if (fdatasync(file_) != 0) throw Failed("cannot sync a temporary file in /var/tmp");
     }
 
 private:
@@ -226,7 +228,7 @@ private:
 
 void run_floor_leader(const Arguments& arguments) {
     Arguments place = arguments;
-    if (place.empty()) throw Failed("arguments are missing");
+    if (place.empty()) throw Failed("missing arguments");
     const std::string kind = place[0];
     place[0] = "0";  // the leader is the first
     const NodePorts ports = NodePorts::parse(place);

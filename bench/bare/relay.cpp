@@ -33,7 +33,7 @@ void fill(Message& message, const Head& head) {
 
 Head head_of(Message& message) {
     Head head;
-    if (message.size() < sizeof head) throw Failed("a baseline got a message too short");
+    if (message.size() < sizeof head) throw Failed("received a truncated baseline message");
     std::memcpy(&head, message.data(), sizeof head);
     return head;
 }

@@ -11,7 +11,7 @@ namespace quorate::bench::bare {
 namespace {
 
 [[noreturn]] void fail(const char* what) {
-    throw Failed(std::string("bare libzmq can't ") + what + ": " + zmq_strerror(errno));
+    throw Failed(std::string("the libzmq baseline cannot ") + what + ": " + zmq_strerror(errno));
 }
 
 }  // namespace
@@ -74,7 +74,7 @@ bool Socket::try_receive(Message& into) {
 
 std::uint64_t number_in(Message& message) {
     std::uint64_t number = 0;
-    if (message.size() < sizeof number) throw Failed("a baseline got a message too short");
+    if (message.size() < sizeof number) throw Failed("received a truncated baseline message");
     std::memcpy(&number, message.data(), sizeof number);
     return number;
 }

@@ -55,7 +55,7 @@ void serve() {
         } else if (word == "queues") {
             say(queues.run(duration_ns));
         } else {
-            throw Failed("there is no command \"" + word + "\"");
+            throw Failed("unknown worker command \"" + word + "\"");
         }
     }
 }

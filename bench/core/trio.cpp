@@ -53,7 +53,7 @@ raft::Moment Trio::now() const {
 void Trio::elect() {
     nodes_[leader].raft->campaign(now(), raft::Trigger::founding);
     while (!nodes_[leader].raft->established()) {
-        QUORATE_CHECK(turns_ < 1'000'000, "nobody disturbs the first election");
+        QUORATE_CHECK(turns_ < 1'000'000, "the first election must finish");
         ++turns_;
         for (std::size_t i = 0; i < nodes_.size(); ++i) {
             give(i);
@@ -92,7 +92,7 @@ void Trio::propose() {
     Payload payload(std::string(entry_bytes, '.'));
     burst_.payload_allocations += allocations() - before;
     const auto index = nodes_[leader].raft->propose(now(), std::move(payload));
-    QUORATE_CHECK(index.ok(), "nobody disturbs the leader");
+    QUORATE_CHECK(index.ok(), "the leader must accept every proposal");
     ++burst_.steps;
     ++outstanding_;
 }
@@ -133,7 +133,7 @@ void Trio::take(std::size_t index) {
 void Trio::send(std::size_t from, std::vector<raft::Outgoing>& messages) {
     for (raft::Outgoing& each : messages) {
         Inbox& inbox = nodes_[index_of(each.to)].inbox;
-        QUORATE_CHECK(inbox.size < ring_size, "what is outstanding is bounded");
+        QUORATE_CHECK(inbox.size < ring_size, "a node's inbox must not overflow");
         inbox.ring[(inbox.begin + inbox.size) % ring_size] = {from, turns_ + lag_,
                                                               std::move(each.message)};
         ++inbox.size;

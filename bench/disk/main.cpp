@@ -72,7 +72,9 @@ public:
     ~BareFile() { close(file_); }
     void append(std::uint64_t entries) {
         const std::string bytes(entries * 256, 'x');
-        if (write(file_, bytes.data(), bytes.size()) < 0) throw Failed("can't write");
+        if (write(file_, bytes.data(), bytes.size()) < 0) {
+            throw Failed("cannot write the baseline file");
+        }
     }
     void sync() { fdatasync(file_); }
 

@@ -25,7 +25,7 @@ bool run_ip(const std::string& space, const Commands& commands, bool complain) {
 
 void must_run(const std::string& space, const Commands& commands) {
     if (run_ip(space, commands, true)) return;
-    std::string text = "one of these failed in " + space + ":\n";
+    std::string text = "one of these ip commands failed in namespace \"" + space + "\":\n";
     for (const std::string& command : commands) text += command + "\n";
     throw std::runtime_error(text);
 }
@@ -44,7 +44,7 @@ std::string subnet(std::size_t host) {
 }  // namespace
 
 std::optional<std::string> Network::why_not() {
-    if (geteuid() != 0) return "network namespaces take root, which this is not";
+    if (geteuid() != 0) return "creating network namespaces requires root";
     if (std::system("command -v ip >/dev/null 2>&1") != 0) return "iproute2 is not installed";
     const std::string name = "quorate-try-" + std::to_string(getpid());
     const bool can = run_ip("", {"netns add " + name}, false) &&
@@ -55,7 +55,7 @@ std::optional<std::string> Network::why_not() {
                      forward(name, false);
     run_ip("", {"netns delete " + name}, false);
     if (can) return std::nullopt;
-    return "this machine allows no network namespaces with veth, forwarding and rules";
+    return "cannot create a network namespace with veth devices, IP forwarding and routing rules";
 }
 
 Network::Network(std::size_t hosts)
@@ -71,7 +71,9 @@ Network::Network(std::size_t hosts)
         must_run(space(host), {"address add " + address(host) + "/24 dev eth0", "link set lo up",
                                "link set eth0 up", "route add default via " + gate});
     }
-    if (!forward(router(), true)) throw std::runtime_error("the router does not forward");
+    if (!forward(router(), true)) {
+        throw std::runtime_error("cannot enable IP forwarding in namespace " + router());
+    }
 }
 
 Network::~Network() {

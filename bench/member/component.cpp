@@ -57,7 +57,8 @@ Component::Component(Coordinator& coordinator, Group& group)
         WorkerLines::say("restored " + std::to_string(restored.index));
     });
     group_.on_evicted([](const Evicted&) { WorkerLines::say("evicted"); });
-    group_.on_refused([](const Refused& refused) { throw Failed("refused: " + refused.reason); });
+    group_.on_refused(
+        [](const Refused& refused) { throw Failed("cannot join the group: " + refused.reason); });
 }
 
 bool Component::turn() {
@@ -74,7 +75,7 @@ void Component::dispatch_until(Condition done) {
     const std::int64_t deadline = monotonic_ns() + 10'000'000'000;
     while (!done()) {
         coordinator_.dispatch(seconds(1));
-        if (monotonic_ns() > deadline) throw Failed("no answer within 10 s");
+        if (monotonic_ns() > deadline) throw Failed("no response within 10 s");
     }
 }
 
@@ -112,7 +113,9 @@ void Component::listen_to_votes() {
         [this](const VoteRequest& request) { group_.send_vote(request.poll, true); });
     group_.on_vote_result([this](const VoteResult& result) {
         results_.add(monotonic_ns());
-        if (!result.yes()) throw Failed("a vote that all agree on was not agreed on");
+        if (!result.yes()) {
+            throw Failed("a vote did not pass, although every member votes yes");
+        }
     });
 }
 
@@ -243,7 +246,7 @@ void Component::broadcast(std::uint64_t count, std::size_t bytes) {
     }
     dispatch_until([&] { return slowest() == count; });
     const std::int64_t elapsed = monotonic_ns() - begin;
-    if (failures > 0) throw Failed("messages to the group were lost");
+    if (failures > 0) throw Failed(std::to_string(failures) + " messages to the group were lost");
     WorkerLines::say("elapsed " + std::to_string(elapsed));
 }
 
@@ -316,7 +319,7 @@ void Component::read(std::uint64_t thousands) {
         for (int j = 0; j < 1000; ++j) bytes += group_.registry().find("/set/0").data().size();
         samples.add((monotonic_ns() - begin) / 1000);
     }
-    if (bytes == 0) throw Failed("there was nothing to read");
+    if (bytes == 0) throw Failed("registry node /set/0 is missing or empty");
     WorkerLines::say("samples " + samples.text());
 }
 
@@ -366,7 +369,7 @@ void Component::fill(std::uint64_t count, std::size_t bytes, std::uint64_t a_sec
         while (monotonic_ns() < next) coordinator_.dispatch(Duration(1));
     }
     dispatch_until([&] { return in_flight == 0; });
-    if (failed) throw Failed("a node was not made");
+    if (failed) throw Failed("cannot create a registry node");
     WorkerLines::say("elapsed " + std::to_string(monotonic_ns() - begin));
 }
 

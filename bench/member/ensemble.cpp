@@ -62,7 +62,8 @@ Ensemble::Ensemble(std::size_t size, const Timing& timing, MemberMode mode)
         for (std::size_t index = 0; index < size; ++index) {
             const std::string file = data_folder(name_) + '/' + std::to_string(index);
             const auto keys = generate_keys();
-            if (!keys || !save_keys(*keys, file)) throw Failed("there is no key for a member");
+            if (!keys || !save_keys(*keys, file))
+                throw Failed("cannot create the key file " + file);
         }
     }
     for (std::size_t index = 0; index < size; ++index) members_.push_back(start(index));
@@ -99,7 +100,9 @@ void Ensemble::await_settled() {
     const Duration bound = std::chrono::seconds(10) + 10 * timing_.peer_timeout;
     const std::int64_t deadline = monotonic_ns() + bound.count();
     while (!look()) {
-        if (monotonic_ns() > deadline) throw Failed("the group did not settle in time");
+        if (monotonic_ns() > deadline) {
+            throw Failed("timed out waiting for the group to become stable");
+        }
         std::this_thread::sleep_for(std::chrono::milliseconds(5));
     }
 }

@@ -66,7 +66,7 @@ void carry_out(const Words& command, Component& component, WorkerLines& lines) {
     } else if (word == "results") {
         component.tell_results();
     } else {
-        throw Failed("there is no command \"" + word + "\"");
+        throw Failed("unknown worker command \"" + word + "\"");
     }
 }
 
@@ -111,7 +111,7 @@ CoordinatorOptions read_options(const Words& arguments) {
 }  // namespace
 
 void run_member_worker(const std::vector<std::string>& arguments) {
-    if (arguments.size() <= first_port) throw Failed("arguments are missing");
+    if (arguments.size() <= first_port) throw Failed("missing arguments");
     if (arguments[6] == to_string(MemberMode::clocks_apart)) {
         enter_other_time(std::chrono::hours(number_at(arguments, 1)));
     }

@@ -20,15 +20,15 @@ constexpr int new_time = 0x80;
 
 void enter_other_time(std::chrono::seconds ahead) {
     if (unshare(new_time) != 0) {
-        throw Failed("no time namespace is permitted here: run as root (CAP_SYS_ADMIN)");
+        throw Failed("cannot create a time namespace: run as root, or grant CAP_SYS_ADMIN");
     }
     std::ofstream offsets("/proc/self/timens_offsets");
     offsets << "monotonic " << ahead.count() << " 0\nboottime " << ahead.count() << " 0\n"
             << std::flush;
-    if (!offsets) throw Failed("the clocks of a time namespace can't be set");
+    if (!offsets) throw Failed("cannot write the clock offsets to /proc/self/timens_offsets");
     // Only children of this process enter the new time namespace.
     const pid_t child = fork();
-    if (child < 0) throw Failed("no process can be started");
+    if (child < 0) throw Failed("cannot fork a process in the time namespace");
     if (child == 0) {
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         return;

@@ -117,7 +117,7 @@ std::size_t BareSession::take_answers() {
     // The error code follows the length, the xid and the zxid.
     constexpr std::size_t outcome = length + 4 + 8;
     while (come.size() >= length && come.size() - length >= number_in(come, 0)) {
-        if (connected_ && number_in(come, outcome) != 0) fail("a request was refused");
+        if (connected_ && number_in(come, outcome) != 0) fail("the server rejected a request");
         connected_ = true;
         come.remove_prefix(length + number_in(come, 0));
         ++answers;

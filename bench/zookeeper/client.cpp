@@ -45,7 +45,7 @@ void keep_writing(zhandle_t* session, std::int64_t until, std::size_t bytes) {
     for (int done = 0; last < until;) {
         if (zoo_set(session, node, data.data(), static_cast<int>(data.size()), -1) != ZOK) {
             if (zoo_state(session) == ZOO_EXPIRED_SESSION_STATE) {
-                std::fputs("quorate bench: ZooKeeper: the session is over\n", stderr);
+                std::fputs("quorate bench: ZooKeeper: the session expired\n", stderr);
                 std::_Exit(EXIT_FAILURE);
             }
             std::this_thread::sleep_for(std::chrono::milliseconds(1));
