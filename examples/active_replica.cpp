@@ -48,7 +48,7 @@ void answer_requests(quorate::Group& group) {
         if (factor * factor <= note->number) note->number = factor;  // otherwise it is a prime
         std::cout << "answering request " << note->request << '\n';
         const auto sent = group.send_to_member(message.from, note->text());
-        if (!sent) std::cout << "can't answer: " << sent.error().message << '\n';
+        if (!sent) std::cout << "cannot send the answer: " << sent.error().message << '\n';
     });
 }
 
@@ -74,7 +74,7 @@ struct Client {
         next = Clock::now() + 1s;
         ++sent;
         const auto taken = group.send(Note{request, 10'000'000'000 + request}.text());
-        if (!taken) std::cout << "can't ask: " << taken.error().message << '\n';
+        if (!taken) std::cout << "cannot send the request: " << taken.error().message << '\n';
     }
 };
 
@@ -104,7 +104,7 @@ int main(int argc, char** argv) {
     std::cout << options.component << " listens at " << joined->status().endpoint << '\n';
     asks ? client.take_answers(*joined) : answer_requests(*joined);
     joined->on_request_done([](const quorate::RequestDone& done) {
-        if (done.error) std::cout << "that failed: " << done.error->message << '\n';
+        if (done.error) std::cout << "request failed: " << done.error->message << '\n';
     });
     joined->on_refused([](const quorate::Refused& refused) {
         std::cerr << refused.reason << '\n';

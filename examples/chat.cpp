@@ -41,8 +41,8 @@ void listen(quorate::Group& group, const std::string& name) {
         std::cout << "news from " << name_of(group, news.from) << ": " << news.data.view() << '\n';
     });
     group.on_question([&, name](const quorate::Question& asked) {
-        group.answer(asked.question,
-                     name + " has " + std::to_string(asked.data.size()) + " letters to think of");
+        group.answer(asked.question, name + " received a question of " +
+                                         std::to_string(asked.data.size()) + " bytes");
     });
 }
 
@@ -58,7 +58,7 @@ void take(quorate::Group& group, const std::string& line) {
     } else if (word == "/ask") {
         const std::size_t name_end = std::min(rest.find(' '), rest.size());
         const auto found = quorate::discover(group, "chat/" + rest.substr(0, name_end));
-        if (!found) return void(std::cout << "nobody of that name is here\n");
+        if (!found) return void(std::cout << "no participant has that name\n");
         group.ask(found->from, rest.substr(name_end), 2s, [](const quorate::RequestDone& done) {
             std::cout << (done.ok() ? done.data.str() : done.error->message) << '\n';
         });

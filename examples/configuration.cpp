@@ -70,7 +70,7 @@ int main(int argc, char** argv) {
     registry.on_session([](quorate::Session now) { std::cout << to_string(now) << '\n'; });
     const quorate::View config = registry.watch("/config", show);
     const auto tell = [](const quorate::RequestDone& done) {
-        if (done.error) std::cout << "not taken: " << done.error->message << '\n';
+        if (done.error) std::cout << "cannot change the setting: " << done.error->message << '\n';
     };
 
     std::string typed;

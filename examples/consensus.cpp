@@ -50,7 +50,7 @@ struct Asking {
         const auto asked =
             group.request_vote(topic, {.kind = quorate::Voting::consensus, .timeout = 5s}, {},
                                [this](const quorate::VoteResult&) { go_on(); });
-        if (!asked) std::cout << "can't ask: " << asked.error().message << '\n';
+        if (!asked) std::cout << "cannot request a vote: " << asked.error().message << '\n';
         if (!asked) return go_on();
         waits = true;
     }
@@ -63,7 +63,7 @@ void listen(quorate::Group& group, const std::string& path) {
     group.on_vote_request([&group, path](const quorate::VoteRequest& request) {
         const bool same = content_of(path) == request.topic;
         const auto sent = group.send_vote(request.poll, same);
-        if (!sent) std::cout << "can't vote: " << sent.error().message << '\n';
+        if (!sent) std::cout << "cannot vote: " << sent.error().message << '\n';
         if (sent) std::cout << "voting " << (same ? "yes\n" : "no\n");
     });
     // The same decisions in the same order at all members, whoever asked; each with its place in
@@ -76,7 +76,7 @@ void listen(quorate::Group& group, const std::string& path) {
     });
     // Votes and questions that were taken, and failed later: the leader was lost, for instance.
     group.on_request_done([](const quorate::RequestDone& done) {
-        if (done.error) std::cout << "that failed: " << done.error->message << '\n';
+        if (done.error) std::cout << "request failed: " << done.error->message << '\n';
     });
     group.on_refused([](const quorate::Refused& refused) {
         std::cerr << refused.reason << '\n';

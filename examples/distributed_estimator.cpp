@@ -76,7 +76,7 @@ void listen(quorate::Group& group, Estimates& estimates) {
     });
     // A lost cycle is followed by another; but nobody should have to guess why.
     group.on_request_done([](const quorate::RequestDone& done) {
-        if (done.error) std::cout << "not told: " << done.error->message << '\n';
+        if (done.error) std::cout << "cannot send the estimate: " << done.error->message << '\n';
     });
     group.on_refused([](const quorate::Refused& refused) {
         std::cout << refused.reason << '\n';

@@ -81,7 +81,8 @@ private:
             ++left_;
             due_ = Clock::now() + 1s + random_number() % 2000 * 1ms;
         });
-        group.on_group_reset([this](const auto&) { tell("too many have gone: begins again"); });
+        group.on_group_reset(
+            [this](const auto&) { tell("group reset: too many members were lost"); });
         group.on_refused([this](const auto& refused) { tell(refused.reason); });
         group.on_request_done([this](const auto& done) { failed_ += !done.ok(); });
     }

@@ -32,7 +32,7 @@ public:
     void obey(const std::string& typed) {
         holding_ = typed == "hold" || (holding_ && typed != "release");
         quorate::Group* here = get("all") != nullptr ? get("all") : get(side_);
-        if (here == nullptr) std::cout << "between two groups: once more, please\n";
+        if (here == nullptr) std::cout << "changing groups: enter the command again\n";
         if (here != nullptr) here->send_to_leader(typed);
     }
 

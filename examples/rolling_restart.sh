@@ -17,7 +17,7 @@ await_spare() {
     deadline=$(($(date +%s) + patience))
     until quorate status --connect "$1" --json 2>/dev/null | grep -q '"may_fail":[1-9]'; do
         if [ "$(date +%s)" -ge "$deadline" ]; then
-            echo "$1: for $patience s the group could spare no member; the rest was left alone" >&2
+            echo "$1: the group could spare no member for $patience s; aborting the rolling restart" >&2
             exit 1
         fi
         sleep 0.1

@@ -46,7 +46,7 @@ void go_on(quorate::Group& group, Rounds& rounds) {
         {.kind = quorate::Voting::consensus, .timeout = 300ms, .tolerance = 100ms},
         [&](const quorate::RequestDone&) { rounds.asking = false; });
     rounds.asking = taken.ok();
-    if (!taken) std::cout << "can't ask: " << taken.error().message << '\n';
+    if (!taken) std::cout << "cannot request an action: " << taken.error().message << '\n';
 }
 
 void listen(quorate::Group& group, Rounds& rounds) {
@@ -75,7 +75,7 @@ void listen(quorate::Group& group, Rounds& rounds) {
         rounds.open.erase(round.poll);
     });
     group.on_request_done([](const quorate::RequestDone& done) {
-        if (done.error) std::cout << "that failed: " << done.error->message << '\n';
+        if (done.error) std::cout << "request failed: " << done.error->message << '\n';
     });
     group.on_refused([](const quorate::Refused& refused) {
         std::cerr << refused.reason << '\n';
