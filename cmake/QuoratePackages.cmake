@@ -12,7 +12,7 @@
 set(folder ${PROJECT_BINARY_DIR}/packages)
 set(libdir lib/${CMAKE_LIBRARY_ARCHITECTURE})
 set(QUORATE_PACKAGE_CONTACT "The Quorate maintainers <quorate@example.org>" CACHE STRING
-    "Who answers for the packages: name and address")
+    "Name and email address of the package maintainer")
 
 include(${PROJECT_SOURCE_DIR}/src/shared.cmake)
 set(libraries quorate_shared quorate_observe_shared)
@@ -76,35 +76,36 @@ macro(quorate_package component name section summary what)
   set(CPACK_DEBIAN_${prefix}_PACKAGE_NAME ${name})
   set(CPACK_DEBIAN_${prefix}_PACKAGE_SECTION ${section})
   set(CPACK_DEBIAN_${prefix}_DESCRIPTION "${summary}
-Quorate puts a quorum inside real-time components: they join named groups,
-elect a leader, vote, keep named data and act at one moment.
+Quorate embeds Raft consensus in real-time components. They join named
+groups, elect a leader, vote, share a replicated registry and perform
+actions at an agreed time.
 
 ${what}")
   install(FILES ${PROJECT_SOURCE_DIR}/packaging/copyright ${folder}/changelog.gz ${folder}/changelog.Debian.gz
           DESTINATION share/doc/${name} COMPONENT ${component} EXCLUDE_FROM_ALL)
 endmacro()
 set(CPACK_COMPONENTS_ALL "")
-quorate_package(library ${library_package} libs "groups of real-time components that decide together"
-                "This package has the shared libraries.")
-quorate_package(development libquorate-dev libdevel "groups of real-time components that decide together (headers)"
-                "This package has what programs are built with.")
-quorate_package(command quorate net "groups of real-time components that decide together (command)"
-                "This package has the command quorate, which takes part in a group from a\nshell or as a service, and looks into running ones.")
+quorate_package(library ${library_package} libs "Raft-based coordination for real-time components"
+                "This package contains the shared libraries.")
+quorate_package(development libquorate-dev libdevel "Raft-based coordination for real-time components (headers)"
+                "This package contains the development files.")
+quorate_package(command quorate net "Raft-based coordination for real-time components (command)"
+                "This package contains the quorate command, which runs a group member from a\nshell or as a service, and inspects running groups.")
 set(same_version "(= ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "${library_package} ${same_version}, libcapnp-dev")
 if(ensemble)
   set(ensemble_package libquorate-ensemble${PROJECT_VERSION_MAJOR})
-  quorate_package(ensemble ${ensemble_package} libs "Quorate's named data and locks on a ZooKeeper ensemble"
-                  "This package has the shared library.")
+  quorate_package(ensemble ${ensemble_package} libs "Quorate's registry and lock API on a ZooKeeper ensemble"
+                  "This package contains the shared library.")
   quorate_package(ensemble_development libquorate-ensemble-dev libdevel
-                  "Quorate's named data and locks on a ZooKeeper ensemble (development)"
-                  "This package has what programs are built with.")
+                  "Quorate's registry and lock API on a ZooKeeper ensemble (development)"
+                  "This package contains the development files.")
   set(CPACK_DEBIAN_ENSEMBLE_PACKAGE_DEPENDS "${library_package} ${same_version}")
   set(CPACK_DEBIAN_ENSEMBLE_DEVELOPMENT_PACKAGE_DEPENDS
       "${ensemble_package} ${same_version}, libquorate-dev ${same_version}")
 endif()
-quorate_package(manual quorate-doc doc "groups of real-time components that decide together (manual)"
-                "This package has the manual and the examples, in /usr/share/doc/quorate.")
+quorate_package(manual quorate-doc doc "Raft-based coordination for real-time components (manual)"
+                "This package contains the manual and the examples, in /usr/share/doc/quorate.")
 set(CPACK_DEBIAN_MANUAL_PACKAGE_ARCHITECTURE all)
 # Keep the layout of the source tree, so that relative links between the pages work.
 install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/quorate COMPONENT manual EXCLUDE_FROM_ALL)
@@ -113,8 +114,8 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs ${PROJECT_SOURCE_DIR}/examples DEST
         PATTERN *.sh PERMISSIONS OWNER_WRITE OWNER_READ OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SUGGESTS quorate-doc)
 if(TARGET quorate_python)
-  quorate_package(python python3-quorate python "groups of real-time components that decide together (Python)"
-                  "This package has the Python module, with the calls of RIAPS's groups and of\nnetworkzero, and a driver for tooz.")
+  quorate_package(python python3-quorate python "Raft-based coordination for real-time components (Python)"
+                  "This package contains the Python module, including APIs compatible with RIAPS\ngroups and networkzero, and a tooz driver.")
   quorate_install_python(lib/python3/dist-packages COMPONENT python EXCLUDE_FROM_ALL)
   math(EXPR next "${Python3_VERSION_MINOR} + 1")
   set(CPACK_DEBIAN_PYTHON_PACKAGE_DEPENDS "python3 (>= 3.${Python3_VERSION_MINOR}~), python3 (<< 3.${next})")
@@ -139,7 +140,7 @@ endif()
 include(CPack)
 
 add_custom_target(packages COMMAND ${CMAKE_CPACK_COMMAND} -G DEB WORKING_DIRECTORY ${PROJECT_BINARY_DIR}
-                  COMMENT "Packing what was built" VERBATIM)
+                  COMMENT "Creating the Debian packages" VERBATIM)
 # Building quorate_to_install, as script/demo does, is then enough for cpack. The shared libraries only add a link step.
 add_dependencies(quorate_to_install ${libraries} ${ensemble})
 add_dependencies(packages quorate_to_install)

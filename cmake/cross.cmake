@@ -12,7 +12,7 @@ elseif(QUORATE_ARCHITECTURE STREQUAL "arm64")
   set(CMAKE_LIBRARY_ARCHITECTURE aarch64-linux-gnu)
   set(processor cortex-a53)  # as in a Raspberry Pi 3
 else()
-  message(FATAL_ERROR "QUORATE_ARCHITECTURE is armhf or arm64, not '${QUORATE_ARCHITECTURE}'")
+  message(FATAL_ERROR "Invalid QUORATE_ARCHITECTURE '${QUORATE_ARCHITECTURE}': expected armhf or arm64")
 endif()
 set(CMAKE_C_COMPILER ${CMAKE_LIBRARY_ARCHITECTURE}-gcc)
 set(CMAKE_CXX_COMPILER ${CMAKE_LIBRARY_ARCHITECTURE}-g++)
