@@ -29,7 +29,7 @@ struct Block {
 };
 
 /// The free list for one block size.
-struct Shelf {
+struct SizeClass {
     Block* first = nullptr;
     std::size_t length = 0;
     std::size_t least = 0;  ///< minimum `length` since the last check for idle blocks
@@ -37,7 +37,7 @@ struct Shelf {
 
 struct Store {
     std::atomic_flag busy;
-    std::array<Shelf, large_sizes> shelves = {};
+    std::array<SizeClass, large_sizes> shelves = {};
     std::size_t kept_bytes = 0;
     Nanos looked_at{};
 };
@@ -46,14 +46,14 @@ constinit Store store;
 
 /// A scoped try-lock on the cache; converts to false if another thread holds the lock. A child of
 /// fork() may inherit a held lock, and then works without the cache.
-class Turn {
+class TryLock {
 public:
-    Turn() : has_it_(!store.busy.test_and_set(std::memory_order_acquire)) {}
-    ~Turn() {
+    TryLock() : has_it_(!store.busy.test_and_set(std::memory_order_acquire)) {}
+    ~TryLock() {
         if (has_it_) store.busy.clear(std::memory_order_release);
     }
-    Turn(const Turn&) = delete;
-    Turn& operator=(const Turn&) = delete;
+    TryLock(const TryLock&) = delete;
+    TryLock& operator=(const TryLock&) = delete;
     explicit operator bool() const { return has_it_; }
 
 private:
@@ -69,7 +69,7 @@ std::size_t length_on(std::size_t shelf) {
     return std::size_t{1} << (shelf + smallest_large_bits);
 }
 
-Block* take_from(Shelf& shelf) {
+Block* take_from(SizeClass& shelf) {
     Block* const block = shelf.first;
     shelf.first = block->next;
     shelf.least = std::min(shelf.least, --shelf.length);
@@ -97,8 +97,8 @@ struct GradualRelease::Pending {
 
 void* take_large_block(std::size_t bytes) {
     const std::size_t at = shelf_for(bytes);
-    if (const Turn turn; turn && at < large_sizes) {
-        Shelf& shelf = store.shelves[at];
+    if (const TryLock lock; lock && at < large_sizes) {
+        SizeClass& shelf = store.shelves[at];
         if (shelf.first != nullptr) {
             store.kept_bytes -= length_on(at);
             return take_from(shelf);
@@ -116,8 +116,9 @@ std::size_t large_block_length(std::size_t bytes) {
 void give_large_block_back(void* block, std::size_t bytes) noexcept {
     const std::size_t at = shelf_for(bytes);
     const bool mapped = at >= large_sizes;
-    if (const Turn turn; turn && !mapped && store.kept_bytes + length_on(at) <= most_large_bytes) {
-        Shelf& shelf = store.shelves[at];
+    if (const TryLock lock;
+        lock && !mapped && store.kept_bytes + length_on(at) <= most_large_bytes) {
+        SizeClass& shelf = store.shelves[at];
         shelf.first = new (block) Block{shelf.first};
         ++shelf.length;
         store.kept_bytes += length_on(at);
@@ -167,11 +168,11 @@ void GradualRelease::release_some(std::size_t bytes) noexcept {
 void let_go_of_idle_blocks(Nanos now) {
     std::array<Block*, large_sizes> idle{};
     {
-        const Turn turn;
-        if (!turn || now < store.looked_at + idle_for) return;
+        const TryLock lock;
+        if (!lock || now < store.looked_at + idle_for) return;
         store.looked_at = now;
         for (std::size_t at = 0; at < large_sizes; ++at) {
-            Shelf& shelf = store.shelves[at];
+            SizeClass& shelf = store.shelves[at];
             for (std::size_t unneeded = shelf.least; unneeded > 0; --unneeded) {
                 Block* const block = take_from(shelf);
                 store.kept_bytes -= length_on(at);
@@ -190,8 +191,8 @@ void let_go_of_idle_blocks(Nanos now) {
 }
 
 std::size_t large_bytes_kept() {
-    const Turn turn;
-    return turn ? store.kept_bytes : 0;
+    const TryLock lock;
+    return lock ? store.kept_bytes : 0;
 }
 
 }  // namespace quorate::base

@@ -44,11 +44,11 @@ struct ClientNews {
     };
     std::vector<Kept> kept;
     /// True if the outcome of all earlier requests and the state of all sessions are now unknown.
-    bool begins_anew = false;
+    bool is_reset = false;
 
     bool empty() const {
         return changes.empty() && lists_all && opened.empty() && changed.empty() && gone.empty() &&
-               kept.empty() && !begins_anew;
+               kept.empty() && !is_reset;
     }
 };
 
@@ -58,13 +58,13 @@ struct ClientNews {
 // last keepalive.
 
 /// Returns the minimum interval between two keepalives forwarded to the leader for one session.
-inline base::Nanos told_for(base::Nanos timeout) {
+inline base::Nanos keepalive_interval(base::Nanos timeout) {
     return timeout / 10;
 }
 /// Returns how long after the last forwarded keepalive the leader expires a session. `drift` is the
 /// maximum relative difference between the clock rates.
-inline base::Nanos ended_after(base::Nanos timeout, double drift) {
-    return base::longer_than(timeout + told_for(timeout), drift);
+inline base::Nanos expiry_delay(base::Nanos timeout, double drift) {
+    return base::longer_than(timeout + keepalive_interval(timeout), drift);
 }
 
 }  // namespace quorate::io

@@ -38,7 +38,7 @@ Result<BlockReader> BlockReader::open(Folder& folder, MemberId owner, std::uint6
     return BlockReader(found, bytes, memory);
 }
 
-std::optional<BlockReader::Beginning> BlockReader::look(Folder& folder, MemberId owner,
+std::optional<BlockReader::Beginning> BlockReader::peek(Folder& folder, MemberId owner,
                                                         std::uint64_t number) {
     constexpr std::size_t beginning =
         FileHeader::bytes + Block::header_bytes + LogEnd::words * word;
@@ -60,8 +60,8 @@ std::optional<Block> BlockReader::next() {
     return block;
 }
 
-bool BlockReader::tells_of(std::uint64_t number) const {
-    if (number <= named_with_) return true;
+bool BlockReader::is_recorded_as_synced(std::uint64_t number) const {
+    if (number <= synced_at_creation_) return true;
     for (std::uint64_t at = offset_; at + Block::header_bytes <= bytes_.size();) {
         const auto block = read_block(key_, bytes_.substr(at));
         if (block && block->synced >= number) return true;

@@ -29,7 +29,7 @@ public:
         std::uint64_t file_bytes = 0;
     };
     /// Reads only the file header and the first block. Returns nullopt if either is unreadable.
-    static std::optional<Beginning> look(Folder& folder, MemberId owner, std::uint64_t number);
+    static std::optional<Beginning> peek(Folder& folder, MemberId owner, std::uint64_t number);
 
     /// Returns the next block, or nullopt if it is missing, incomplete, corrupt or out of sequence.
     std::optional<Block> next();
@@ -39,7 +39,7 @@ public:
     /// Returns true if the next block may be a torn write: it is not the first block, and neither
     /// the file header nor a later block records it as synced. Meaningful only for the newest
     /// segment.
-    bool is_torn() const { return offset_ > FileHeader::bytes && !tells_of(number_); }
+    bool is_torn() const { return offset_ > FileHeader::bytes && !is_recorded_as_synced(number_); }
     const std::shared_ptr<const void>& memory() const { return memory_; }
     std::uint64_t file_bytes() const { return file_bytes_; }
 
@@ -47,7 +47,7 @@ private:
     static Result<BlockReader> open(Folder& folder, MemberId owner, std::uint64_t number,
                                     std::size_t at_most);
     /// Returns true if the file header or an unread block records block `number` as synced.
-    bool tells_of(std::uint64_t number) const;
+    bool is_recorded_as_synced(std::uint64_t number) const;
     BlockReader(const FileHeader& header, std::string_view bytes,
                 std::shared_ptr<const void> memory)
         : key_(header.key),
@@ -55,7 +55,7 @@ private:
           memory_(std::move(memory)),
           number_(header.more[0]),
           file_bytes_(header.more[1]),
-          named_with_(header.more[2]) {}
+          synced_at_creation_(header.more[2]) {}
 
     FileKey key_;
     std::string_view bytes_;
@@ -63,7 +63,7 @@ private:
     std::uint64_t number_;
     std::uint64_t file_bytes_;
     /// The last block that was synced before the file was renamed to its final name.
-    std::uint64_t named_with_;
+    std::uint64_t synced_at_creation_;
     std::uint64_t offset_ = FileHeader::bytes;
 };
 

@@ -31,7 +31,7 @@ std::uint64_t word_at(std::string_view bytes, std::size_t place) {
 }
 
 std::uint64_t checksum(const FileKey& key, std::string_view bytes) {
-    std::uint64_t secret[] = {key.owner.low ^ key.number, key.drawn};
+    std::uint64_t secret[] = {key.owner.low ^ key.number, key.salt};
     static_assert(sizeof secret == crypto_shorthash_KEYBYTES);
     unsigned char sum[crypto_shorthash_BYTES];
     crypto_shorthash(sum, reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
@@ -45,7 +45,7 @@ std::string FileHeader::text() const {
     put_word(text, key.owner.high);
     put_word(text, key.owner.low);
     put_word(text, key.number);
-    put_word(text, key.drawn);
+    put_word(text, key.salt);
     for (const std::uint64_t each : more) put_word(text, each);
     put_word(text, checksum(key, text));
     return text;

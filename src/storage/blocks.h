@@ -35,7 +35,7 @@ std::uint64_t word_at(std::string_view bytes, std::size_t place);
 struct FileKey {
     MemberId owner;
     std::uint64_t number = 0;
-    std::uint64_t drawn = 0;
+    std::uint64_t salt = 0;
 };
 /// Returns the SipHash-2-4 of `bytes` under `key`.
 std::uint64_t checksum(const FileKey& key, std::string_view bytes);

@@ -17,7 +17,7 @@ namespace quorate {
 
 namespace {
 
-using storage::DataLabel;
+using storage::Metadata;
 using storage::RealFolder;
 using storage::unusable_directory;
 
@@ -45,7 +45,7 @@ std::vector<KeptFile> files_in(storage::Folder& folder,
     if (!names) return files;
     std::sort(names->begin(), names->end());
     for (const std::string& name : *names) {
-        if (!storage::is_members_own(name)) continue;
+        if (!storage::is_member_file(name)) continue;
         const auto file = folder.open(name);
         if (!file) continue;
         KeptFile kept{name, (*file)->size()};
@@ -99,28 +99,28 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     return founding;
 }
 
-Result<> write_beginning(const std::string& path, const DataLabel& label, base::Random& random,
+Result<> write_beginning(const std::string& path, const Metadata& metadata, base::Random& random,
                          const io::LogStore::Write& beginning) {
     auto folder = RealFolder::lock(path);
     if (!folder) return folder.error();
-    storage::LogWriter log_writer(**folder, label.owner, random.next(), {});
+    storage::LogWriter log_writer(**folder, metadata.owner, random.next(), {});
     if (auto begun = log_writer.begin(); !begun) return begun;
     if (auto added = log_writer.add(beginning); !added) return added;
     if (auto stopped = log_writer.stop(); !stopped) return stopped;
-    return write_label(**folder, label);
+    return write_metadata(**folder, metadata);
 }
 
 }  // namespace
 
 Result<KeptData> inspect_data(const std::string& path) {
-    auto folder = RealFolder::look(path);
+    auto folder = RealFolder::open_read_only(path);
     if (!folder) return folder.error();
-    const auto whose = storage::find_label(**folder, path);
+    const auto whose = storage::find_metadata(**folder, path);
     if (!whose) return whose.error();
-    const storage::Survey found = survey(**folder, whose->label.owner);
-    const storage::LogEnd& end = found.standing.end;
+    const storage::Survey found = survey(**folder, whose->metadata.owner);
+    const storage::LogEnd& end = found.log_state.end;
     KeptData kept;
-    kept.group = whose->label.group;
+    kept.group = whose->metadata.group;
     kept.id = end.self;
     kept.runs = end.run;
     kept.in_use = (*folder)->in_use();
@@ -141,27 +141,27 @@ Result<KeptData> inspect_data(const std::string& path) {
 }
 
 Result<std::string> repair_data(const std::string& path) {
-    if (auto there = RealFolder::look(path); !there) return there.error();
+    if (auto there = RealFolder::open_read_only(path); !there) return there.error();
     auto folder = RealFolder::lock(path);
     if (!folder) return folder.error();
     return storage::set_aside(**folder, path);
 }
 
 Result<std::string> recover_data(const std::string& path) {
-    if (auto there = RealFolder::look(path); !there) return there.error();
+    if (auto there = RealFolder::open_read_only(path); !there) return there.error();
     auto folder = RealFolder::lock(path);
     if (!folder) return folder.error();
     const auto finished = storage::finish_replacement(**folder, path);
     if (!finished) return finished.error();
     if (*finished) return **finished;
-    const auto whose = storage::find_label(**folder, path);
+    const auto whose = storage::find_metadata(**folder, path);
     if (!whose) return whose.error();
     std::uint64_t seed = 0;
     if (getrandom(&seed, sizeof seed, 0) != sizeof seed) {
         return unusable_directory(path, "getrandom() failed, so no new ids can be generated");
     }
     base::Random random(seed);
-    const storage::Survey found = survey(**folder, whose->label.owner);
+    const storage::Survey found = survey(**folder, whose->metadata.owner);
     const auto machine = replay(found.stored);
     if (!machine) {
         return unusable_directory(
@@ -170,7 +170,7 @@ Result<std::string> recover_data(const std::string& path) {
     auto founding = refound(*machine, found.stored.self, path, random);
     if (!founding) return founding.error();
 
-    const raft::Index last = found.standing.end.last;
+    const raft::Index last = found.log_state.end.last;
     const raft::Term term = std::max(found.stored.hard_state.term, found.stored.base->term) + 1;
     const MemberId self = founding->roster[0].id;
     consensus::StateMachine beginning(std::move(*founding));
@@ -181,9 +181,9 @@ Result<std::string> recover_data(const std::string& path) {
     snapshot->configuration.voters = {self};  // more voters are added as members join
     snapshot->state = raft::State(std::make_shared<const codec::SnapshotImage>(beginning));
 
-    const DataLabel label{whose->label.group, random.id<MemberId>()};
+    const Metadata metadata{whose->metadata.group, random.id<MemberId>()};
     return storage::replace(**folder, path, [&](const std::string& beside) {
-        return write_beginning(beside, label, random,
+        return write_beginning(beside, metadata, random,
                                {.self = self,
                                 .hard_state = raft::HardState{term, {}},
                                 .received = std::move(snapshot),

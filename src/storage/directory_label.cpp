@@ -13,9 +13,9 @@ namespace {
 
 constexpr const char* first_words = "quorate format";
 
-std::string text_of(const DataLabel& label) {
+std::string text_of(const Metadata& metadata) {
     return std::string(first_words) + ' ' + std::to_string(format_version) + "\ngroup " +
-           label.group + "\nid " + label.owner.hex() + '\n';
+           metadata.group + "\nid " + metadata.owner.hex() + '\n';
 }
 
 Result<> write_file(Folder& folder, const std::string& name, const std::string& text) {
@@ -28,7 +28,7 @@ Result<> write_file(Folder& folder, const std::string& name, const std::string& 
     return written;
 }
 
-std::optional<DataLabel> label_in(const std::string& text) {
+std::optional<Metadata> parse_metadata(const std::string& text) {
     std::istringstream lines(text);
     std::string format, group, id;
     std::getline(lines, format);
@@ -39,9 +39,9 @@ std::optional<DataLabel> label_in(const std::string& text) {
     if (group.size() < name || id.size() < hex) return std::nullopt;
     const auto owner = MemberId::from_hex(id.substr(hex));
     if (!owner) return std::nullopt;
-    DataLabel label{group.substr(name), *owner};
-    if (text_of(label) != text) return std::nullopt;
-    return label;
+    Metadata metadata{group.substr(name), *owner};
+    if (text_of(metadata) != text) return std::nullopt;
+    return metadata;
 }
 
 /// Returns the format version in the metadata file's `text` if it is newer than this build
@@ -58,7 +58,7 @@ std::optional<std::uint64_t> newer_format(const std::string& text) {
 }
 
 Result<std::string> text_in(Folder& folder) {
-    auto file = folder.open(label_name);
+    auto file = folder.open(metadata_name);
     if (!file) return file.error();
     std::string text((*file)->size(), '\0');
     if (auto read = (*file)->read(0, text.data(), text.size()); !read) return read.error();
@@ -76,14 +76,14 @@ Error unusable_directory(const std::string& path, const std::string& why) {
     return {ErrorCode::unusable_data, "cannot use the data directory " + path + ": " + why};
 }
 
-Result<std::optional<DataLabel>> read_label(Folder& folder, const std::string& path) {
+Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string& path) {
     const auto names = folder.names();
     if (!names) return names.error();
     const auto has = [&](const char* name) { return is_among(name, *names); };
-    if (!has(label_name)) {
+    if (!has(metadata_name)) {
         const bool recovered = has(beginning_name) || has(placing_name);
         const bool kept = std::any_of(names->begin(), names->end(), is_kept_data);
-        if (!recovered && !kept) return std::optional<DataLabel>();
+        if (!recovered && !kept) return std::optional<Metadata>();
         // Check for an interrupted repair first, because a repair also moves aside the files that
         // an interrupted recovery left behind.
         if (has(only_joins)) {
@@ -95,7 +95,7 @@ Result<std::optional<DataLabel>> read_label(Folder& folder, const std::string& p
     }
     const auto text = text_in(folder);
     if (!text) return text.error();
-    if (auto label = label_in(*text)) return label;
+    if (auto metadata = parse_metadata(*text)) return metadata;
     const auto newer = newer_format(*text);
     return unusable_directory(
         path, newer ? "it was written by a newer version of quorate (format " +
@@ -104,18 +104,18 @@ Result<std::optional<DataLabel>> read_label(Folder& folder, const std::string& p
                     : "the metadata file 'member' is damaged");
 }
 
-Result<FoundLabel> find_label(Folder& folder, const std::string& path) {
-    const auto label = read_label(folder, path);
-    if (label && *label) return FoundLabel{**label, {}};
-    if (label) return unusable_directory(path, "it contains no member data");
+Result<FoundMetadata> find_metadata(Folder& folder, const std::string& path) {
+    const auto metadata = read_metadata(folder, path);
+    if (metadata && *metadata) return FoundMetadata{**metadata, {}};
+    if (metadata) return unusable_directory(path, "it contains no member data");
     const auto text = text_in(folder);
     const auto owner = text && newer_format(*text) ? std::nullopt : owner_of(folder);
-    if (!owner) return label.error();
-    return FoundLabel{{{}, *owner}, label.error()};
+    if (!owner) return metadata.error();
+    return FoundMetadata{{{}, *owner}, metadata.error()};
 }
 
-Result<> write_label(Folder& folder, const DataLabel& label) {
-    return write_file(folder, label_name, text_of(label));
+Result<> write_metadata(Folder& folder, const Metadata& metadata) {
+    return write_file(folder, metadata_name, text_of(metadata));
 }
 
 Result<> mark_as_joining(Folder& folder) {

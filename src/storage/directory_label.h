@@ -11,7 +11,7 @@
 
 namespace quorate::storage {
 
-struct DataLabel {
+struct Metadata {
     std::string group;  ///< the group's name; if empty, the next member to start fills it in
     MemberId owner;     ///< the directory's id, stored in every segment and snapshot header
 };
@@ -25,18 +25,18 @@ inline constexpr const char* beginning_name = "beginning";
 inline constexpr const char* placing_name = "beginning-in-place";
 /// Reads the metadata file. Returns nullopt if the directory is new. Returns unusable_data if the
 /// file is damaged, has a newer format, or is missing from a directory that holds data.
-Result<std::optional<DataLabel>> read_label(Folder& folder, const std::string& path);
-Result<> write_label(Folder& folder, const DataLabel& label);
+Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string& path);
+Result<> write_metadata(Folder& folder, const Metadata& metadata);
 
-/// The result of find_label(). If the metadata file is damaged or missing, `damage` is set, the
+/// The result of find_metadata(). If the metadata file is damaged or missing, `damage` is set, the
 /// directory id comes from a segment or snapshot header, and the group name is empty.
-struct FoundLabel {
-    DataLabel label;
+struct FoundMetadata {
+    Metadata metadata;
     std::optional<Error> damage;
 };
-/// Reads the metadata for inspection and recovery. Unlike read_label(), tolerates a damaged or
+/// Reads the metadata for inspection and recovery. Unlike read_metadata(), tolerates a damaged or
 /// missing metadata file, and returns an error for a new directory.
-Result<FoundLabel> find_label(Folder& folder, const std::string& path);
+Result<FoundMetadata> find_metadata(Folder& folder, const std::string& path);
 
 /// Writes the `joins` marker file. A repaired member with this marker may join a group but not
 /// found a new group, because only the other members still have the data.

@@ -17,18 +17,18 @@ timespec deadline_after(base::Nanos delay) {
 }
 }  // namespace
 
-Disk::Disk(std::unique_ptr<Folder> folder, MemberId owner, std::uint64_t seed, Standing standing,
+Disk::Disk(std::unique_ptr<Folder> folder, MemberId owner, std::uint64_t seed, LogState log_state,
            const JournalLimits& limits, std::function<void()> wake)
     : folder_(std::move(folder)),
-      log_writer_(*folder_, owner, seed, std::move(standing), limits),
+      log_writer_(*folder_, owner, seed, std::move(log_state), limits),
       mark_after_(limits.mark_after),
       wake_(std::move(wake)) {}
 
 Result<std::unique_ptr<Disk>> Disk::open(std::unique_ptr<Folder> folder, MemberId owner,
-                                         std::uint64_t seed, Standing standing,
+                                         std::uint64_t seed, LogState log_state,
                                          const JournalLimits& limits, std::function<void()> wake) {
     std::unique_ptr<Disk> disk(
-        new Disk(std::move(folder), owner, seed, std::move(standing), limits, std::move(wake)));
+        new Disk(std::move(folder), owner, seed, std::move(log_state), limits, std::move(wake)));
     if (auto begun = disk->log_writer_.begin(); !begun) return begun.error();
     disk->run_ = disk->log_writer_.run();
     disk->rebooted_ = disk->log_writer_.rebooted();
@@ -93,8 +93,8 @@ void Disk::work() {
         if (state_) log_writer_.compact(std::exchange(state_, nullptr));
         // Abandon any unfinished snapshot; the log still has its entries.
         if (ends_ && waiting_.empty()) break;
-        const bool ahead = (log_writer_.lacks_room() || log_writer_.has_state()) && !ends_ &&
-                           (waiting_.empty() || wrote_log);
+        const bool ahead = (log_writer_.needs_preallocation() || log_writer_.has_state()) &&
+                           !ends_ && (waiting_.empty() || wrote_log);
         if (!ahead && waiting_.empty() && !is_quiet(lock)) continue;
         wrote_log = !ahead && !waiting_.empty();
         if (wrote_log) {
@@ -105,9 +105,10 @@ void Disk::work() {
             lock.lock();
         }
         // Any successful write ends a shortage, so report that the disk is no longer full.
-        if (outcome && std::exchange(full_, false)) tell(lock, {written_ ? written_->number : 0});
+        if (outcome && std::exchange(full_, false))
+            publish(lock, {written_ ? written_->number : 0});
     }
-    if (!outcome) return tell(lock, {0, outcome.error()});
+    if (!outcome) return publish(lock, {0, outcome.error()});
     lock.unlock();
     // A failure to write the stop block is harmless: all earlier writes are already synced.
     (void)log_writer_.stop();
@@ -124,7 +125,7 @@ bool Disk::is_quiet(std::unique_lock<io::Mutex>& lock) {
 
 /// Publishes `written` for take() and calls wake_. Releases the mutex during the call, so that the
 /// woken thread does not block on it.
-void Disk::tell(std::unique_lock<io::Mutex>& lock, io::Written written) {
+void Disk::publish(std::unique_lock<io::Mutex>& lock, io::Written written) {
     written.syncs = syncs_;
     written_ = std::move(written);
     lock.unlock();
@@ -145,7 +146,7 @@ bool Disk::wait_for(Shortage shortage) {
         io::Written told = written_.value_or(io::Written{});
         told.full = true;
         told.no_descriptor = shortage == Shortage::descriptors;
-        tell(lock, std::move(told));
+        publish(lock, std::move(told));
     }
     return !wanted_.wait_until(lock, deadline_after(pause), [this] { return ends_; });
 }
@@ -153,10 +154,10 @@ bool Disk::wait_for(Shortage shortage) {
 /// Does one step of background work: preallocates part of the next segment, or writes one chunk of
 /// a snapshot. If space or descriptors run out, abandons that work so that log writes can continue.
 Result<> Disk::work_ahead() {
-    const bool makes_room = log_writer_.lacks_room();
-    const auto done = makes_room ? log_writer_.make_room() : log_writer_.write_piece();
+    const bool makes_room = log_writer_.needs_preallocation();
+    const auto done = makes_room ? log_writer_.preallocate() : log_writer_.write_piece();
     if (done || !std::exchange(no_room_ahead_, false)) return done;
-    makes_room ? log_writer_.do_without_room() : log_writer_.drop_state();
+    makes_room ? log_writer_.skip_preallocation() : log_writer_.drop_state();
     return Done{};
 }
 
@@ -167,7 +168,7 @@ Result<> Disk::write_log(std::unique_lock<io::Mutex>& lock) {
     const std::uint64_t number = writes.back().number;
     lock.unlock();
     const auto begun = std::chrono::steady_clock::now();
-    auto outcome = carry_out(writes);
+    auto outcome = append_and_sync(writes);
     const base::Nanos took = std::chrono::steady_clock::now() - begun;
     sync_took_.store(took, std::memory_order_relaxed);
     syncs_.add(took);
@@ -175,11 +176,11 @@ Result<> Disk::write_log(std::unique_lock<io::Mutex>& lock) {
     finished_.splice(finished_.end(), writes);
     if (!outcome) return outcome;
     full_ = false;
-    tell(lock, {number});
+    publish(lock, {number});
     return outcome;
 }
 
-Result<> Disk::carry_out(const Queue& writes) {
+Result<> Disk::append_and_sync(const Queue& writes) {
     for (const Waiting& each : writes) {
         if (auto added = log_writer_.add(each.write); !added) return added;
     }

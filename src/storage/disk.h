@@ -32,7 +32,7 @@ public:
     /// disk. The disk thread calls `wake` whenever take() has a new result. Returns unusable_data
     /// on failure.
     static Result<std::unique_ptr<Disk>> open(std::unique_ptr<Folder> folder, MemberId owner,
-                                              std::uint64_t seed, Standing standing,
+                                              std::uint64_t seed, LogState log_state,
                                               const JournalLimits& limits,
                                               std::function<void()> wake);
     /// Blocks until all queued writes are synced, unless disk space or descriptors run out.
@@ -52,7 +52,7 @@ public:
     bool rebooted() const { return rebooted_; }
 
 private:
-    Disk(std::unique_ptr<Folder> folder, MemberId owner, std::uint64_t seed, Standing standing,
+    Disk(std::unique_ptr<Folder> folder, MemberId owner, std::uint64_t seed, LogState log_state,
          const JournalLimits& limits, std::function<void()> wake);
     struct Waiting {
         std::uint64_t number = 0;
@@ -63,11 +63,11 @@ private:
     using Queue = std::list<Waiting, base::RecyclingAllocator<Waiting>>;
     void work();
     bool is_quiet(std::unique_lock<io::Mutex>& lock);
-    void tell(std::unique_lock<io::Mutex>& lock, io::Written written);
+    void publish(std::unique_lock<io::Mutex>& lock, io::Written written);
     bool wait_for(Shortage shortage);
     Result<> work_ahead();
     Result<> write_log(std::unique_lock<io::Mutex>& lock);
-    Result<> carry_out(const Queue& writes);
+    Result<> append_and_sync(const Queue& writes);
 
     const std::unique_ptr<Folder> folder_;
     LogWriter log_writer_;  ///< used only by the disk thread

@@ -67,17 +67,17 @@ private:
     raft::Entries entries_;
 };
 
-raft::Entries read_between(Folder& folder, MemberId owner, const Standing& standing,
+raft::Entries read_between(Folder& folder, MemberId owner, const LogState& log_state,
                            raft::Index behind) {
-    EntriesBetween entries(behind, standing.end.state.index);
-    for (std::size_t i = 0; i < standing.files.size(); ++i) {
-        const Standing::LogFile& each = standing.files[i];
-        const bool newest = i + 1 == standing.files.size();
+    EntriesBetween entries(behind, log_state.end.state.index);
+    for (std::size_t i = 0; i < log_state.files.size(); ++i) {
+        const LogState::LogFile& each = log_state.files[i];
+        const bool newest = i + 1 == log_state.files.size();
         if (!newest && each.last <= behind) continue;
         auto file = BlockReader::open(folder, owner, each.number);
         if (!file) return {};
         const std::uint64_t end =
-            newest ? standing.last_block + 1 : standing.files[i + 1].first_block;
+            newest ? log_state.last_block + 1 : log_state.files[i + 1].first_block;
         while (file->number() < end) {
             const auto block = file->next();
             if (!block || !entries.take(*block, file->memory())) return {};
@@ -89,18 +89,18 @@ raft::Entries read_between(Folder& folder, MemberId owner, const Standing& stand
 }  // namespace
 
 std::optional<io::LogStore::Earlier> read_earlier(Folder& folder, MemberId owner,
-                                                  const Standing& standing, raft::Index wanted,
+                                                  const LogState& log_state, raft::Index wanted,
                                                   const raft::MakeStateReader& read) {
-    if (wanted > standing.end.state.index) return std::nullopt;
-    auto from = std::find_if(standing.earlier.rbegin(), standing.earlier.rend(),
+    if (wanted > log_state.end.state.index) return std::nullopt;
+    auto from = std::find_if(log_state.earlier.rbegin(), log_state.earlier.rend(),
                              [&](const SavedState& state) { return state.index < wanted; });
-    if (from == standing.earlier.rend() && from != standing.earlier.rbegin()) --from;
-    for (; from != standing.earlier.rend(); --from) {
-        raft::Entries entries = read_between(folder, owner, standing, from->index);
+    if (from == log_state.earlier.rend() && from != log_state.earlier.rbegin()) --from;
+    for (; from != log_state.earlier.rend(); --from) {
+        raft::Entries entries = read_between(folder, owner, log_state, from->index);
         auto base = entries.empty() ? Result<std::shared_ptr<const raft::Snapshot>>(nullptr)
                                     : read_state(folder, owner, from->file, read);
         if (base && *base) return io::LogStore::Earlier{std::move(*base), std::move(entries)};
-        if (from == standing.earlier.rbegin()) break;
+        if (from == log_state.earlier.rbegin()) break;
     }
     return std::nullopt;
 }

@@ -19,7 +19,7 @@ namespace quorate::storage {
 /// history is damaged, starts at a later snapshot instead of failing. Returns nullopt if `wanted`
 /// is after the latest snapshot or no history is readable.
 std::optional<io::LogStore::Earlier> read_earlier(Folder& folder, MemberId owner,
-                                                  const Standing& standing, raft::Index wanted,
+                                                  const LogState& log_state, raft::Index wanted,
                                                   const raft::MakeStateReader& read);
 
 }  // namespace quorate::storage

@@ -97,7 +97,7 @@ std::vector<CheckedFile> check_files(Folder& folder, MemberId owner) {
         checked.push_back({name_of(FileKind::log, logs[i])});
         auto file = BlockReader::open(folder, owner, logs[i]);
         const auto next =
-            i + 1 < logs.size() ? BlockReader::look(folder, owner, logs[i + 1]) : std::nullopt;
+            i + 1 < logs.size() ? BlockReader::peek(folder, owner, logs[i + 1]) : std::nullopt;
         if (file) {
             check_log(*file, logs[i], next ? next->block : 0, checked.back());
         } else {

@@ -12,7 +12,7 @@ constexpr std::string_view unfinished_prefix = "new-";
 constexpr std::string_view spare_prefix = "spare-";
 
 bool is_whole(const std::string& name) {
-    return name == label_name || name == only_joins || number_in(name, FileKind::log) ||
+    return name == metadata_name || name == only_joins || number_in(name, FileKind::log) ||
            number_in(name, FileKind::state);
 }
 
@@ -35,7 +35,7 @@ bool is_unfinished(const std::string& name) {
            (name.starts_with(unfinished_prefix) && is_whole(name.substr(unfinished_prefix.size())));
 }
 
-bool is_members_own(const std::string& name) {
+bool is_member_file(const std::string& name) {
     return is_whole(name) || is_spare(name) || is_unfinished(name);
 }
 

@@ -9,7 +9,7 @@
 
 namespace quorate::storage {
 
-inline constexpr const char* label_name = "member";  ///< the metadata file
+inline constexpr const char* metadata_name = "member";  ///< the metadata file
 /// The marker file of a repaired member, which may join a group but not found a new group.
 inline constexpr const char* only_joins = "joins";
 
@@ -27,7 +27,7 @@ bool is_spare(const std::string& name);
 /// Returns true if `name` is an incomplete temporary file. The next start removes such files.
 bool is_unfinished(const std::string& name);
 /// Returns true if `name` is any of the member's files other than the lock file.
-bool is_members_own(const std::string& name);
+bool is_member_file(const std::string& name);
 
 /// Returns true if `name` consists of `prefix` followed by one or more digits.
 bool is_numbered(std::string_view name, std::string_view prefix);

@@ -7,38 +7,39 @@
 
 namespace quorate::storage {
 
-Journal::Journal(Folder& folder, MemberId owner, std::uint64_t seed, Standing standing,
+Journal::Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState log_state,
                  const JournalLimits& limits)
     : folder_(folder),
       owner_(owner),
       limits_(limits),
       random_(seed),
-      standing_(std::move(standing)),
-      segments_(folder, limits.file_bytes, std::exchange(standing_.spares, {})) {}
+      log_state_(std::move(log_state)),
+      segments_(folder, limits.file_bytes, std::exchange(log_state_.spares, {})) {}
 
 Result<> Journal::begin() {
     // A previous process may have been killed after renaming a segment to a spare but before
     // syncing the directory. Make that rename durable before the spare is overwritten.
     if (auto synced = folder_.sync(); !synced) return synced;
     key_ = next_key();
-    ++standing_.end.run;
-    rebooted_ = standing_.end.is_before(folder_.boot());
-    standing_.end.boot = folder_.boot();
-    if (standing_.files.empty()) {
+    ++log_state_.end.run;
+    rebooted_ = log_state_.end.is_before(folder_.boot());
+    log_state_.end.boot = folder_.boot();
+    if (log_state_.files.empty()) {
         std::string first;
-        put_block(first, key_, {Block::Kind::beginning, 1, 0, standing_.end.text()});
-        standing_.last_block = 1;
+        put_block(first, key_, {Block::Kind::beginning, 1, 0, log_state_.end.text()});
+        log_state_.last_block = 1;
         if (auto begun = begin_file(first, 1); !begun) return begun;
         return clear_up();
     }
-    const Standing::LogFile newest = standing_.files.back();
+    const LogState::LogFile newest = log_state_.files.back();
     auto copy = copy_of(newest, key_);
     if (!copy) return copy.error();
     std::string run;
-    put_word(run, standing_.end.run);
-    put_word(run, standing_.end.boot);
-    put_block(*copy, key_, {Block::Kind::run, ++standing_.last_block, newest.first_block - 1, run});
-    standing_.files.pop_back();
+    put_word(run, log_state_.end.run);
+    put_word(run, log_state_.end.boot);
+    put_block(*copy, key_,
+              {Block::Kind::run, ++log_state_.last_block, newest.first_block - 1, run});
+    log_state_.files.pop_back();
     if (auto begun = begin_file(*copy, newest.first_block); !begun) return begun;
     if (auto kept = keep_as_spare(newest.number); !kept) return kept;
     return clear_up();
@@ -46,11 +47,11 @@ Result<> Journal::begin() {
 
 /// Returns the blocks of segment `file`, checksummed with the new `key`. Recovery has already read
 /// them all, so an unreadable block is an error.
-Result<std::string> Journal::copy_of(const Standing::LogFile& file, const FileKey& key) const {
+Result<std::string> Journal::copy_of(const LogState::LogFile& file, const FileKey& key) const {
     auto blocks = BlockReader::open(folder_, owner_, file.number);
     if (!blocks) return blocks.error();
     std::string copy;
-    while (blocks->number() <= standing_.last_block) {
+    while (blocks->number() <= log_state_.last_block) {
         const auto block = blocks->next();
         if (!block) {
             return Error{ErrorCode::unusable_data,
@@ -71,14 +72,14 @@ Result<> Journal::begin_file(const std::string& blocks, std::uint64_t first_bloc
     // The segment gets its final name only after the fsync, so its header can already record these
     // blocks as synced.
     const FileHeader header{
-        FileKind::log, key_, {first_block, file_->size(), standing_.last_block}};
+        FileKind::log, key_, {first_block, file_->size(), log_state_.last_block}};
     std::string bytes = header.text() + blocks;
     written_ = 0;
     if (auto written = append(bytes); !written) return written;
     auto named = sync_and_name(folder_, *file_, room->name, name_of(FileKind::log, key_.number));
     if (!named) return named;
-    synced_ = told_ = standing_.last_block;
-    standing_.files.push_back({key_.number, first_block, standing_.end.last, file_->size()});
+    synced_ = recorded_synced_ = log_state_.last_block;
+    log_state_.files.push_back({key_.number, first_block, log_state_.end.last, file_->size()});
     return Done{};
 }
 
@@ -90,7 +91,7 @@ std::uint64_t Journal::room_wanted() const {
 
 Result<> Journal::add(Block::Kind kind, std::string_view content) {
     close_entries();
-    Block block{kind, standing_.last_block + 1, synced_, content};
+    Block block{kind, log_state_.last_block + 1, synced_, content};
     // Always leave space in the segment for a sync marker after the last block.
     const std::size_t for_a_mark = kind == Block::Kind::mark ? 0 : Block::header_bytes;
     if (written_ + waiting_.size() + block.size() + for_a_mark > file_->size()) {
@@ -100,17 +101,17 @@ Result<> Journal::add(Block::Kind kind, std::string_view content) {
         // oversized segment of its own.
         std::string first;
         put_block(first, key_,
-                  {Block::Kind::beginning, block.number, synced_, standing_.end.text()});
+                  {Block::Kind::beginning, block.number, synced_, log_state_.end.text()});
         ++block.number;
         block.synced = synced_;
         put_block(first, key_, block);
         const std::uint64_t first_block = block.number - 1;
-        standing_.last_block = block.number;
+        log_state_.last_block = block.number;
         return begin_file(first, first_block);
     }
     put_block(waiting_, key_, block);
-    told_ = synced_;
-    standing_.last_block = block.number;
+    recorded_synced_ = synced_;
+    log_state_.last_block = block.number;
     return Done{};
 }
 
@@ -120,7 +121,7 @@ Result<> Journal::add(const raft::HardState& state) {
         put_word(content, each);
     }
     auto added = add(Block::Kind::hard_state, content);
-    standing_.end.hard_state = state;
+    log_state_.end.hard_state = state;
     return added;
 }
 
@@ -128,8 +129,8 @@ Result<> Journal::add(const Truncation& truncation) {
     std::string content;
     put_word(content, truncation.from);
     auto added = add(Block::Kind::truncation, content);
-    standing_.end.last = truncation.from - 1;
-    standing_.files.back().last = standing_.end.last;
+    log_state_.end.last = truncation.from - 1;
+    log_state_.files.back().last = log_state_.end.last;
     return added;
 }
 
@@ -149,16 +150,16 @@ Result<> Journal::add(const raft::Entry& entry) {
         if (*entries_at_ == before) entries_at_.reset();
         added = add(Block::Kind::entries, alone);
     }
-    standing_.end.last = entry.index;
-    standing_.files.back().last = entry.index;
+    log_state_.end.last = entry.index;
+    log_state_.files.back().last = entry.index;
     return added;
 }
 
 void Journal::close_entries() {
     if (!entries_at_) return;
     close_block(waiting_, *std::exchange(entries_at_, std::nullopt), key_,
-                {Block::Kind::entries, ++standing_.last_block, synced_, {}});
-    told_ = synced_;
+                {Block::Kind::entries, ++log_state_.last_block, synced_, {}});
+    recorded_synced_ = synced_;
 }
 
 Result<> Journal::add(const Identity& identity) {
@@ -166,16 +167,16 @@ Result<> Journal::add(const Identity& identity) {
     put_word(content, identity.self.high);
     put_word(content, identity.self.low);
     auto added = add(Block::Kind::identity, content);
-    standing_.end.self = identity.self;
+    log_state_.end.self = identity.self;
     return added;
 }
 
 Result<> Journal::add(const Applied& applied) {
-    if (applied.up_to <= standing_.end.applied) return Done{};
+    if (applied.up_to <= log_state_.end.applied) return Done{};
     std::string content;
     put_word(content, applied.up_to);
     auto added = add(Block::Kind::applied, content);
-    standing_.end.applied = applied.up_to;
+    log_state_.end.applied = applied.up_to;
     return added;
 }
 
@@ -183,7 +184,7 @@ Result<> Journal::add(const Acted& acted) {
     std::string content;
     put_word(content, static_cast<std::uint64_t>(acted.at.count()));
     auto added = add(Block::Kind::acted, content);
-    standing_.end.note_act(acted.at);
+    log_state_.end.note_act(acted.at);
     return added;
 }
 
@@ -194,15 +195,15 @@ Result<> Journal::add(const SavedState& state, bool received) {
         put_word(content, each);
     }
     auto added = add(Block::Kind::base, content);
-    const SavedState before = std::exchange(standing_.end.state, state);
-    if (before.file != 0) standing_.earlier.push_back(before);
+    const SavedState before = std::exchange(log_state_.end.state, state);
+    if (before.file != 0) log_state_.earlier.push_back(before);
     if (received) {
-        for (const SavedState& each : std::exchange(standing_.earlier, {})) {
-            standing_.leftovers.push_back(name_of(FileKind::state, each.file));
+        for (const SavedState& each : std::exchange(log_state_.earlier, {})) {
+            log_state_.leftovers.push_back(name_of(FileKind::state, each.file));
         }
-        standing_.end.applied = 0;
-        standing_.end.last = state.index;
-        standing_.files.back().last = state.index;
+        log_state_.end.applied = 0;
+        log_state_.end.last = state.index;
+        log_state_.files.back().last = state.index;
     }
     return added;
 }
@@ -229,9 +230,9 @@ Result<> Journal::append(std::string& blocks) {
 
 Result<> Journal::sync() {
     if (auto written = write(); !written) return written;
-    if (synced_ == standing_.last_block) return Done{};
+    if (synced_ == log_state_.last_block) return Done{};
     if (auto synced = file_->sync(); !synced) return synced;
-    synced_ = standing_.last_block;
+    synced_ = log_state_.last_block;
     return Done{};
 }
 
@@ -242,28 +243,28 @@ Result<> Journal::mark() {
 }
 
 Result<> Journal::forget() {
-    if (synced_ != standing_.last_block) return Done{};
-    if (auto chosen = let_earlier_states_go(); !chosen) return chosen;
-    const std::size_t files = standing_.files.size();
+    if (synced_ != log_state_.last_block) return Done{};
+    if (auto chosen = release_earlier_states(); !chosen) return chosen;
+    const std::size_t files = log_state_.files.size();
     const SavedState& oldest =
-        standing_.earlier.empty() ? standing_.end.state : standing_.earlier.front();
-    while (standing_.files.size() > 1 && standing_.files.front().last <= oldest.index) {
-        if (auto kept = keep_as_spare(standing_.files.front().number); !kept) return kept;
-        standing_.files.pop_front();
+        log_state_.earlier.empty() ? log_state_.end.state : log_state_.earlier.front();
+    while (log_state_.files.size() > 1 && log_state_.files.front().last <= oldest.index) {
+        if (auto kept = keep_as_spare(log_state_.files.front().number); !kept) return kept;
+        log_state_.files.pop_front();
     }
-    if (files == standing_.files.size() && standing_.leftovers.empty()) return Done{};
+    if (files == log_state_.files.size() && log_state_.leftovers.empty()) return Done{};
     return clear_up();
 }
 
 /// Keeps the newest older snapshots that are needed to replay the last `entries_for_replays`
 /// entries, within the byte limits of JournalLimits. Schedules the other snapshots for removal.
-Result<> Journal::let_earlier_states_go() {
-    std::deque<SavedState>& earlier = standing_.earlier;
-    const raft::Index last = standing_.end.last;
+Result<> Journal::release_earlier_states() {
+    std::deque<SavedState>& earlier = log_state_.earlier;
+    const raft::Index last = log_state_.end.last;
     const raft::Index wanted = last - std::min(last, limits_.entries_for_replays);
     std::size_t staying = 0;
     std::uint64_t bytes = 0;
-    raft::Index next = standing_.end.state.index;
+    raft::Index next = log_state_.end.state.index;
     for (std::size_t place = earlier.size(); place > 0 && next > wanted;) {
         const SavedState state = earlier[--place];
         const std::string name = name_of(FileKind::state, state.file);
@@ -280,7 +281,7 @@ Result<> Journal::let_earlier_states_go() {
         ++staying;
     }
     for (; earlier.size() > staying; earlier.pop_front()) {
-        standing_.leftovers.push_back(name_of(FileKind::state, earlier.front().file));
+        log_state_.leftovers.push_back(name_of(FileKind::state, earlier.front().file));
     }
     return Done{};
 }
@@ -290,8 +291,8 @@ Result<> Journal::let_earlier_states_go() {
 std::uint64_t Journal::log_bytes_from(raft::Index index) const {
     std::uint64_t bytes = 0;
     bool wanted = false;
-    for (const Standing::LogFile& file : standing_.files) {
-        if (file.last > standing_.end.state.index || &file == &standing_.files.back()) break;
+    for (const LogState::LogFile& file : log_state_.files) {
+        if (file.last > log_state_.end.state.index || &file == &log_state_.files.back()) break;
         wanted = wanted || file.last > index;
         if (wanted) bytes += file.bytes;
     }
@@ -303,15 +304,15 @@ std::uint64_t Journal::log_bytes_from(raft::Index index) const {
 Result<> Journal::keep_as_spare(std::uint64_t file) {
     const auto kept = segments_.keep(file);
     if (!kept) return kept.error();
-    if (!*kept) standing_.leftovers.push_back(name_of(FileKind::log, file));
+    if (!*kept) log_state_.leftovers.push_back(name_of(FileKind::log, file));
     return Done{};
 }
 
 Result<> Journal::clear_up() {
-    for (const std::string& name : standing_.leftovers) {
+    for (const std::string& name : log_state_.leftovers) {
         if (auto removed = folder_.remove(name); !removed) return removed;
     }
-    standing_.leftovers.clear();
+    log_state_.leftovers.clear();
     return folder_.sync();
 }
 

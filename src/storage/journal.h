@@ -26,7 +26,7 @@
 namespace quorate::storage {
 
 /// The files in the data directory and the state at the end of the log.
-struct Standing {
+struct LogState {
     struct LogFile {
         std::uint64_t number = 0;
         std::uint64_t first_block = 0;
@@ -60,7 +60,7 @@ struct JournalLimits {
 class Journal {
 public:
     /// `seed` generates the checksum salts of new files, and must differ on every start.
-    Journal(Folder& folder, MemberId owner, std::uint64_t seed, Standing standing,
+    Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState log_state,
             const JournalLimits& limits = {});
 
     /// Opens the log for appending. Copies the newest segment, if any, into a new segment and syncs
@@ -83,13 +83,13 @@ public:
     /// recovery classify an unreadable block from that fsync as damage rather than a torn write.
     /// The marker itself is not synced, so it is cheap.
     Result<> mark();
-    bool is_marked() const { return told_ == synced_; }
+    bool is_marked() const { return recorded_synced_ == synced_; }
     /// Returns true if preallocation of the next segment is behind schedule. Any part that is not
     /// preallocated delays the write that starts the segment.
-    bool lacks_room() const { return segments_.lack(room_wanted()); }
-    Result<> make_room() { return segments_.make_ahead(room_wanted()); }
+    bool needs_preallocation() const { return segments_.needs_preallocation(room_wanted()); }
+    Result<> preallocate() { return segments_.preallocate(room_wanted()); }
     /// Abandons preallocation after a shortage. The next segment is then created on demand.
-    void do_without_room() { segments_.do_without(); }
+    void skip_preallocation() { segments_.skip_preallocation(); }
     /// Releases the segments and older snapshots that the latest snapshot has made obsolete. Does
     /// nothing while any block is unsynced.
     Result<> forget();
@@ -97,12 +97,12 @@ public:
     /// earlier block as damage rather than a torn write.
     Result<> stop();
 
-    std::uint64_t run() const { return standing_.end.run; }
+    std::uint64_t run() const { return log_state_.end.run; }
     /// Returns true if the machine rebooted since the last run; see LogStore::Stored::rebooted.
     bool rebooted() const { return rebooted_; }
     /// Allocates the file number and checksum key for a new segment or snapshot file.
-    FileKey next_key() { return {owner_, standing_.next_file++, random_.next()}; }
-    const Standing& standing() const { return standing_; }
+    FileKey next_key() { return {owner_, log_state_.next_file++, random_.next()}; }
+    const LogState& log_state() const { return log_state_; }
 
 private:
     Result<> add(Block::Kind kind, std::string_view content);
@@ -111,9 +111,9 @@ private:
     /// Writes `blocks` at the end of the newest segment. May append zero padding to the argument.
     Result<> append(std::string& blocks);
     std::uint64_t room_wanted() const;
-    Result<std::string> copy_of(const Standing::LogFile& file, const FileKey& key) const;
+    Result<std::string> copy_of(const LogState::LogFile& file, const FileKey& key) const;
     Result<> keep_as_spare(std::uint64_t file);
-    Result<> let_earlier_states_go();
+    Result<> release_earlier_states();
     std::uint64_t log_bytes_from(raft::Index index) const;
     Result<> clear_up();
 
@@ -121,7 +121,7 @@ private:
     const MemberId owner_;
     const JournalLimits limits_;
     base::Random random_;
-    Standing standing_;
+    LogState log_state_;
     SegmentPool segments_;
     bool rebooted_ = false;
     FileKey key_;  ///< checksum key of the newest segment
@@ -130,7 +130,7 @@ private:
     std::string waiting_;                    ///< buffered blocks that are not yet written
     std::optional<std::size_t> entries_at_;  ///< offset in waiting_ of the open entries block
     std::uint64_t synced_ = 0;               ///< number of the last synced block
-    std::uint64_t told_ = 0;                 ///< the latest value of synced_ recorded in the log
+    std::uint64_t recorded_synced_ = 0;      ///< the latest value of synced_ recorded in the log
 };
 
 }  // namespace quorate::storage

@@ -35,35 +35,35 @@ std::size_t LogReading::read_from(std::size_t place, const raft::MakeStateReader
 }
 
 std::tuple<bool, raft::Term, raft::Index> LogReading::extent() const {
-    if (!found_.stored.base) return {false, 0, found_.standing.end.last};
+    if (!found_.stored.base) return {false, 0, found_.log_state.end.last};
     return {true, replay_->last_term(), replay_->last_index()};
 }
 
 Result<> LogReading::find_files() {
     auto names = folder_.names();
     if (!names) return names.error();
-    Standing& standing = found_.standing;
+    LogState& log_state = found_.log_state;
     for (const std::string& name : *names) {
         if (const auto log = number_in(name, FileKind::log)) {
             logs_.push_back(*log);
         } else if (const auto state = number_in(name, FileKind::state)) {
             states_.push_back(*state);
         } else if (is_spare(name)) {
-            standing.spares.push_back(name);
+            log_state.spares.push_back(name);
         } else if (is_unfinished(name)) {
-            standing.leftovers.push_back(name);
+            log_state.leftovers.push_back(name);
         }
     }
     std::sort(logs_.begin(), logs_.end());
     std::sort(states_.begin(), states_.end());
     for (const auto* numbers : {&logs_, &states_}) {
         for (const std::uint64_t number : *numbers) {
-            standing.next_file = std::max(standing.next_file, number + 1);
+            log_state.next_file = std::max(log_state.next_file, number + 1);
         }
     }
     // A member creates a segment before any snapshot or spare, and never removes its newest
     // segment. Snapshots or spares without any segment therefore indicate damage.
-    if (logs_.empty() && !(states_.empty() && standing.spares.empty())) {
+    if (logs_.empty() && !(states_.empty() && log_state.spares.empty())) {
         return Error{ErrorCode::unusable_data, "all log segments (log-*) are missing"};
     }
     return Done{};
@@ -94,10 +94,10 @@ void LogReading::skip_covered() {
     const auto covered = find_covered();
     for (std::size_t place = logs_.size(); place > 0; --place) {
         first_to_read_ = place - 1;
-        const auto beginning = BlockReader::look(folder_, owner_, logs_[first_to_read_]);
+        const auto beginning = BlockReader::peek(folder_, owner_, logs_[first_to_read_]);
         if (!beginning || !covered) return;  // read_log() will report the damage
         if (beginning->before.last <= *covered) {
-            found_.standing.last_block = beginning->block - 1;
+            found_.log_state.last_block = beginning->block - 1;
             return skip_files_before(first_to_read_, *beginning);
         }
     }
@@ -107,16 +107,16 @@ void LogReading::skip_covered() {
 /// unreadable, that segment and all older segments are scheduled for removal, and replays start
 /// after it.
 void LogReading::skip_files_before(std::size_t first, BlockReader::Beginning next) {
-    Standing& standing = found_.standing;
+    LogState& log_state = found_.log_state;
     bool leads_on = true;
     while (first-- > 0) {
         const std::uint64_t number = logs_[first];
-        const auto beginning = leads_on ? BlockReader::look(folder_, owner_, number) : std::nullopt;
+        const auto beginning = leads_on ? BlockReader::peek(folder_, owner_, number) : std::nullopt;
         leads_on = beginning.has_value();
         if (!leads_on || beginning->block == next.block) {
-            standing.leftovers.push_back(name_of(FileKind::log, number));
+            log_state.leftovers.push_back(name_of(FileKind::log, number));
         } else {
-            standing.files.push_front(
+            log_state.files.push_front(
                 {number, beginning->block, next.before.last, beginning->file_bytes});
         }
         if (beginning) next = *beginning;
@@ -139,7 +139,7 @@ Result<> LogReading::read_log() {
             if (*next) end = (*next)->number();
         }
         if (file->number() == end) {
-            found_.standing.leftovers.push_back(name_of(FileKind::log, logs_[i]));
+            found_.log_state.leftovers.push_back(name_of(FileKind::log, logs_[i]));
         } else if (auto read = read_file(*file, logs_[i], end); !read) {
             return read;
         }
@@ -148,11 +148,11 @@ Result<> LogReading::read_log() {
 }
 
 Result<> LogReading::read_file(BlockReader& file, std::uint64_t number, std::uint64_t end) {
-    Standing& standing = found_.standing;
-    if (!standing.files.empty() && file.number() != standing.last_block + 1) {
+    LogState& log_state = found_.log_state;
+    if (!log_state.files.empty() && file.number() != log_state.last_block + 1) {
         return damage_at(number, 0, "the preceding log segment is missing");
     }
-    standing.files.push_back({number, file.number(), 0, file.file_bytes()});
+    log_state.files.push_back({number, file.number(), 0, file.file_bytes()});
     while (end == 0 || file.number() < end) {
         const std::uint64_t at = file.offset();
         const auto block = file.next();
@@ -164,14 +164,14 @@ Result<> LogReading::read_file(BlockReader& file, std::uint64_t number, std::uin
         if (!take(*block, file.memory())) {
             return damage_at(number, at, "the block is inconsistent with the preceding log");
         }
-        standing.last_block = block->number;
+        log_state.last_block = block->number;
     }
-    standing.files.back().last = standing.end.last;
+    log_state.files.back().last = log_state.end.last;
     return Done{};
 }
 
 bool LogReading::take_beginning(const LogEnd& before) {
-    LogEnd& end = found_.standing.end;
+    LogEnd& end = found_.log_state.end;
     if (replay_) return before.hard_state == end.hard_state && before.last == end.last;
     end = before;
     replay_.emplace(place_of(before.state), before.last);
@@ -179,7 +179,7 @@ bool LogReading::take_beginning(const LogEnd& before) {
 }
 
 bool LogReading::take(const Block& block, const std::shared_ptr<const void>& memory) {
-    LogEnd& end = found_.standing.end;
+    LogEnd& end = found_.log_state.end;
     const std::string_view content = block.content;
     const std::size_t words = content.size() / word;
     if (block.kind == Block::Kind::beginning) {
@@ -239,7 +239,7 @@ bool LogReading::take(const Block& block, const std::shared_ptr<const void>& mem
 }
 
 bool LogReading::take_state(const SavedState& state, bool received) {
-    LogEnd& end = found_.standing.end;
+    LogEnd& end = found_.log_state.end;
     end.state = state;
     if (received) end.applied = 0;
     if (keeps_covered_ && !received) return true;
@@ -257,14 +257,14 @@ bool LogReading::take_entries(EntryReader entries) {
 }
 
 Result<> LogReading::put_together(const raft::MakeStateReader& read) {
-    const Standing& standing = found_.standing;
+    const LogState& log_state = found_.log_state;
     find_earlier_states();
     note_end();
-    if (standing.end.state.file == 0) return Done{};
-    auto state = read_state(folder_, owner_, standing.end.state.file, read);
+    if (log_state.end.state.file == 0) return Done{};
+    auto state = read_state(folder_, owner_, log_state.end.state.file, read);
     if (!state) return state.error();
     if (!replay_->is_whole()) {
-        return damage_at(standing.files.front().number, 0,
+        return damage_at(log_state.files.front().number, 0,
                          "entries between the snapshot and this segment are missing");
     }
     keep(std::move(*state));
@@ -274,19 +274,19 @@ Result<> LogReading::put_together(const raft::MakeStateReader& read) {
 /// Keeps the older snapshots from which the remaining segments reach the latest snapshot. Schedules
 /// all other snapshots, except the latest, for removal.
 void LogReading::find_earlier_states() {
-    Standing& standing = found_.standing;
-    const auto beginning = standing.files.empty()
+    LogState& log_state = found_.log_state;
+    const auto beginning = log_state.files.empty()
                                ? std::nullopt
-                               : BlockReader::look(folder_, owner_, standing.files.front().number);
+                               : BlockReader::peek(folder_, owner_, log_state.files.front().number);
     for (const std::uint64_t number : states_) {
-        if (number == standing.end.state.file) continue;
-        const auto state = look_at_state(folder_, owner_, number);
-        const raft::Index behind = standing.earlier.empty() ? 0 : standing.earlier.back().index;
-        if (state && beginning && number < standing.end.state.file && state->index >= behind &&
-            state->index >= beginning->before.last && state->index < standing.end.state.index) {
-            standing.earlier.push_back(*state);
+        if (number == log_state.end.state.file) continue;
+        const auto state = read_state_header(folder_, owner_, number);
+        const raft::Index behind = log_state.earlier.empty() ? 0 : log_state.earlier.back().index;
+        if (state && beginning && number < log_state.end.state.file && state->index >= behind &&
+            state->index >= beginning->before.last && state->index < log_state.end.state.index) {
+            log_state.earlier.push_back(*state);
         } else {
-            standing.leftovers.push_back(name_of(FileKind::state, number));
+            log_state.leftovers.push_back(name_of(FileKind::state, number));
         }
     }
 }
@@ -305,15 +305,15 @@ void LogReading::find_state(const raft::MakeStateReader& read, std::set<std::uin
         // A snapshot beyond the end of the readable log replaces that whole log.
         const bool newer = saved.index > replay_->last_index();
         if (!replay_->take(Base{place_of(saved), newer}) || !replay_->is_whole()) continue;
-        found_.standing.end.state = saved;
-        found_.standing.end.last = replay_->last_index();
+        found_.log_state.end.state = saved;
+        found_.log_state.end.last = replay_->last_index();
         keep(std::move(*state));
         return;
     }
 }
 
 void LogReading::note_end() {
-    const LogEnd& end = found_.standing.end;
+    const LogEnd& end = found_.log_state.end;
     found_.stored.self = end.self;
     found_.stored.run = end.run;
     found_.stored.acted = end.acted;

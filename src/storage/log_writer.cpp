@@ -21,7 +21,7 @@ Result<> LogWriter::take(const Base& received) {
     if (writer_) drop_state();
     StateWriter writer(folder_, journal_.next_key(), received.snapshot, piece_bytes_);
     for (bool whole = false; !whole;) {
-        auto went_on = writer.go_on();
+        auto went_on = writer.write_next_piece();
         if (!went_on) return went_on.error();
         whole = *went_on;
     }
@@ -39,7 +39,7 @@ Result<> LogWriter::write_piece() {
                         piece_bytes_);
     }
     works_ahead_ = true;
-    const auto whole = writer_->go_on();
+    const auto whole = writer_->write_next_piece();
     works_ahead_ = false;
     if (!whole) return whole.error();
     if (!*whole) return Done{};
@@ -50,9 +50,9 @@ Result<> LogWriter::write_piece() {
     return journal_.forget();
 }
 
-Result<> LogWriter::make_room() {
+Result<> LogWriter::preallocate() {
     works_ahead_ = true;
-    auto made = journal_.make_room();
+    auto made = journal_.preallocate();
     works_ahead_ = false;
     return made;
 }

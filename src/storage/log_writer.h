@@ -3,7 +3,7 @@
 //
 //   for (auto& write : all_that_wait) writer.add(write);
 //   writer.sync();                                 // one fsync for the whole batch
-//   if (writer.lacks_room()) writer.make_room();   // preallocate the next segment
+//   if (writer.needs_preallocation()) writer.preallocate();   // preallocate the next segment
 //   if (writer.has_state()) writer.write_piece();
 //   if (nothing_waits) writer.mark();
 //
@@ -17,11 +17,11 @@ namespace quorate::storage {
 
 class LogWriter {
 public:
-    LogWriter(Folder& folder, MemberId owner, std::uint64_t seed, Standing standing,
+    LogWriter(Folder& folder, MemberId owner, std::uint64_t seed, LogState log_state,
               const JournalLimits& limits = {})
         : folder_(folder),
           piece_bytes_(limits.state_piece_bytes),
-          journal_(folder, owner, seed, std::move(standing), limits) {}
+          journal_(folder, owner, seed, std::move(log_state), limits) {}
 
     Result<> begin() { return journal_.begin(); }
     Result<> add(const io::LogStore::Write& write);
@@ -36,9 +36,9 @@ public:
     void compact(std::shared_ptr<const raft::Snapshot> state) { next_state_ = std::move(state); }
     bool has_state() const { return next_state_ || writer_; }
     Result<> write_piece();
-    bool lacks_room() const { return journal_.lacks_room(); }
-    Result<> make_room();
-    void do_without_room() { journal_.do_without_room(); }
+    bool needs_preallocation() const { return journal_.needs_preallocation(); }
+    Result<> preallocate();
+    void skip_preallocation() { journal_.skip_preallocation(); }
     /// Returns true during background work (a snapshot chunk or preallocation), which can be
     /// abandoned so that it does not delay the log.
     bool works_ahead() const { return works_ahead_; }

@@ -11,23 +11,23 @@ namespace {
 
 Result<MemberId> find_owner(Folder& folder, const std::string& path, const std::string& group,
                             base::Random& random) {
-    const auto label = read_label(folder, path);
-    if (!label) return label.error();
-    if (!*label) {
+    const auto metadata = read_metadata(folder, path);
+    if (!metadata) return metadata.error();
+    if (!*metadata) {
         const MemberId owner = random.id<MemberId>();
-        if (auto written = write_label(folder, {group, owner}); !written) return written.error();
+        if (auto written = write_metadata(folder, {group, owner}); !written) return written.error();
         return owner;
     }
-    if ((*label)->group.empty()) {
+    if ((*metadata)->group.empty()) {
         // The directory was recovered without a readable metadata file, so it has no group name
         // yet.
-        const DataLabel named{group, (*label)->owner};
-        if (auto written = write_label(folder, named); !written) return written.error();
-    } else if ((*label)->group != group) {
-        return unusable_directory(path,
-                                  "it belongs to the group " + (*label)->group + ", not " + group);
+        const Metadata named{group, (*metadata)->owner};
+        if (auto written = write_metadata(folder, named); !written) return written.error();
+    } else if ((*metadata)->group != group) {
+        return unusable_directory(
+            path, "it belongs to the group " + (*metadata)->group + ", not " + group);
     }
-    return (*label)->owner;
+    return (*metadata)->owner;
 }
 
 /// Returns true if the member was repaired and has no data yet, so it must not found a group.
@@ -59,7 +59,7 @@ Result<DataDirectory> open_data_directory(const std::string& group, const Member
     JournalLimits limits;
     limits.entries_for_replays = member.kept_entries;
     limits.log_bytes_for_replays = 2 * std::uint64_t{member.kept_bytes};
-    auto disk = Disk::open(std::move(*folder), *owner, random.next(), std::move(found->standing),
+    auto disk = Disk::open(std::move(*folder), *owner, random.next(), std::move(found->log_state),
                            limits, std::move(wake));
     if (!disk) return disk.error();
     found->stored.run = (*disk)->run();

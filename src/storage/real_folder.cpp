@@ -41,7 +41,7 @@ std::optional<Shortage> shortage(int why) {
 /// `when_short` callback returns true. Retrying is safe because such a failed call has no effect.
 /// That does not hold for fsync, which must not be retried.
 template <class Attempt>
-auto unless_short(const WhenShort& when_short, Attempt&& attempt) {
+auto retry_on_shortage(const WhenShort& when_short, Attempt&& attempt) {
     while (true) {
         const auto outcome = attempt();
         const int why = errno;
@@ -92,7 +92,7 @@ public:
 
     Result<> write(std::uint64_t offset, std::string_view bytes) override {
         while (!bytes.empty()) {
-            const ssize_t put = unless_short(when_short_, [&] {
+            const ssize_t put = retry_on_shortage(when_short_, [&] {
                 return pwrite(file_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
             });
             if (put < 0 && errno == EINTR) continue;
@@ -164,7 +164,7 @@ Result<std::unique_ptr<RealFolder>> RealFolder::lock(const std::string& path) {
     return std::unique_ptr<RealFolder>(new RealFolder(path, std::move(folder), std::move(held)));
 }
 
-Result<std::unique_ptr<RealFolder>> RealFolder::look(const std::string& path) {
+Result<std::unique_ptr<RealFolder>> RealFolder::open_read_only(const std::string& path) {
     Descriptor folder([&] { return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     if (folder.get() < 0) return problem("cannot open the data directory", path);
     Descriptor lock([&] { return openat(folder.get(), lock_name, O_RDONLY | O_CLOEXEC); });
@@ -204,7 +204,7 @@ Result<std::unique_ptr<File>> RealFolder::open_file(const std::string& name, int
     // Keep the file off descriptors 0 to 2 even briefly, or printed output could corrupt it.
     io::hold_standard_descriptors();
     Descriptor file;
-    unless_short(when_short_, [&] {
+    retry_on_shortage(when_short_, [&] {
         file = Descriptor([&] {
             return openat(folder_.get(), name.c_str(), access | O_CLOEXEC | flags, for_its_user);
         });
@@ -225,7 +225,7 @@ Result<std::unique_ptr<File>> RealFolder::create(const std::string& name) {
 }
 
 Result<> RealFolder::rename(const std::string& from, const std::string& to) {
-    const int renamed = unless_short(when_short_, [&] {
+    const int renamed = retry_on_shortage(when_short_, [&] {
         return renameat(folder_.get(), from.c_str(), folder_.get(), to.c_str());
     });
     if (renamed == 0) return Done{};

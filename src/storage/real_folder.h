@@ -20,8 +20,8 @@ public:
     /// destroyed. Fails if another RealFolder, in any process, holds the lock.
     static Result<std::unique_ptr<RealFolder>> lock(const std::string& path);
     /// Opens the directory for reading without locking it, even if a member is using it.
-    static Result<std::unique_ptr<RealFolder>> look(const std::string& path);
-    /// Returns true if the directory was locked when look() opened it.
+    static Result<std::unique_ptr<RealFolder>> open_read_only(const std::string& path);
+    /// Returns true if the directory was locked when open_read_only() opened it.
     bool in_use() const { return in_use_; }
 
     Result<std::vector<std::string>> names() const override;

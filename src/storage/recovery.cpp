@@ -23,12 +23,12 @@ Survey salvage(Folder& folder, MemberId owner, const raft::MakeStateReader& read
         LogReading each = all;
         place = each.read_from(place, read, damaged);
         stopped = each.stopped();
-        const raft::HardState& told = each.found().standing.end.hard_state;
+        const raft::HardState& told = each.found().log_state.end.hard_state;
         if (told.term >= last.term) last = told;
         if (!longest || each.extent() > longest->extent()) longest.emplace(std::move(each));
     }
     Survey seen{std::move(longest->found()), stopped, {}, {}};
-    seen.standing.end.hard_state = seen.stored.hard_state = last;
+    seen.log_state.end.hard_state = seen.stored.hard_state = last;
     return seen;
 }
 
@@ -40,7 +40,7 @@ Result<Recovered> recover(Folder& folder, MemberId owner, const raft::MakeStateR
     if (auto whole = log.read(read); !whole) return whole.error();
     Recovered& found = log.found();
     if (replay_from) {
-        found.stored.earlier = read_earlier(folder, owner, found.standing, *replay_from, read);
+        found.stored.earlier = read_earlier(folder, owner, found.log_state, *replay_from, read);
     }
     return std::move(found);
 }

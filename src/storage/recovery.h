@@ -18,7 +18,7 @@ namespace quorate::storage {
 struct Recovered {
     /// `run` is the previous run's number; `rebooted` is set later, from Disk.
     io::LogStore::Stored stored;
-    Standing standing;
+    LogState log_state;
 };
 
 /// Returns the stored state, or an error if the data is damaged. `read` creates the snapshot

@@ -22,19 +22,19 @@ class Steps {
 public:
     Steps(Folder& folder, std::string path) : folder_(folder), path_(std::move(path)) {}
     ~Steps() {
-        for (; !way_back_.empty(); way_back_.pop_back()) way_back_.back()();
+        for (; !rollback_.empty(); rollback_.pop_back()) rollback_.back()();
     }
     Steps(const Steps&) = delete;
     Steps& operator=(const Steps&) = delete;
 
-    void all_done() { way_back_.clear(); }
-    void on_the_way_back(std::function<void()> step) { way_back_.push_back(std::move(step)); }
+    void all_done() { rollback_.clear(); }
+    void on_rollback(std::function<void()> step) { rollback_.push_back(std::move(step)); }
 
     Result<> make_folder(const std::string& name) {
         std::error_code refused;
         std::filesystem::create_directory(in(name), refused);
         if (refused) return unusable_directory(path_, refused.message());
-        on_the_way_back([where = in(name)] {
+        on_rollback([where = in(name)] {
             std::error_code ignored;
             std::filesystem::remove(where, ignored);
         });
@@ -42,7 +42,7 @@ public:
     }
     Result<> rename(const std::string& from, const std::string& to) {
         if (auto renamed = folder_.rename(from, to); !renamed) return renamed;
-        on_the_way_back([this, from, to] { (void)folder_.rename(to, from); });
+        on_rollback([this, from, to] { (void)folder_.rename(to, from); });
         return Done{};
     }
     /// Moves files between the data directory and a subdirectory. One of `from` and `to` is "" (the
@@ -54,13 +54,13 @@ public:
         }
         const std::string inner = in(from + to);
         if (auto synced = sync(inner); !synced) return synced;
-        on_the_way_back([this, inner] { (void)sync(inner); });
+        on_rollback([this, inner] { (void)sync(inner); });
         return Done{};
     }
 
     /// Syncs the subdirectory `inner`, then the data directory.
     Result<> sync(const std::string& inner) {
-        auto there = RealFolder::look(inner);
+        auto there = RealFolder::open_read_only(inner);
         if (!there) return there.error();
         if (auto synced = (*there)->sync(); !synced) return synced;
         return folder_.sync();
@@ -78,7 +78,7 @@ public:
 private:
     Folder& folder_;
     const std::string path_;
-    std::vector<std::function<void()>> way_back_;
+    std::vector<std::function<void()>> rollback_;
 };
 
 bool is_aside(const std::string& name) {
@@ -101,12 +101,12 @@ Result<std::string> places_aside(const Steps& steps) {
 Result<> move_aside(Steps& steps, Names first) {
     const auto names = steps.folder().names();
     if (!names) return names.error();
-    first.emplace_back(label_name);
+    first.emplace_back(metadata_name);
     std::erase_if(first, [&](const std::string& name) { return !is_among(name, *names); });
     Names rest;
     for (const std::string& name : *names) {
         const bool stays = is_among(name, first) || name == only_joins;
-        if (!stays && is_members_own(name)) rest.push_back(name);
+        if (!stays && is_member_file(name)) rest.push_back(name);
     }
     if (first.empty() && rest.empty()) {
         // An interrupted run already moved the files, but may not have synced the directories.
@@ -136,13 +136,13 @@ Result<> move_in(Steps& steps) {
         if (auto synced = steps.folder().sync(); !synced) return synced;
     }
     const std::string placing = placing_name + std::string("/");
-    const auto written = RealFolder::look(steps.in(placing));
+    const auto written = RealFolder::open_read_only(steps.in(placing));
     if (!written) return written.error();
     auto names = (*written)->names();
     if (!names) return names.error();
-    std::erase(*names, label_name);
+    std::erase(*names, metadata_name);
     if (auto moved = steps.move(*names, placing, ""); !moved) return moved;
-    return steps.move({label_name}, placing, "");
+    return steps.move({metadata_name}, placing, "");
 }
 
 Result<std::string> replace_old(Steps& steps) {
@@ -167,7 +167,7 @@ Result<std::string> set_aside(Folder& folder, const std::string& path) {
     const auto names = folder.names();
     if (!names) return names.error();
     if (!is_among(only_joins, *names)) {
-        steps.on_the_way_back([&] { (void)folder.remove(only_joins); });
+        steps.on_rollback([&] { (void)folder.remove(only_joins); });
         if (auto marked = mark_as_joining(folder); !marked) return marked.error();
     }
     if (auto moved = move_aside(steps, {beginning_name, placing_name}); !moved) {
@@ -182,7 +182,7 @@ Result<std::string> replace(Folder& folder, const std::string& path,
                             const std::function<Result<>(const std::string& path)>& write) {
     remove_new_files(path);  // left over from an interrupted replacement
     Steps steps(folder, path);
-    steps.on_the_way_back([&] { remove_new_files(path); });
+    steps.on_rollback([&] { remove_new_files(path); });
     if (auto written = write(steps.in(beginning_name)); !written) return written.error();
     auto aside = replace_old(steps);
     if (!aside) return aside;
@@ -194,13 +194,13 @@ Result<std::string> replace(Folder& folder, const std::string& path,
 Result<std::optional<std::string>> finish_replacement(Folder& folder, const std::string& path) {
     Steps steps(folder, path);
     const auto is_whole = [&](const char* name) {
-        return steps.has(name + std::string("/") + label_name);
+        return steps.has(name + std::string("/") + metadata_name);
     };
     const auto is_placed = is_whole(placing_name);
     if (!is_placed) return is_placed.error();
     const auto is_written = is_whole(beginning_name);
     if (!is_written) return is_written.error();
-    const auto has_label = steps.has(label_name);
+    const auto has_label = steps.has(metadata_name);
     if (!has_label) return has_label.error();
     Result<std::string> aside = std::string();
     if (*is_placed) {

@@ -45,11 +45,11 @@ Result<SegmentPool::Room> SegmentPool::take(std::uint64_t bytes) {
     return std::exchange(next_, {});
 }
 
-bool SegmentPool::lack(std::uint64_t bytes) const {
+bool SegmentPool::needs_preallocation(std::uint64_t bytes) const {
     return names_.empty() && !does_without_ && made() < std::min(bytes, file_bytes_);
 }
 
-Result<> SegmentPool::make_ahead(std::uint64_t bytes) {
+Result<> SegmentPool::preallocate(std::uint64_t bytes) {
     const std::uint64_t piece = std::max(bytes, made() + zeros_at_once);
     if (auto filled = fill(std::min(piece, file_bytes_)); !filled) return filled;
     if (made() < file_bytes_) return Done{};
@@ -61,7 +61,7 @@ Result<> SegmentPool::make_ahead(std::uint64_t bytes) {
     return Done{};
 }
 
-void SegmentPool::do_without() {
+void SegmentPool::skip_preallocation() {
     next_.file.reset();
     (void)folder_.remove(unfinished_log);  // on failure, the next start removes it
     does_without_ = true;

@@ -2,7 +2,7 @@
 // obsolete segments are recycled as spares. If there is no spare, the next segment is preallocated
 // by filling it with zeros, in chunks between log writes.
 //
-//   if (pool.lack(bytes)) pool.make_ahead(bytes);     // between log writes
+//   if (pool.needs_preallocation(bytes)) pool.preallocate(bytes);     // between log writes
 //   auto room = pool.take(bytes);                     // fills any remainder immediately
 //
 // Calls block, and pass on the errors of Folder. Not thread-safe.
@@ -35,10 +35,10 @@ public:
     /// Returns a file of at least `bytes` bytes, all of which have been written before.
     Result<Room> take(std::uint64_t bytes);
 
-    bool lack(std::uint64_t bytes) const;
-    Result<> make_ahead(std::uint64_t bytes);
+    bool needs_preallocation(std::uint64_t bytes) const;
+    Result<> preallocate(std::uint64_t bytes);
     /// Abandons preallocation after a shortage. take() then creates the segment on demand.
-    void do_without();
+    void skip_preallocation();
 
 private:
     std::uint64_t made() const { return next_.file ? next_.file->size() : 0; }

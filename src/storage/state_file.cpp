@@ -85,7 +85,7 @@ void StateWriter::remove() {
     (void)folder_.remove(unfinished(key_));  // on failure, the next start removes it
 }
 
-Result<bool> StateWriter::go_on() {
+Result<bool> StateWriter::write_next_piece() {
     if (!file_) {
         if (auto begun = begin(); !begun) return begun.error();
     }
@@ -106,7 +106,7 @@ Result<bool> StateWriter::go_on() {
     return is_whole;
 }
 
-std::optional<SavedState> look_at_state(Folder& folder, MemberId owner, std::uint64_t number) {
+std::optional<SavedState> read_state_header(Folder& folder, MemberId owner, std::uint64_t number) {
     const auto file = folder.open(name_of(FileKind::state, number));
     if (!file) return std::nullopt;
     const auto header = header_of(**file, owner, number);

@@ -2,7 +2,7 @@
 // in between.
 //
 //   StateWriter writer(folder, key, snapshot);
-//   while (!*writer.go_on()) write_what_waits();
+//   while (!*writer.write_next_piece()) write_what_waits();
 //   journal.add(writer.saved(), false);          // the log now starts after the snapshot
 #pragma once
 
@@ -33,7 +33,7 @@ public:
 
     /// Writes and syncs the next chunk. Returns true once the snapshot is complete and durable
     /// under its final name.
-    Result<bool> go_on();
+    Result<bool> write_next_piece();
     /// Removes the temporary file of an incomplete snapshot.
     void remove();
     SavedState saved() const { return {key_.number, snapshot_->index, snapshot_->term}; }
@@ -51,7 +51,7 @@ private:
 };
 
 /// Reads only the header of snapshot number `file`. Returns nullopt if it is unreadable.
-std::optional<SavedState> look_at_state(Folder& folder, MemberId owner, std::uint64_t file);
+std::optional<SavedState> read_state_header(Folder& folder, MemberId owner, std::uint64_t file);
 /// Reads snapshot number `file`. `read` creates the decoder; if it is null, the state is kept as
 /// raw bytes. Returns unusable_data if the file is unreadable or damaged.
 Result<std::shared_ptr<const raft::Snapshot>> read_state(Folder& folder, MemberId owner,

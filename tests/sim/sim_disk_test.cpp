@@ -23,7 +23,7 @@ protected:
         ASSERT_TRUE(found) << found.error().message;
         stored_ = std::move(found->stored);
         disk_ = std::make_unique<SimDisk>(
-            scheduler_, folder_, owner, ++seed_, std::move(found->standing),
+            scheduler_, folder_, owner, ++seed_, std::move(found->log_state),
             [this](io::Written written) { told_.push_back(std::move(written)); });
     }
     /// The first one, without which there is nothing to come back to.

@@ -80,7 +80,7 @@ void ClientDesk::begin_anew() {
     unconfirmed_.clear();
     records_.clear();
     news_ = {};
-    news_.begins_anew = true;
+    news_.is_reset = true;
     news_.lists_all = false;
     if (group_.machine) group_.machine->record_registry_into(&records_);
 }

@@ -15,8 +15,8 @@ constexpr std::size_t ended_at_once = 1024;
 }  // namespace
 
 Nanos ClientKeeper::ends_after(const consensus::Client& client) const {
-    return io::ended_after(std::chrono::milliseconds(client.timeout_ms),
-                           context_.options.member.clock_drift);
+    return io::expiry_delay(std::chrono::milliseconds(client.timeout_ms),
+                            context_.options.member.clock_drift);
 }
 
 std::optional<wire::ClientsKept> ClientKeeper::asked(const wire::KeepClients& ask,

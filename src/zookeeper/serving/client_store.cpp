@@ -77,7 +77,7 @@ void ClientStore::heard(std::span<const zookeeper::SessionId> sessions) {
     for (const zookeeper::SessionId session : sessions) {
         const auto link = links_.find(session);
         if (link == links_.end() ||
-            now - link->second.told_at < io::told_for(link->second.timeout)) {
+            now - link->second.told_at < io::keepalive_interval(link->second.timeout)) {
             continue;
         }
         link->second.told_at = now;
@@ -112,7 +112,7 @@ bool ClientStore::follow(std::vector<registry::Recorded>& changes) {
 }
 
 void ClientStore::take(const io::ClientNews& news) {
-    if (news.begins_anew) begin_anew();
+    if (news.is_reset) begin_anew();
     for (const consensus::ClientOpened& opened : news.opened) take(opened);
     for (const consensus::ClientChanged& changed : news.changed) take(changed);
     for (const io::ClientNews::Gone& gone : news.gone) take(gone);

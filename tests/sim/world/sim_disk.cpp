@@ -14,11 +14,11 @@ const storage::JournalLimits limits{.file_bytes = 32 * 1024, .entries_for_replay
 }
 
 SimDisk::SimDisk(Scheduler& scheduler, CutFolder& folder, MemberId owner, std::uint64_t seed,
-                 storage::Standing standing, std::function<void(io::Written)> written)
+                 storage::LogState log_state, std::function<void(io::Written)> written)
     : scheduler_(scheduler),
       folder_(folder),
       random_(seed),
-      log_writer_(folder, owner, random_.next(), std::move(standing), limits),
+      log_writer_(folder, owner, random_.next(), std::move(log_state), limits),
       written_(std::move(written)) {
     (void)is_done(log_writer_.begin());
 }

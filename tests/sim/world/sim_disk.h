@@ -20,7 +20,7 @@ class SimDisk final : public io::LogStore {
 public:
     /// `owner`: of the folder's files. `written` is told what the loop is to be told.
     SimDisk(Scheduler& scheduler, CutFolder& folder, MemberId owner, std::uint64_t seed,
-            storage::Standing standing, std::function<void(io::Written)> written);
+            storage::LogState log_state, std::function<void(io::Written)> written);
 
     void write(std::uint64_t number, Write write) override;
     void compact(std::shared_ptr<const raft::Snapshot> state) override;

@@ -171,7 +171,7 @@ io::LogStore::Stored World::open_disk(Node node, Process& process) {
         storage::recover(kept, owner, [] { return std::make_shared<codec::StoredImageReader>(); });
     if (!found) broken("a power cut leaves a log that can be read", found.error().message);
     process.disk = std::make_unique<SimDisk>(
-        scheduler_, kept, owner, random_.next(), std::move(found->standing),
+        scheduler_, kept, owner, random_.next(), std::move(found->log_state),
         [this, life = process.life](io::Written written) {
             Process* self = find(life);
             if (self == nullptr) return;

@@ -309,7 +309,7 @@ TEST(ClientKeeper, EndsASessionOfWhichNobodyHears) {
     const auto client = here.open();
     const auto other = here.open();
     here.keeper.on_turn();
-    for (Nanos passed{}; passed < io::ended_after(timeout, 0.01); passed += 1s) {
+    for (Nanos passed{}; passed < io::expiry_delay(timeout, 0.01); passed += 1s) {
         EXPECT_TRUE(here.proposed.empty()) << "after " << passed.count();
         here.pass(1s);
         here.lead_on();
@@ -460,7 +460,7 @@ TEST(ClientStore, TellsTheGroupOfAClientNowAndThen) {
     Store here;
     const std::uint64_t session = here.open();
     const std::uint64_t sessions[] = {session};
-    here.now += io::told_for(timeout);
+    here.now += io::keepalive_interval(timeout);
     here.store.heard(sessions);
     here.store.heard(sessions);
     const auto requests = here.asked();
@@ -481,7 +481,7 @@ TEST(ClientStore, EndsAllWhereNobodyKnowsWhatWas) {
     here.store.change({session, {}}, {registry::Check{"/"}},
                       [&](const zookeeper::Changed& changed) { fate = changed.fate; });
     io::ClientNews news;
-    news.begins_anew = true;
+    news.is_reset = true;
     here.tell(std::move(news));
     here.follow();
     EXPECT_EQ(fate, zookeeper::Changed::Fate::unknown);

@@ -94,7 +94,7 @@ TEST_F(Killed, TellsEachBitThatIsOther) {
 TEST_F(Killed, TellsEachBitThatIsOtherAlsoRightBehindTheNextStart) {
     auto found = recover(folder, owner, nullptr);
     ASSERT_TRUE(found);
-    LogWriter log_writer(folder, owner, 2, std::move(found->standing), limits);
+    LogWriter log_writer(folder, owner, 2, std::move(found->log_state), limits);
     ASSERT_TRUE(log_writer.begin());
     const std::string before = std::exchange(log, {});
     find_files();
@@ -107,7 +107,7 @@ TEST_F(Killed, IsNotCopiedWhereItReadsOtherwiseThanBefore) {
     ASSERT_TRUE(found);
     std::string& bytes = folder.bytes_of(log);
     bytes[bytes.find("entry 12")] ^= 16;
-    LogWriter log_writer(folder, owner, 2, std::move(found->standing), limits);
+    LogWriter log_writer(folder, owner, 2, std::move(found->log_state), limits);
     const auto begun = log_writer.begin();
     ASSERT_FALSE(begun);
     EXPECT_TRUE(begun.error().message.starts_with(log)) << begun.error().message;
@@ -149,7 +149,7 @@ TEST_F(Kept, StandsBesideFilesOfOthersAndLeavesThemAlone) {
     }
     auto found = recover(folder, owner, nullptr);
     ASSERT_TRUE(found) << found.error().message;
-    LogWriter log_writer(folder, owner, 2, std::move(found->standing), limits);
+    LogWriter log_writer(folder, owner, 2, std::move(found->log_state), limits);
     ASSERT_TRUE(log_writer.begin());
     for (const char* name : others) {
         EXPECT_EQ(count(folder, name), 1u) << name;
@@ -160,7 +160,7 @@ TEST_F(Kept, StandsBesideFilesOfOthersAndLeavesThemAlone) {
 TEST_F(Kept, LeavesNothingOfAStateThatAReceivedOneHasOvertaken) {
     auto found = recover(folder, owner, nullptr);
     ASSERT_TRUE(found);
-    LogWriter log_writer(folder, owner, 2, std::move(found->standing), limits);
+    LogWriter log_writer(folder, owner, 2, std::move(found->log_state), limits);
     ASSERT_TRUE(log_writer.begin());
     log_writer.compact(snapshot_at(9, 1));
     ASSERT_TRUE(log_writer.write_piece());

@@ -64,7 +64,7 @@ void write_directory(const std::string& path) {
     const MemberId owner{9, 9};
     auto folder = RealFolder::lock(path);
     ASSERT_TRUE(folder) << folder.error().message;
-    ASSERT_TRUE(write_label(**folder, {"plant.A", owner}));
+    ASSERT_TRUE(write_metadata(**folder, {"plant.A", owner}));
     LogWriter log_writer(**folder, owner, 1, {}, {.file_bytes = 4096});
     ASSERT_TRUE(log_writer.begin());
     GroupStory group(3);
@@ -202,10 +202,10 @@ struct Relabelled : Copy {
     explicit Relabelled(const std::function<void(std::string&)>& change)
         : Copy(fs::path(QUORATE_FORMATS) / std::to_string(format_version)) {
         std::stringstream text;
-        text << std::ifstream(path / label_name).rdbuf();
+        text << std::ifstream(path / metadata_name).rdbuf();
         std::string label = text.str();
         change(label);
-        std::ofstream(path / label_name) << label;
+        std::ofstream(path / metadata_name) << label;
     }
     Result<DataDirectory> open(const std::string& group) const {
         base::Random random(1);

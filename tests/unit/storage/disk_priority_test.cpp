@@ -23,7 +23,7 @@ protected:
         auto found = recover(folder_, owner, nullptr);
         ASSERT_TRUE(found) << found.error().message;
         auto disk = Disk::open(std::make_unique<WatchedFolder>(folder_, watch_), owner, 1,
-                               std::move(found->standing), {.file_bytes = 64 * 1024},
+                               std::move(found->log_state), {.file_bytes = 64 * 1024},
                                [this] { woken_.notify(); });
         ASSERT_TRUE(disk) << disk.error().message;
         disk_ = std::move(*disk);

@@ -24,7 +24,7 @@ protected:
         auto found = recover(kept_, owner, nullptr);
         ASSERT_TRUE(found) << found.error().message;
         auto disk = Disk::open(std::make_unique<WatchedFolder>(kept_, watch_), owner, 1,
-                               std::move(found->standing), limits, [this] { ring(); });
+                               std::move(found->log_state), limits, [this] { ring(); });
         ASSERT_TRUE(disk) << disk.error().message;
         disk_ = std::move(*disk);
         io::LogStore::Write founding;
@@ -77,7 +77,7 @@ protected:
     raft::Index last_kept() {
         const auto found = recover(kept_, owner, nullptr);
         EXPECT_TRUE(found) << found.error().message;
-        return found ? found->standing.end.last : 0;
+        return found ? found->log_state.end.last : 0;
     }
 
     sim::CutFolder kept_;

@@ -88,7 +88,7 @@ public:
             ++replays_;
             expect_lead_on(*found->stored.earlier, *found->stored.base);
         }
-        LogWriter log_writer(folder, owner, random_.next(), std::move(found->standing), limits);
+        LogWriter log_writer(folder, owner, random_.next(), std::move(found->log_state), limits);
         if (!log_writer.begin()) return;
         EXPECT_GT(log_writer.run(), run_) << "each start has its number";
         run_ = log_writer.run();
@@ -153,7 +153,8 @@ private:
                 snapshot_at(committed_, log_.entries[committed_ - log_.before - 1].term));
         }
         if (random_.one_in(2) && log_writer.has_state() && !log_writer.write_piece()) return false;
-        if (random_.one_in(2) && log_writer.lacks_room() && !log_writer.make_room()) return false;
+        if (random_.one_in(2) && log_writer.needs_preallocation() && !log_writer.preallocate())
+            return false;
         return !random_.one_in(3) || log_writer.mark();
     }
 

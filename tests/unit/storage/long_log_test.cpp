@@ -102,7 +102,7 @@ TEST_F(LongLog, WithDamageInWhatOnlyAReplayNeedsHasLostNothing) {
     const auto found = recover(kept, owner, nullptr);
     ASSERT_TRUE(found) << found.error().message;
     const Survey seen = survey(kept, owner, nullptr);
-    EXPECT_EQ(seen.standing.end.last, 2000u);
+    EXPECT_EQ(seen.log_state.end.last, 2000u);
     EXPECT_EQ(seen.stored.base->index, found->stored.base->index);
     EXPECT_EQ(seen.stored.hard_state.term, 7u);
     EXPECT_TRUE(seen.stopped);
@@ -122,7 +122,7 @@ TEST_F(LongLog, BeginsItsReplaysBehindAFileWhoseBeginningIsDamaged) {
     ASSERT_TRUE(found->stored.earlier);
     EXPECT_GT(found->stored.earlier->base->index, 900u);
     EXPECT_LT(found->stored.earlier->base->index, 1100u);
-    LogWriter log_writer(kept, owner, 2, std::move(found->standing), {.file_bytes = file_bytes});
+    LogWriter log_writer(kept, owner, 2, std::move(found->log_state), {.file_bytes = file_bytes});
     ASSERT_TRUE(log_writer.begin());
     EXPECT_FALSE(survey(kept, owner, nullptr).damage) << "the damaged one has gone";
 }
@@ -151,7 +151,7 @@ TEST_F(LongLog, IsKeptWholeBehindAnEarlierStateWhereTheLastIsDamaged) {
     ASSERT_TRUE(seen.stored.base);
     EXPECT_EQ(seen.stored.base->index, 1950u);
     EXPECT_EQ(seen.stored.entries.size(), 50u);
-    EXPECT_EQ(seen.standing.end.last, 2000u);
+    EXPECT_EQ(seen.log_state.end.last, 2000u);
     ASSERT_TRUE(seen.damage);
     EXPECT_TRUE(seen.damage->message.starts_with(last)) << seen.damage->message;
 }
@@ -165,9 +165,9 @@ TEST_F(LongLog, IsKeptUpToDamageInWhatIsNeededWithTheLastTermOfAll) {
     EXPECT_TRUE(problem().starts_with(damaged)) << problem();
     const Survey seen = survey(kept, owner, nullptr);
     ASSERT_TRUE(seen.stored.base);
-    EXPECT_GT(seen.standing.end.last, 900u);
-    EXPECT_LT(seen.standing.end.last, 1100u);
-    EXPECT_EQ(seen.stored.entries.size(), seen.standing.end.last);
+    EXPECT_GT(seen.log_state.end.last, 900u);
+    EXPECT_LT(seen.log_state.end.last, 1100u);
+    EXPECT_EQ(seen.stored.entries.size(), seen.log_state.end.last);
     EXPECT_EQ(seen.stored.hard_state.term, 7u);
 }
 

@@ -21,7 +21,7 @@ struct Reboot : testing::Test {
         auto found = recover(folder, owner, nullptr);
         EXPECT_TRUE(found);
         acted_before = found->stored.acted;
-        LogWriter log_writer(folder, owner, ++seed, std::move(found->standing),
+        LogWriter log_writer(folder, owner, ++seed, std::move(found->log_state),
                              {.file_bytes = 4096});
         EXPECT_TRUE(log_writer.begin());
         if (acted != base::Nanos{}) {
@@ -73,7 +73,7 @@ TEST_F(Reboot, OfADirectoryThatSaysNothingOfItIsNotKnown) {
 }
 
 TEST_F(Reboot, ARealFolderKnowsItsMachinesStart) {
-    const auto folder = RealFolder::look("/");
+    const auto folder = RealFolder::open_read_only("/");
     ASSERT_TRUE(folder);
     EXPECT_NE((*folder)->boot(), 0u);
     EXPECT_EQ((*folder)->boot(), (*folder)->boot());

@@ -75,7 +75,7 @@ protected:
         folder_.reset();
         fs::remove_all(path_);
         folder_ = std::move(*RealFolder::lock(path_));
-        ASSERT_TRUE(write_label(*folder_, {"room.A", old_owner_}));
+        ASSERT_TRUE(write_metadata(*folder_, {"room.A", old_owner_}));
         for (const auto& [name, text] : old_files_) write(path_ + '/' + name, text);
         for (const auto& [name, text] : others_files_) write(path_ + '/' + name, text);
         fs::create_directory(path_ + "/lost+found");
@@ -83,7 +83,7 @@ protected:
     Result<> write_new(const std::string& path) const {
         auto folder = RealFolder::lock(path);
         write(path + "/log-00000000000000000001", "new log");
-        return write_label(**folder, {"room.A", new_owner_});
+        return write_metadata(**folder, {"room.A", new_owner_});
     }
     Result<std::string> replace(Folder& folder) const {
         return storage::replace(folder, path_,
@@ -100,7 +100,7 @@ protected:
         return all;
     }
     bool has_label_of(const MemberId& owner) const {
-        const auto label = read_label(*folder_, path_);
+        const auto label = read_metadata(*folder_, path_);
         return label && *label && (*label)->owner == owner;
     }
     /// What every step leaves alone.
@@ -118,7 +118,7 @@ protected:
             aside.merge(listing('/' + fs::path(places.gl_pathv[i]).filename().string()));
         }
         globfree(&places);
-        EXPECT_TRUE(aside.contains(label_name));
+        EXPECT_TRUE(aside.contains(metadata_name));
         for (const auto& [name, text] : old_files_) EXPECT_EQ(aside[name], text) << name;
         EXPECT_EQ(aside.size(), old_files_.size() + 1);
     }
@@ -201,13 +201,13 @@ TEST_F(ReplacedData, IsSetAsideAfterACrashInTheMiddle) {
                                    EXPECT_TRUE(now.contains(name)) << "it starts without " << name;
                                }
                            }
-                           const auto found = read_label(*folder_, path_);
+                           const auto found = read_metadata(*folder_, path_);
                            if (!found) {
                                const std::string& why = found.error().message;
                                EXPECT_NE(why.find("`quorate repair`"), std::string::npos) << why;
                            }
                            expect_old_files_in(set_aside(*folder_, path_));
-                           const auto label = read_label(*folder_, path_);
+                           const auto label = read_metadata(*folder_, path_);
                            EXPECT_TRUE(label && !*label) << "it doesn't start as a new one";
                        });
 }
@@ -215,7 +215,7 @@ TEST_F(ReplacedData, IsSetAsideAfterACrashInTheMiddle) {
 TEST_F(ReplacedData, IsReplacedAfterACrashInTheMiddle) {
     crash_at_each_step([&](Folder& folder) { return replace(folder); },
                        [&] {
-                           const auto label = read_label(*folder_, path_);
+                           const auto label = read_metadata(*folder_, path_);
                            EXPECT_TRUE(!label || *label) << "it starts as a new one";
                            const auto finished = finish_replacement(*folder_, path_);
                            ASSERT_TRUE(finished);
@@ -248,7 +248,7 @@ TEST_F(ReplacedData, IsSetAsideOnce) {
 }
 
 TEST_F(ReplacedData, IsNowhereIfThereWasNone) {
-    fs::remove_all(path_ + '/' + label_name);
+    fs::remove_all(path_ + '/' + metadata_name);
     for (const auto& [name, text] : old_files_) fs::remove(path_ + '/' + name);
     const auto aside = set_aside(*folder_, path_);
     ASSERT_TRUE(aside);

@@ -29,7 +29,7 @@ struct SpareFiles : testing::Test {
 TEST_F(SpareFiles, AreMadeAheadPieceByPiece) {
     SegmentPool spares(folder, spare_bytes, {});
     int pieces = 0;
-    for (; spares.lack(spare_bytes); ++pieces) ASSERT_TRUE(spares.make_ahead(1));
+    for (; spares.needs_preallocation(spare_bytes); ++pieces) ASSERT_TRUE(spares.preallocate(1));
     EXPECT_GT(pieces, 2);
     EXPECT_LT(longest, spare_bytes / 2);
     EXPECT_EQ(std::exchange(written, 0), spare_bytes);
@@ -41,12 +41,12 @@ TEST_F(SpareFiles, AreMadeAheadPieceByPiece) {
 
 TEST_F(SpareFiles, AreMadeAtOnceWhereTheyAreTakenBefore) {
     SegmentPool spares(folder, spare_bytes, {});
-    ASSERT_TRUE(spares.make_ahead(1));
-    spares.do_without();
-    EXPECT_FALSE(spares.lack(spare_bytes));
+    ASSERT_TRUE(spares.preallocate(1));
+    spares.skip_preallocation();
+    EXPECT_FALSE(spares.needs_preallocation(spare_bytes));
     EXPECT_EQ(count(folder, ""), 0u);
     ASSERT_EQ(spares.take(1000)->file->size(), spare_bytes);
-    EXPECT_TRUE(spares.lack(1)) << "the next one may have room again";
+    EXPECT_TRUE(spares.needs_preallocation(1)) << "the next one may have room again";
     EXPECT_EQ(spares.take(2 * spare_bytes)->file->size(), 2 * spare_bytes);
 }
 
@@ -59,9 +59,9 @@ TEST_F(SpareFiles, ThatSomebodyHasRemovedAreNone) {
 TEST_F(SpareFiles, AreWrittenByWholePagesSoThatTheirFormerContentNeedNotBeRead) {
     const std::string former(4 * 4096, 'x');
     ASSERT_TRUE((*kept.create("spare-1"))->write(0, former));
-    Standing standing;
-    standing.spares = {"spare-1"};
-    Journal journal(folder, {1, 2}, 3, std::move(standing), {.file_bytes = former.size()});
+    LogState log_state;
+    log_state.spares = {"spare-1"};
+    Journal journal(folder, {1, 2}, 3, std::move(log_state), {.file_bytes = former.size()});
     ASSERT_TRUE(journal.begin());
     ASSERT_TRUE(journal.add(raft::HardState{1, {1, 2}}));
     ASSERT_TRUE(journal.sync());
