@@ -94,14 +94,14 @@ struct Context {
     /// Republishes the status and makes the leader check evictions and seats at once (Admission).
     void membership_changed() {
         status_changed();
-        look_at_seats();
+        request_seat_check();
     }
-    void look_at_seats() { looks_at_seats_ = true; }
-    bool looks_at_seats() const { return looks_at_seats_; }
-    void looked_at_seats() { looks_at_seats_ = false; }
+    void request_seat_check() { seat_check_due_ = true; }
+    bool seat_check_due() const { return seat_check_due_; }
+    void clear_seat_check() { seat_check_due_ = false; }
     CopyBudget copy_budget{options.copied_a_turn};  ///< Reset at the start of each loop iteration.
     Nanos housekeeping_at{};
-    void look_again_at(Nanos moment) { housekeeping_at = std::min(housekeeping_at, moment); }
+    void wake_at(Nanos moment) { housekeeping_at = std::min(housekeeping_at, moment); }
 
     Nanos now() const { return time.monotonic; }
     const Timing& timing() const { return options.spec.timing; }
@@ -133,8 +133,8 @@ struct Context {
 
     // ---- logging ----
     /// Logs `line` at level info and passes it to the test probe, if there is one.
-    void story(const std::string& line, LogModule module = LogModule::group) const {
-        if (options.probe.story) options.probe.story(line);
+    void log_info(const std::string& line, LogModule module = LogModule::group) const {
+        if (options.probe.log_info) options.probe.log_info(line);
         if (logs(module, LogLevel::info)) log(module, LogLevel::info, line);
     }
     /// Returns whether `level` is enabled for `module`. Check this before formatting a log line.
@@ -148,7 +148,7 @@ struct Context {
 
 private:
     bool status_is_new_ = true;
-    bool looks_at_seats_ = false;
+    bool seat_check_due_ = false;
     mutable std::int64_t stamp_ = 0;
     mutable Nanos stamped_at_ = base::long_ago;
 };

@@ -20,7 +20,7 @@ struct LoopProbe {
     /// Called for each committed entry, just before it is applied.
     std::function<void(std::uint64_t index, const raft::Entry&)> applied;
     std::function<void()> gives_up;  ///< Called just before the member abandons its incarnation.
-    std::function<void(const std::string&)> story;  ///< Called with each info-level log line.
+    std::function<void(const std::string&)> log_info;  ///< Called with each info-level log line.
 };
 
 /// Limits for compacting the in-memory log. Compaction runs once after_entries entries or

@@ -91,7 +91,7 @@ void Peers::starts_again(MemberId id, std::uint64_t run, Nanos now) {
     peer.run_known_at = now;
 }
 
-void Peers::forget_places() {
+void Peers::forget_endpoints() {
     for (auto& [id, peer] : peers_) peer.located = false;
 }
 
@@ -113,7 +113,7 @@ const Peer* Peers::find(MemberId id) const {
     return found == peers_.end() ? nullptr : &found->second;
 }
 
-Greeting& Peers::greet(const std::string& endpoint, Nanos now, bool seed) {
+HelloTarget& Peers::greet(const std::string& endpoint, Nanos now, bool seed) {
     const auto found = greetings_.find(endpoint);
     if (found != greetings_.end()) {
         found->second.seed |= seed;
@@ -123,41 +123,41 @@ Greeting& Peers::greet(const std::string& endpoint, Nanos now, bool seed) {
         }
         return found->second;
     }
-    Greeting& greeting = add_greeting(endpoint, now);
+    HelloTarget& greeting = add_greeting(endpoint, now);
     greeting.seed = seed;
     greeting.next_at = now;
     if (!seed) ++company_;
     return greeting;
 }
 
-Greeting& Peers::greet_hinted(const std::string& endpoint, Nanos now) {
+HelloTarget& Peers::greet_hinted(const std::string& endpoint, Nanos now) {
     const auto found = greetings_.find(endpoint);
     if (found != greetings_.end()) return found->second;
-    Greeting& greeting = add_greeting(endpoint, now);
+    HelloTarget& greeting = add_greeting(endpoint, now);
     greeting.hinted = true;
     greeting.next_at = base::never;
     return greeting;
 }
 
-Greeting& Peers::add_greeting(const std::string& endpoint, Nanos now) {
+HelloTarget& Peers::add_greeting(const std::string& endpoint, Nanos now) {
     if (greetings_.size() >= most_) {
         // Evict the least trustworthy endpoint: beacon hints first (they can be forged), seeds
         // last.
         const auto cost = [](const auto& entry) {
-            const Greeting& greeting = entry.second;
+            const HelloTarget& greeting = entry.second;
             return greeting.hinted ? 0 : greeting.seed ? 3 : greeting.answered ? 2 : 1;
         };
         greetings_.erase(
             std::min_element(greetings_.begin(), greetings_.end(),
                              [&](const auto& a, const auto& b) { return cost(a) < cost(b); }));
     }
-    Greeting& greeting = greetings_[endpoint];
+    HelloTarget& greeting = greetings_[endpoint];
     greeting.added_at = now;
     return greeting;
 }
 
 void Peers::greet_now(const std::string& endpoint, Nanos now) {
-    Greeting& greeting = greet(endpoint, now);
+    HelloTarget& greeting = greet(endpoint, now);
     greeting.urgent = true;
     greeting.next_at = now;
 }
@@ -170,13 +170,13 @@ void Peers::greet_all_again(Nanos now) {
 }
 
 void Peers::vacate(const std::string& endpoint, MemberId owner) {
-    const Greeting* greeting = find_greeting(endpoint);
+    const HelloTarget* greeting = find_greeting(endpoint);
     if (greeting != nullptr && greeting->owner == owner && !greeting->seed) {
         greetings_.erase(endpoint);
     }
 }
 
-Greeting* Peers::find_greeting(const std::string& endpoint) {
+HelloTarget* Peers::find_greeting(const std::string& endpoint) {
     const auto found = greetings_.find(endpoint);
     return found == greetings_.end() ? nullptr : &found->second;
 }
@@ -198,7 +198,7 @@ std::vector<wire::Contact> Peers::contacts(Nanos now, Nanos fresh, std::size_t m
 void Peers::count_company() {
     company_ = static_cast<std::size_t>(
         std::count_if(greetings_.begin(), greetings_.end(), [](const auto& each) {
-            const Greeting& greeting = each.second;
+            const HelloTarget& greeting = each.second;
             return greeting.answered || !(greeting.hinted || greeting.seed);
         }));
 }

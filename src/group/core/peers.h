@@ -1,4 +1,4 @@
-// The tables of known peers (Peer, by id) and of endpoints to send Hellos to (Greeting). This is
+// The tables of known peers (Peer, by id) and of endpoints to send Hellos to (HelloTarget). This is
 // bookkeeping only, without network I/O.
 //
 //   peers.introduce(id, introduction, now);   // from the peer itself or from the roster
@@ -60,7 +60,7 @@ struct Peer {
 };
 
 /// The state of an endpoint to which this member sends Hellos.
-struct Greeting {
+struct HelloTarget {
     bool seed = false;
     bool answered = false;  ///< True if the endpoint has ever replied.
     bool urgent = false;    ///< True if a Hello must be sent now, regardless of the interval.
@@ -109,7 +109,7 @@ public:
     /// apply.
     void starts_again(MemberId id, std::uint64_t run, Nanos now);
     /// Marks every peer's endpoint as unconfirmed until the peer reports it again.
-    void forget_places();
+    void forget_endpoints();
     /// Returns whether Detection has declared the peer dead.
     bool is_dead(MemberId id) const {
         const Peer* peer = find(id);
@@ -117,9 +117,9 @@ public:
     }
 
     /// Adds an endpoint to send Hellos to. A new endpoint is due for a Hello immediately.
-    Greeting& greet(const std::string& endpoint, Nanos now, bool seed = false);
+    HelloTarget& greet(const std::string& endpoint, Nanos now, bool seed = false);
     /// Adds an endpoint that a beacon advertised. No periodic Hellos are sent to it.
-    Greeting& greet_hinted(const std::string& endpoint, Nanos now);
+    HelloTarget& greet_hinted(const std::string& endpoint, Nanos now);
     /// Schedules a Hello to `endpoint` for `now`, regardless of the endpoint's interval.
     void greet_now(const std::string& endpoint, Nanos now);
     /// Schedules a Hello to every endpoint, except those known only from beacons.
@@ -127,9 +127,9 @@ public:
     /// Removes an endpoint that `owner` has moved away from, unless the endpoint is a seed or now
     /// belongs to another member.
     void vacate(const std::string& endpoint, MemberId owner);
-    Greeting* find_greeting(const std::string& endpoint);
-    std::map<std::string, Greeting>& greetings() { return greetings_; }
-    const std::map<std::string, Greeting>& greetings() const { return greetings_; }
+    HelloTarget* find_greeting(const std::string& endpoint);
+    std::map<std::string, HelloTarget>& greetings() { return greetings_; }
+    const std::map<std::string, HelloTarget>& greetings() const { return greetings_; }
     /// Returns the number of endpoints that have replied or may still reply, as of the last count.
     /// Beacon hints and seeds are counted only once they have replied.
     std::size_t company() const { return company_; }
@@ -146,7 +146,7 @@ public:
             return entry.second.heard_at + silence < now && !keep(entry.first);
         });
         std::erase_if(greetings_, [&](const auto& entry) {
-            const Greeting& greeting = entry.second;
+            const HelloTarget& greeting = entry.second;
             const auto* owner = find(greeting.owner);
             const bool answers = owner != nullptr && owner->answered_at + silence >= now;
             return !greeting.seed && !answers && greeting.added_at + silence < now;
@@ -171,13 +171,13 @@ public:
 private:
     Peer& at(MemberId id, Nanos now);  ///< Creates the entry if `id` is unknown.
     Peer* look_up(MemberId id);
-    Greeting& add_greeting(const std::string& endpoint, Nanos now);
+    HelloTarget& add_greeting(const std::string& endpoint, Nanos now);
 
     std::size_t most_;
     std::size_t company_ = 0;
     std::map<MemberId, Peer> peers_;
     std::map<MemberId, std::uint64_t> runs_;
-    std::map<std::string, Greeting> greetings_;
+    std::map<std::string, HelloTarget> greetings_;
     std::map<io::ConnectionId, MemberId> connections_;
 };
 

@@ -21,12 +21,12 @@ bool is_sign_of_life(const wire::Body& body) {
 
 }  // namespace
 
-bool Post::send_to(MemberId to, wire::Body body) {
+bool FrameSender::send_to(MemberId to, wire::Body body) {
     return send(to, endpoint_of(to), std::move(body));
 }
 
-bool Post::send(MemberId to, const std::string& endpoint, wire::Body body,
-                std::optional<IncarnationId> of) {
+bool FrameSender::send(MemberId to, const std::string& endpoint, wire::Body body,
+                       std::optional<IncarnationId> of) {
     if (endpoint.empty()) return false;
     const bool ahead = is_sign_of_life(body);
     io::OutgoingFrame frame = wire::encode_for_sending(frame_to(to, std::move(body), of));
@@ -34,16 +34,17 @@ bool Post::send(MemberId to, const std::string& endpoint, wire::Body body,
                  : send_bytes(endpoint, std::move(frame));
 }
 
-bool Post::send_bytes(const std::string& endpoint, io::OutgoingFrame frame) {
+bool FrameSender::send_bytes(const std::string& endpoint, io::OutgoingFrame frame) {
     return note(transport_.send(endpoint, std::move(frame)));
 }
 
-bool Post::note(bool taken) {
+bool FrameSender::note(bool taken) {
     if (!taken) context_.measurements.link_full();
     return taken;
 }
 
-wire::Frame Post::frame_to(MemberId to, wire::Body body, std::optional<IncarnationId> of) const {
+wire::Frame FrameSender::frame_to(MemberId to, wire::Body body,
+                                  std::optional<IncarnationId> of) const {
     wire::Frame frame;
     frame.header.group = context_.options.group;
     frame.header.incarnation = of ? *of : group_.incarnation();
@@ -56,15 +57,15 @@ wire::Frame Post::frame_to(MemberId to, wire::Body body, std::optional<Incarnati
     return frame;
 }
 
-std::uint64_t Post::run_of(MemberId id) const {
+std::uint64_t FrameSender::run_of(MemberId id) const {
     return context_.run > 0 && id ? peers_.run_of(id) : 0;
 }
 
-std::uint64_t Post::addressed_run_of(MemberId id) const {
+std::uint64_t FrameSender::addressed_run_of(MemberId id) const {
     return context_.options.spec.durable && id ? peers_.run_of(id) : 0;
 }
 
-const std::string& Post::endpoint_of(MemberId id) const {
+const std::string& FrameSender::endpoint_of(MemberId id) const {
     static const std::string not_known;
     if (const auto moved = moved_.find(id); moved != moved_.end()) return moved->second;
     if (const MemberRecord* member = group_.find(id)) {
@@ -78,45 +79,45 @@ const std::string& Post::endpoint_of(MemberId id) const {
     return peer ? peer->intro.endpoint : not_known;
 }
 
-const std::string& Post::endpoint_of(const MemberRecord& member) const {
+const std::string& FrameSender::endpoint_of(const MemberRecord& member) const {
     const auto moved = moved_.find(member.id);
     return moved != moved_.end() ? moved->second : member.endpoint;
 }
 
-void Post::remember(const MemberRecord& member) {
+void FrameSender::remember(const MemberRecord& member) {
     endpoints_[member.id] = member.endpoint;
     moved_.erase(member.id);
 }
 
-void Post::forget_former() {
+void FrameSender::forget_former() {
     const auto is_former = [&](const auto& entry) { return !group_.counts(entry.first); };
     std::erase_if(endpoints_, is_former);
     std::erase_if(moved_, is_former);
 }
 
-void Post::forget(MemberId id) {
+void FrameSender::forget(MemberId id) {
     endpoints_.erase(id);
     moved_.erase(id);
 }
 
-void Post::forget_all() {
+void FrameSender::forget_all() {
     endpoints_.clear();
     moved_.clear();
 }
 
-std::string Post::name_of(MemberId id) const {
+std::string FrameSender::name_of(MemberId id) const {
     if (id == context_.self) return context_.options.name;
     if (const MemberRecord* member = group_.find(id)) return member->name;
     const Peer* peer = peers_.find(id);
     return peer ? peer->intro.name : std::string{};
 }
 
-wire::Introduction Post::introduction() const {
+wire::Introduction FrameSender::introduction() const {
     return {context_.options.name, own_endpoint(), context_.options.member.role,
             context_.options.level};
 }
 
-void Post::close_unless_reused(const std::string& endpoint) {
+void FrameSender::close_unless_reused(const std::string& endpoint) {
     const auto& roster = group_.roster();
     const bool reused = std::any_of(roster.begin(), roster.end(), [&](const MemberRecord& other) {
         return other.endpoint == endpoint;

@@ -18,9 +18,10 @@
 
 namespace quorate::group {
 
-class Post {
+class FrameSender {
 public:
-    Post(Context& context, const GroupState& group, const Peers& peers, io::Transport& transport)
+    FrameSender(Context& context, const GroupState& group, const Peers& peers,
+                io::Transport& transport)
         : context_(context), group_(group), peers_(peers), transport_(transport) {}
 
     /// Sends `body` to endpoint_of(to). Returns false if the frame was not queued.

@@ -148,7 +148,7 @@ void Appender::take_early() {
     }
 }
 
-void Appender::handed_in(const wire::Header& from, const wire::Proposal& proposal) {
+void Appender::handle_proposal(const wire::Header& from, const wire::Proposal& proposal) {
     Result<consensus::Command> command = consensus::decode(proposal.command);
     if (!command || proposal.command.size() > max_command_bytes ||
         !may_propose(from.sender, *command)) {
@@ -165,7 +165,7 @@ void Appender::handed_in(const wire::Header& from, const wire::Proposal& proposa
     } else {
         return;
     }
-    if (proposal.request != 0) post_.send_to(from.sender, reply);
+    if (proposal.request != 0) sender_.send_to(from.sender, reply);
 }
 
 // ---- Forwarder ----
@@ -200,10 +200,10 @@ bool Forwarder::flush() {
 
 bool Forwarder::send(wire::Proposals together, bool has_room) {
     const MemberId leader = group_.leader();
-    const wire::Frame frame = post_.frame_to(leader, std::move(together));
-    const std::string& endpoint = post_.endpoint_of(leader);
+    const wire::Frame frame = sender_.frame_to(leader, std::move(together));
+    const std::string& endpoint = sender_.endpoint_of(leader);
     if (has_room && !endpoint.empty() &&
-        post_.send_bytes(endpoint, wire::encode_for_sending(frame))) {
+        sender_.send_bytes(endpoint, wire::encode_for_sending(frame))) {
         return true;
     }
     for (const wire::Proposal& each : std::get<wire::Proposals>(frame.body).each) {

@@ -2,7 +2,7 @@
 // forwards it to the leader.
 //
 //   appender.take(command, bytes);        // leader: a command from this member
-//   appender.handed_in(from, proposal);   // leader: a command that a follower forwarded
+//   appender.handle_proposal(from, proposal);   // leader: a command that a follower forwarded
 //   appender.append(command);             // leader: a command of the leader's own protocol
 //
 //   forwarder.add(request, command);      // follower: queue a command
@@ -30,9 +30,9 @@ namespace quorate::group {
 /// the group's limits.
 class Appender {
 public:
-    Appender(Context& context, const GroupState& group, Post& post, const ActionClocks& clocks,
-             PollKeeper& polls)
-        : context_(context), group_(group), post_(post), clocks_(clocks), polls_(polls) {}
+    Appender(Context& context, const GroupState& group, FrameSender& sender,
+             const ActionClocks& clocks, PollKeeper& polls)
+        : context_(context), group_(group), sender_(sender), clocks_(clocks), polls_(polls) {}
 
     /// Returns whether this member is the leader and is not transferring leadership.
     bool is_open() const { return group_.leads() && !group_.raft->handing_on(); }
@@ -41,7 +41,7 @@ public:
     /// the leader. `bytes` is the encoded command; if it is empty, take() encodes the command when
     /// needed and stores the result there.
     std::optional<Error> take(consensus::Command& command, Payload& bytes);
-    void handed_in(const wire::Header& from, const wire::Proposal& proposal);
+    void handle_proposal(const wire::Header& from, const wire::Proposal& proposal);
     /// Appends a command as it is, without adding a timestamp. The command may be rejected or lost
     /// without notice.
     void append(const consensus::Command& command);
@@ -57,7 +57,7 @@ private:
 
     Context& context_;
     const GroupState& group_;
-    Post& post_;
+    FrameSender& sender_;
     const ActionClocks& clocks_;
     PollKeeper& polls_;
     std::deque<Payload> early_;  ///< Encoded commands that wait for the first commit.
@@ -72,8 +72,8 @@ public:
     /// Called for each command that was not sent because the link to the leader is full.
     using Stuck = std::function<void(std::uint64_t request)>;
 
-    Forwarder(const GroupState& group, Post& post, Stuck stuck)
-        : group_(group), post_(post), stuck_(std::move(stuck)) {}
+    Forwarder(const GroupState& group, FrameSender& sender, Stuck stuck)
+        : group_(group), sender_(sender), stuck_(std::move(stuck)) {}
 
     /// Queues `command`. If the leader rejects it, the ProposalReply carries `request`.
     void add(std::uint64_t request, Payload command);
@@ -86,7 +86,7 @@ private:
     bool send(wire::Proposals together, bool has_room);
 
     const GroupState& group_;
-    Post& post_;
+    FrameSender& sender_;
     const Stuck stuck_;
     std::vector<wire::Proposals> frames_;  ///< The frames that wait to be sent.
     std::size_t bytes_ = 0;                ///< The bytes of commands in the last frame.

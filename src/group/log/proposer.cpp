@@ -33,7 +33,7 @@ void Proposer::left() {
     inside_ = {};
 }
 
-std::optional<Error> Proposer::no_way_to_decide() const {
+std::optional<Error> Proposer::check_can_commit() const {
     if (!group_.raft || !context_.joined) return Error{ErrorCode::no_quorum, not_in_the_group};
     if (!watch_.has_quorum()) {
         return Error{
@@ -51,7 +51,7 @@ void Proposer::ask(RequestId request, consensus::Command command, base::Nanos de
 }
 
 std::optional<Error> Proposer::propose(consensus::Command command) {
-    return propose(Asker{}, std::move(command));
+    return propose(Origin{}, std::move(command));
 }
 
 void Proposer::send_ordered(io::SendOrdered& message, base::Nanos deadline, StagedCopy* staged) {
@@ -77,7 +77,7 @@ RequestId Proposer::settled_below(RequestId serial) {
 /// which the same path may name a different node.
 bool Proposer::has_to_wait() const {
     if (!group_.raft || !context_.joined) return !context_.was_joined && !context_.leaving;
-    if (const auto why = no_way_to_decide()) return why->code == ErrorCode::no_leader;
+    if (const auto why = check_can_commit()) return why->code == ErrorCode::no_leader;
     if (group_.leads()) return !inside_.appender->is_open();
     return inside_.refused_in == group_.term() && context_.now() < inside_.refused_until;
 }
@@ -91,14 +91,14 @@ void Proposer::change_registry(io::SendTransaction& change) {
 /// A change that was queued may reach the log after later requests, so it is marked like a retry.
 void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited) {
     const RequestId serial = change.request;
-    const Asker asker{serial, serial, false, deadline};
+    const Origin origin{serial, serial, false, deadline};
     const auto error =
-        propose(asker, consensus::ChangeRegistry{.from = context_.self,
-                                                 .request = serial,
-                                                 .settled_below = settled_below(serial),
-                                                 .again = has_waited,
-                                                 .parts = std::move(change.parts),
-                                                 .identities = std::move(change.identities)});
+        propose(origin, consensus::ChangeRegistry{.from = context_.self,
+                                                  .request = serial,
+                                                  .settled_below = settled_below(serial),
+                                                  .again = has_waited,
+                                                  .parts = std::move(change.parts),
+                                                  .identities = std::move(change.identities)});
     if (error) context_.failed(serial, *error);
 }
 
@@ -109,7 +109,7 @@ void Proposer::go_on_with_changes() {
         WaitingChange next = std::move(changes_.front());
         changes_.pop_front();
         if (too_late) {
-            const Error why = no_way_to_decide().value_or(no_leader());
+            const Error why = check_can_commit().value_or(no_leader());
             context_.failed(next.change.request, why.code, why.message);
         } else {
             change_registry(next.change, next.deadline, true);
@@ -160,10 +160,10 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     }
 }
 
-std::optional<Error> Proposer::propose(const Asker& asker, consensus::Command command,
+std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command command,
                                        StagedCopy* staged) {
-    if (asker.serial != 0) {
-        if (auto error = no_way_to_decide()) return error;
+    if (origin.serial != 0) {
+        if (auto error = check_can_commit()) return error;
         if (requests_.size() >= context_.options.member.mailbox_commands) {
             return Error{ErrorCode::would_block,
                          "too many pending requests (mailbox_commands is " +
@@ -173,13 +173,13 @@ std::optional<Error> Proposer::propose(const Asker& asker, consensus::Command co
     }
     if (!group_.leader()) return no_leader();
     const bool leads = group_.leads();
-    if (asker.as_leader && !leads) {
+    if (origin.as_leader && !leads) {
         return Error{ErrorCode::not_leader,
                      "cannot send the message as the leader: this member is not the leader"};
     }
-    const Nanos deadline = std::min(asker.deadline, context_.now() + request_timeout);
+    const Nanos deadline = std::min(origin.deadline, context_.now() + request_timeout);
     Requests::Pending pending{
-        asker.component_request, group_.term(), deadline, {}, asker.as_leader};
+        origin.component_request, group_.term(), deadline, {}, origin.as_leader};
     const bool can_be_repeated = consensus::can_be_repeated(command);
     Payload bytes;
     if (staged != nullptr) {
@@ -191,10 +191,10 @@ std::optional<Error> Proposer::propose(const Asker& asker, consensus::Command co
         if (auto error = inside_.appender->take(command, bytes)) return error;
     } else {
         if (staged == nullptr) bytes = context_.copy_budget.charged(consensus::encode(command));
-        inside_.forwarder->add(asker.serial, bytes);
+        inside_.forwarder->add(origin.serial, bytes);
     }
     if (can_be_repeated) pending.command = std::move(bytes);
-    if (asker.serial != 0) requests_.add(asker.serial, std::move(pending));
+    if (origin.serial != 0) requests_.add(origin.serial, std::move(pending));
     return std::nullopt;
 }
 

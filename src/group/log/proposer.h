@@ -59,7 +59,7 @@ public:
     /// Returns the data that a retry of `request` would send; empty if no ordered message is kept.
     Payload message_to_retry(RequestId request) const;
     /// Returns an error if this member has not joined, or has no quorum or no leader; else nullopt.
-    std::optional<Error> no_way_to_decide() const;
+    std::optional<Error> check_can_commit() const;
 
     // ---- internal commands, for which no request of the component waits ----
     std::optional<Error> propose(consensus::Command command);
@@ -87,7 +87,7 @@ public:
     void on_heartbeat();
 
 private:
-    struct Asker {
+    struct Origin {
         /// The number under which the command is proposed; 0 if no request waits for it.
         RequestId serial = 0;
         /// The component's number for the request, which differs for a retry.
@@ -100,7 +100,7 @@ private:
         base::Nanos deadline{};
     };
     /// Appends or forwards `command`, or returns an error. `staged` requires an OrderedMessage.
-    std::optional<Error> propose(const Asker& asker, consensus::Command command,
+    std::optional<Error> propose(const Origin& origin, consensus::Command command,
                                  StagedCopy* staged = nullptr);
     void change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited);
     bool has_to_wait() const;

@@ -23,19 +23,19 @@ std::size_t log_bytes_in(const raft::Message& message) {
 }  // namespace
 
 Replica::Replica(Context& context, const GroupState& group, Proposer& proposer,
-                 SyncKeeper& sync_keeper, io::LogStore* store, std::uint64_t& last_write,
+                 SyncHandler& sync_handler, io::LogStore* store, std::uint64_t& last_write,
                  Steps steps)
     : context_(context),
       group_(group),
       proposer_(proposer),
-      sync_keeper_(sync_keeper),
+      sync_handler_(sync_handler),
       steps_(std::move(steps)),
       writes_(*group.raft, store, last_write, steps_.send),
       may_apply_(context.options.applied_a_turn),
       may_send_(context.options.sent_a_turn),
       applied_index_(group.raft->handed_out()) {}
 
-void Replica::go_on() {
+void Replica::process_output() {
     constexpr std::size_t freed_per_call = 512;
     free_compacted(freed_per_call);
     while (may_send_ > 0) {
@@ -64,7 +64,7 @@ void Replica::carry_out(raft::Output& output) {
         may_send_ -= std::min(may_send_, log_bytes_in(outgoing.message));
     }
     writes_.add(context_.time, output);
-    sync_keeper_.answer(output);
+    sync_handler_.answer(output);
     if (output.snapshot) {
         applied_index_ = output.snapshot->index;
         steps_.take_state(*output.snapshot);
@@ -87,7 +87,7 @@ void Replica::apply(const raft::Entry& entry) {
     }
     const bool command =
         entry.kind == raft::EntryKind::command || entry.kind == raft::EntryKind::application;
-    if (!command) context_.look_at_seats();
+    if (!command) context_.request_seat_check();
     if (entry.kind == raft::EntryKind::configuration) context_.status_changed();
     if (!codec::changes_state(entry, context_.options.member.role)) return;
     applied_bytes_ += entry.data.size();
@@ -103,12 +103,13 @@ void Replica::compact_log(raft::Index applied) {
     // A durable member writes the whole snapshot at each compaction. Wait until the applied entries
     // amount to a quarter of the registry's size, so that the write is worth its cost.
     const bool writes = context_.options.spec.durable;
-    const std::size_t patience = writes ? group_.machine->registry().tree().bytes() / 4 : 0;
+    const std::size_t snapshot_threshold =
+        writes ? group_.machine->registry().tree().bytes() / 4 : 0;
     // A larger snapshot takes longer to transfer, so more entries must be kept in the meantime.
-    const std::size_t most_needed = std::max(limits.keep_bytes_needed, 2 * patience);
+    const std::size_t most_needed = std::max(limits.keep_bytes_needed, 2 * snapshot_threshold);
     const bool is_long = applied - log.snapshot()->index >= limits.after_entries;
     if (!is_long && applied_bytes_ < limits.after_bytes) return;
-    if (applied_bytes_ < patience) return;
+    if (applied_bytes_ < snapshot_threshold) return;
     const raft::Index needed_after = raft.needed_after(context_.time);
     std::size_t keep = 0;
     std::size_t bytes = 0;
@@ -160,7 +161,7 @@ void Writes::add(base::Moment now, raft::Output& output) {
                         std::exchange(output.send_after_persist, {})});
 }
 
-void Writes::note_told(raft::Index applied) {
+void Writes::persist_applied(raft::Index applied) {
     if (store_ != nullptr) store_->write(++number_, {.applied = applied});
 }
 
@@ -179,26 +180,27 @@ void Writes::done(base::Moment now, const io::Written& written) {
 
 bool DiskWatch::take(const io::Written& written) {
     if (written.failure) {
-        tell(DiskState::failed, "cannot write to the data directory: " + written.failure->message);
+        report(DiskState::failed,
+               "cannot write to the data directory: " + written.failure->message);
         return false;
     }
     if (std::exchange(is_full_, written.full) == written.full) return true;
     context_.status_changed();
     if (!written.full) {
-        tell(DiskState::usable, "the data directory is writable again");
+        report(DiskState::usable, "the data directory is writable again");
     } else if (written.no_descriptor) {
-        tell(DiskState::full,
-             "cannot write to the data directory: the process has no free file descriptor; this "
-             "member resumes when one is available");
+        report(DiskState::full,
+               "cannot write to the data directory: the process has no free file descriptor; this "
+               "member resumes when one is available");
     } else {
-        tell(DiskState::full, "the disk is full: this member resumes when space is available");
+        report(DiskState::full, "the disk is full: this member resumes when space is available");
     }
     return true;
 }
 
-void DiskWatch::tell(DiskState state, const std::string& what) {
+void DiskWatch::report(DiskState state, const std::string& what) {
     context_.outbox.post(DiskChanged{state, what});
-    context_.story(what);
+    context_.log_info(what);
     if (context_.logs(LogModule::group, LogLevel::error)) {
         context_.log(LogModule::group, LogLevel::error, what);
     }

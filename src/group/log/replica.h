@@ -2,7 +2,7 @@
 // and compacts the log.
 //
 //   replica.begin_turn();
-//   replica.go_on();             // until Raft is idle or the budget is spent
+//   replica.process_output();             // until Raft is idle or the budget is spent
 //   if (!disk.take(written)) …   // a write failed, so this member must stop
 //   replica.written(written);    // a write completed: send the messages that waited for it
 #pragma once
@@ -43,7 +43,7 @@ public:
 
     void add(base::Moment now, raft::Output& output);
     /// Persists the applied index at shutdown, so that events are not redelivered after a restart.
-    void note_told(raft::Index applied);
+    void persist_applied(raft::Index applied);
     /// Persists that the timed action at `moment` has run, so that a restart does not repeat it.
     void note_act(base::Nanos moment, raft::Index applied);
     void done(base::Moment now, const io::Written& written);
@@ -80,7 +80,7 @@ public:
     bool is_full() const { return is_full_; }
 
 private:
-    void tell(DiskState state, const std::string& what);
+    void report(DiskState state, const std::string& what);
 
     Context& context_;
     bool is_full_ = false;
@@ -100,8 +100,8 @@ public:
         std::function<void(const raft::Snapshot&)> take_state;
     };
     /// `store` and `last_write` are passed to the constructor of Writes.
-    Replica(Context& context, const GroupState& group, Proposer& proposer, SyncKeeper& sync_keeper,
-            io::LogStore* store, std::uint64_t& last_write, Steps steps);
+    Replica(Context& context, const GroupState& group, Proposer& proposer,
+            SyncHandler& sync_handler, io::LogStore* store, std::uint64_t& last_write, Steps steps);
 
     /// Persists the initial state. Call it first in a new incarnation.
     void begin() { writes_.begin(context_.time, context_.self); }
@@ -111,14 +111,14 @@ public:
         may_apply_ = context_.options.applied_a_turn;
         may_send_ = context_.options.sent_a_turn;
     }
-    void go_on();
+    void process_output();
     /// Returns whether entries remain to be applied or sent in the next loop iteration.
     bool has_more() const {
         return may_send_ == 0 || group_.raft->handed_out() < group_.raft->commit_index();
     }
     void written(const io::Written& written) { writes_.done(context_.time, written); }
     /// Persists the applied index. Call it before the member stops.
-    void note_told() { writes_.note_told(applied_index_); }
+    void persist_applied() { writes_.persist_applied(applied_index_); }
     /// Persists that the timed action at `moment` has run or was missed, so that it does not run
     /// after a restart.
     void note_act(Nanos moment) { writes_.note_act(moment, group_.machine->applied()); }
@@ -138,7 +138,7 @@ private:
     Context& context_;
     const GroupState& group_;
     Proposer& proposer_;
-    SyncKeeper& sync_keeper_;
+    SyncHandler& sync_handler_;
     const Steps steps_;
     Writes writes_;
     raft::Output used_output_;   ///< The previous output, kept to reuse its memory.
@@ -152,7 +152,7 @@ private:
     raft::Term first_term_ = 0;
     std::size_t applied_bytes_ = 0;  ///< The bytes applied since the last compaction.
     /// Entries that compaction removed. Freeing 200,000 at once takes longer than a lease of the
-    /// profile `rt`, so go_on() frees a few, and one more for each entry that it applies.
+    /// profile `rt`, so process_output() frees a few, and one more for each entry that it applies.
     raft::Entries compacted_;
 };
 

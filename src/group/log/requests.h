@@ -77,7 +77,7 @@ public:
     static constexpr std::size_t most = 1024;
     /// A single request is kept even if it is larger.
     static constexpr std::size_t most_bytes = 16 << 20;
-    static constexpr base::Nanos patience = std::chrono::seconds(30);
+    static constexpr base::Nanos max_age = std::chrono::seconds(30);
 
     struct Unknown {
         /// The component's number for the latest attempt.
@@ -123,7 +123,7 @@ public:
     void expire(base::Nanos now) {
         for (auto at = unknown_.begin(); at != unknown_.end();) {
             const RequestId serial = at->first;
-            const bool old = at->second.since + patience < now;
+            const bool old = at->second.since + max_age < now;
             ++at;
             if (old) forget(serial);
         }

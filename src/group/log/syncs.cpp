@@ -60,12 +60,12 @@ Nanos Syncs::next_deadline() const {
 
 // ---- the leader's side ----
 
-void SyncKeeper::asked(MemberId member, std::uint64_t round) {
+void SyncHandler::asked(MemberId member, std::uint64_t round) {
     const std::uint64_t read = ++last_read_;
     if (group_.raft->read(context_.time, read).ok()) reads_[read] = {member, round};
 }
 
-void SyncKeeper::answer(const raft::Output& output) {
+void SyncHandler::answer(const raft::Output& output) {
     for (const std::uint64_t read : output.reads_lost) reads_.erase(read);
     for (const raft::ReadReady& ready : output.reads_ready) {
         const auto asked = reads_.extract(ready.read);
@@ -74,7 +74,7 @@ void SyncKeeper::answer(const raft::Output& output) {
         if (member == context_.self) {
             own_.answered(round, ready.index);
         } else {
-            post_.send_to(member, wire::SyncReply{round, ready.index});
+            sender_.send_to(member, wire::SyncReply{round, ready.index});
         }
     }
 }

@@ -58,10 +58,10 @@ private:
 /// The leader's side of sync(). The leader confirms its leadership with a quorum, then replies with
 /// its commit index. Every member has an instance, because it may become the leader. Lives as long
 /// as an incarnation.
-class SyncKeeper {
+class SyncHandler {
 public:
-    SyncKeeper(Context& context, const GroupState& group, Post& post, Syncs& own)
-        : context_(context), group_(group), post_(post), own_(own) {}
+    SyncHandler(Context& context, const GroupState& group, FrameSender& sender, Syncs& own)
+        : context_(context), group_(group), sender_(sender), own_(own) {}
 
     /// Starts a Raft read for `member`'s query `round`. If the read fails, the member retries.
     void asked(MemberId member, std::uint64_t round);
@@ -71,7 +71,7 @@ public:
 private:
     Context& context_;
     const GroupState& group_;
-    Post& post_;
+    FrameSender& sender_;
     Syncs& own_;  ///< Receives the replies to the leader's own queries.
     /// The requesting member and its round, by Raft read id.
     std::map<std::uint64_t, std::pair<MemberId, std::uint64_t>> reads_;

@@ -10,7 +10,7 @@ namespace {
 
 /// How long a member that has not joined keeps trying while every peer rejects it. This is longer
 /// than the peers need to load a newly authorized key.
-constexpr Nanos refusal_patience = std::chrono::seconds(5);
+constexpr Nanos refusal_timeout = std::chrono::seconds(5);
 /// A rejection is forgotten if it is not repeated within this time.
 constexpr Nanos refusal_memory = std::chrono::seconds(2);
 /// The rate limit for notices: each text once per interval, and at most 10 notices in total.
@@ -35,7 +35,7 @@ bool was_judged_before(const std::string& token) {
 
 }  // namespace
 
-void Access::judge_token() {
+void Access::warn_if_token_is_weak() {
     const std::string& token = context_.options.member.security.token;
     if (token.empty() || !is_guessable(token) || was_judged_before(token)) return;
     tell(
@@ -49,7 +49,8 @@ void Access::met_other_deployment(const io::FrameArrived& arrived, const wire::F
     if (const auto* hello = std::get_if<wire::Hello>(&frame.body)) {
         tell(name + hello->self.name + " at " + hello->self.endpoint);
         transport_.learn_key(hello->self.endpoint, arrived.key);
-        post_.send(frame.header.sender, hello->self.endpoint, wire::OtherDeployment{hello->nonce});
+        sender_.send(frame.header.sender, hello->self.endpoint,
+                     wire::OtherDeployment{hello->nonce});
     } else if (const auto* answer = std::get_if<wire::OtherDeployment>(&frame.body)) {
         for (const auto& [endpoint, greeting] : peers_.greetings()) {
             const bool ours = greeting.nonce == answer->nonce && greeting.sent_at != base::long_ago;
@@ -90,7 +91,7 @@ void Access::refused(const std::string& reason) {
 std::optional<std::string> Access::refused_by_all() const {
     if (refused_since_ == base::never) return std::nullopt;
     if (refused_at_ + refusal_memory < context_.now()) return std::nullopt;
-    if (refused_since_ + refusal_patience > context_.now()) return std::nullopt;
+    if (refused_since_ + refusal_timeout > context_.now()) return std::nullopt;
     return reason_;
 }
 

@@ -13,8 +13,8 @@ namespace quorate::group {
 
 class Access {
 public:
-    Access(Context& context, const Peers& peers, Post& post, io::Transport& transport)
-        : context_(context), peers_(peers), post_(post), transport_(transport) {}
+    Access(Context& context, const Peers& peers, FrameSender& sender, io::Transport& transport)
+        : context_(context), peers_(peers), sender_(sender), transport_(transport) {}
 
     /// Returns whether the frame's key may be used for its sender id. An id is bound to the first
     /// key that it used, for as long as that key is authorized. If the group uses keys, a frame
@@ -24,7 +24,7 @@ public:
     /// is answered with OtherDeployment, so that both sides can report the mismatch.
     void met_other_deployment(const io::FrameArrived& arrived, const wire::Frame& frame);
     /// Warns the component if the deployment token is easy to guess.
-    void judge_token();
+    void warn_if_token_is_weak();
     /// Records and reports that another member rejected this member's key or token.
     void refused(const std::string& reason);
     /// Returns the latest reason if this member has been rejected for 5 s and accepted by no peer,
@@ -36,7 +36,7 @@ public:
 private:
     Context& context_;
     const Peers& peers_;
-    Post& post_;
+    FrameSender& sender_;
     io::Transport& transport_;
     /// The start of the current series of rejections; never if there is none.
     Nanos refused_since_ = base::never;

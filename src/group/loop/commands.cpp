@@ -36,7 +36,7 @@ bool needs_a_leader(const io::Command& command) {
 /// Returns whether `command` is queued while this member joins its first group. Registry changes
 /// have their own queue in the Proposer, a retry refers to a request made after joining, and Resign
 /// and SetPriority are local.
-bool waits_for_a_way_in(const io::Command& command) {
+bool waits_for_join(const io::Command& command) {
     return needs_a_leader(command) && !std::holds_alternative<io::SendTransaction>(command) &&
            !std::holds_alternative<io::RetryOrdered>(command) &&
            !std::holds_alternative<io::Resign>(command) &&
@@ -80,7 +80,7 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::SendToLeader& command) const {
-        if (const auto error = loop.proposer_.no_way_to_decide()) {
+        if (const auto error = loop.proposer_.check_can_commit()) {
             return context.failed(command.request, *error);
         }
         loop.messages_.send(loop.group_.leader(), wire::AppMessage::Address::leader,
@@ -201,7 +201,7 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::Sync& command) const {
-        if (const auto error = loop.proposer_.no_way_to_decide()) {
+        if (const auto error = loop.proposer_.check_can_commit()) {
             return context.failed(command.request, *error);
         }
         loop.inside_->syncs.ask(command.request, deadline);
@@ -339,8 +339,8 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
                         "Kind::coordinated");
         return;
     }
-    const bool waits = !early_requests_.empty() || is_on_its_way_in();
-    if (waits && waits_for_a_way_in(command)) {
+    const bool waits = !early_requests_.empty() || is_joining_first_group();
+    if (waits && waits_for_join(command)) {
         early_requests_.push_back({std::move(command), now() + request_timeout, std::move(staged)});
         return;
     }
@@ -350,7 +350,7 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
 /// Returns whether this member is about to join its first group, so that requests should wait. That
 /// is assumed during the startup wait and while any peer replies. A durable member that has
 /// restarted without a quorum does not qualify, because the others may stay down indefinitely.
-bool GroupLoop::Impl::is_on_its_way_in() const {
+bool GroupLoop::Impl::is_joining_first_group() const {
     if (came_in_ || context_.leaving) return false;
     if (inside_) return watch_.has_quorum();
     const auto& others = peers_.all();
@@ -363,9 +363,9 @@ bool GroupLoop::Impl::is_on_its_way_in() const {
 /// Handles the requests that were queued while joining, in order. If this member is not admitted in
 /// time, each request fails with the error that it would have received at first.
 void GroupLoop::Impl::go_on_with_requests() {
-    if (!came_in_) came_in_ = !proposer_.no_way_to_decide();
+    if (!came_in_) came_in_ = !proposer_.check_can_commit();
     while (!early_requests_.empty() && !context_.copy_budget.is_spent()) {
-        if (is_on_its_way_in() && now() < early_requests_.front().deadline) return;
+        if (is_joining_first_group() && now() < early_requests_.front().deadline) return;
         // Dequeue the request first: it is not queued again, even if it fails.
         EarlyRequest next = std::move(early_requests_.front());
         early_requests_.pop_front();

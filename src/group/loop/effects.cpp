@@ -38,7 +38,7 @@ struct GroupLoop::Impl::Effects {
         loop.inside_->admission.entered(member.id);
         loop.meet(member);
         if (member.id == context.self) {
-            loop.tell_joined();
+            loop.report_joined();
             return;
         }
         if (context.joined) {
@@ -62,7 +62,7 @@ struct GroupLoop::Impl::Effects {
         if (member.id == context.self) {
             context.joined = false;
             if (context.leaving) return;
-            context.story("evicted from the group");
+            context.log_info("evicted from the group");
             context.outbox.post(Evicted{loop.group_.incarnation()});
             return;
         }
@@ -71,7 +71,7 @@ struct GroupLoop::Impl::Effects {
         }
         // The transport still flushes queued frames, such as the leaving member's final commit
         // index.
-        loop.post_.close_unless_reused(member.endpoint);
+        loop.sender_.close_unless_reused(member.endpoint);
     }
 
     void operator()(consensus::Ordered& effect) const {
@@ -145,7 +145,7 @@ struct GroupLoop::Impl::Effects {
     }
 
     void operator()(const consensus::ActionArmed& effect) const {
-        loop.miss_for_good(effect.action);
+        loop.persist_if_missed(effect.action);
         loop.armed_actions_.arm(effect.action);
     }
 
@@ -261,14 +261,14 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     proposer_.fail_all(
         "the request's outcome is unknown: this member fell behind and caught up from a snapshot");
     context_.membership_changed();
-    context_.story("installed a snapshot at index " + std::to_string(snapshot.index));
+    context_.log_info("installed a snapshot at index " + std::to_string(snapshot.index));
     if (!group_.has(context_.self)) {
         context_.joined = false;
         if (was_in) context_.outbox.post(Evicted{group_.incarnation()});
     } else if (was_in) {
         context_.outbox.post(StateRestored{snapshot.index, board_.status().members});
     } else {
-        tell_joined();
+        report_joined();
     }
     poll_recorder_.restored();
     own_votes.ask_for_missed(told);

@@ -10,7 +10,7 @@ namespace {
 
 /// A silence of this length suggests a partition. The transport does not drop a stalled connection
 /// any earlier (net/transport/cut.h).
-constexpr Nanos silence_of_a_cut = std::chrono::milliseconds(1500);
+constexpr Nanos partition_silence = std::chrono::milliseconds(1500);
 
 /// Returns whether a commit waits for `outgoing`: an acknowledgement, or the Append that ends a
 /// batch at `last_index`. Earlier Appends of the batch are flushed together with the last Append.
@@ -52,12 +52,12 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame->body) ||
                                std::holds_alternative<wire::Farewell>(frame->body);
     if (header.run <
-        (is_of_one_run ? post_.addressed_run_of(header.sender) : post_.run_of(header.sender))) {
+        (is_of_one_run ? sender_.addressed_run_of(header.sender) : sender_.run_of(header.sender))) {
         ++context_.drops.stale;
         const auto* hello = std::get_if<wire::Hello>(&frame->body);
-        if (hello != nullptr) introductions_.greeted_by_copy(header, *hello);
+        if (hello != nullptr) introductions_.reply_to_outdated_run(header, *hello);
         const auto* reply = std::get_if<wire::HelloReply>(&frame->body);
-        if (reply != nullptr) take_reply_of_copy(header, *reply);
+        if (reply != nullptr) handle_outdated_reply(header, *reply);
         return;
     }
     notice_run(header.sender, header.run);
@@ -67,7 +67,7 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     // The sender of an Inspect query is an external client, so do not record it as a peer.
     if (!std::holds_alternative<wire::Inspect>(frame->body)) {
         const Nanos before = peers_.heard(header.sender, arrived.key, now());
-        if (before + silence_of_a_cut < now()) messages_.heard_again(header.sender, before);
+        if (before + partition_silence < now()) messages_.heard_again(header.sender, before);
         if (std::holds_alternative<wire::RaftFrame>(frame->body)) {
             peers_.heard_replica(header.sender, now());
         }
@@ -76,14 +76,15 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     // Verify the claim with a Hello. Otherwise an outdated leader might never learn why the others
     // ignore it.
     if (is_outdated_copy(header)) ask_for_proof(header.sender);
-    hand_out(header, frame->body);
+    dispatch_frame(header, frame->body);
 }
 
 /// Handles a HelloReply from an earlier run than the latest known. If the Hello was sent after the
 /// later run became known, the sender was restored from a backup. If that sender leads under a
 /// lease while this member has no leader, the group has continued from backups, and this member
 /// must yield.
-void GroupLoop::Impl::take_reply_of_copy(const wire::Header& from, const wire::HelloReply& reply) {
+void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
+                                            const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
@@ -110,9 +111,9 @@ bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
 /// Sends a Hello to `id`, because only a reply with a fresh nonce proves a claim made in its name.
 /// Sends at most one per heartbeat, since each Hello invalidates the previous nonce.
 void GroupLoop::Impl::ask_for_proof(MemberId id) {
-    const std::string& place = post_.endpoint_of(id);
+    const std::string& place = sender_.endpoint_of(id);
     if (place.empty()) return;
-    const Greeting* last = peers_.find_greeting(place);
+    const HelloTarget* last = peers_.find_greeting(place);
     if (last != nullptr && last->sent_at + context_.timing().heartbeat > now()) return;
     peers_.greet_now(place, now());
 }
@@ -132,7 +133,7 @@ void GroupLoop::Impl::take_datagram(const Payload& bytes) {
     introductions_.heard_beacon(frame->header, *beacon);
 }
 
-void GroupLoop::Impl::hand_out(const wire::Header& from, const wire::Body& body) {
+void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body& body) {
     struct Visitor {
         Impl& loop;
         const wire::Header& from;
@@ -153,7 +154,7 @@ void GroupLoop::Impl::hand_out(const wire::Header& from, const wire::Body& body)
         }
         void operator()(const wire::Proposals& m) {
             for (const wire::Proposal& each : m.each) {
-                if (loop.inside_) loop.inside_->appender.handed_in(from, each);
+                if (loop.inside_) loop.inside_->appender.handle_proposal(from, each);
             }
         }
         void operator()(const wire::ProposalReply& m) {
@@ -161,7 +162,7 @@ void GroupLoop::Impl::hand_out(const wire::Header& from, const wire::Body& body)
         }
         void operator()(const wire::Sync& m) {
             const bool answers = loop.group_.leads() && loop.group_.has(from.sender);
-            if (answers) loop.inside_->sync_keeper.asked(from.sender, m.round);
+            if (answers) loop.inside_->sync_handler.asked(from.sender, m.round);
         }
         void operator()(const wire::SyncReply& m) { loop.take_sync_reply(from, m); }
         void operator()(const wire::KeepSession& m) {
@@ -177,7 +178,7 @@ void GroupLoop::Impl::hand_out(const wire::Header& from, const wire::Body& body)
             if (!loop.inside_) return;
             const auto kept =
                 loop.inside_->client_keeper.asked(m, loop.inside_->replica.applied_term());
-            if (kept) loop.post_.send_to(from.sender, *kept);
+            if (kept) loop.sender_.send_to(from.sender, *kept);
         }
         void operator()(const wire::ClientsKept& m) {
             if (from.sender == loop.group_.leader()) loop.client_desk_.kept(m);
@@ -189,9 +190,9 @@ void GroupLoop::Impl::hand_out(const wire::Header& from, const wire::Body& body)
         void operator()(const wire::Farewell& m) {
             if (m.clean) loop.peers_.mark_left(from.sender);
             if (loop.context_.is_leaderless())
-                loop.leaderless_.part_with(from.sender, Departure::left);
-            loop.detection_.prove_dead(from.sender, "it sent a leave message",
-                                       raft::Proof::farewell);
+                loop.leaderless_.remove_member(from.sender, Departure::left);
+            loop.detection_.declare_dead(from.sender, "it sent a leave message",
+                                         raft::Proof::farewell);
         }
         void operator()(const wire::Beacon&) {}           // Handled in take_datagram().
         void operator()(const wire::OtherDeployment&) {}  // Handled in Access.
@@ -245,7 +246,7 @@ void GroupLoop::Impl::take_join_request(const wire::Header& from,
     wire::JoinReply outside;
     outside.nonce = request.nonce;
     outside.answer = wire::JoinReply::Answer::no_leader;
-    post_.send(from.sender, request.self.endpoint, std::move(outside));
+    sender_.send(from.sender, request.self.endpoint, std::move(outside));
 }
 
 void GroupLoop::Impl::take_sync_reply(const wire::Header& from, const wire::SyncReply& reply) {
@@ -261,11 +262,11 @@ void GroupLoop::Impl::connection_closed(io::ConnectionId connection) {
     const MemberId id = peers_.disconnected(connection);
     if (!id) return;
     if (context_.logs(LogModule::net, LogLevel::debug)) {
-        context_.log(LogModule::net, LogLevel::debug, "connection closed: " + post_.name_of(id));
+        context_.log(LogModule::net, LogLevel::debug, "connection closed: " + sender_.name_of(id));
     }
     if (group_.raft) group_.raft->suspect(id);
     const bool seated = group_.raft && group_.raft->configuration().is_voter(id);
-    if ((group_.has(id) || seated) && links_.looks_after(id)) detection_.suspect(id);
+    if ((group_.has(id) || seated) && links_.monitors(id)) detection_.suspect(id);
 }
 
 // ---- Raft messages ----
@@ -276,14 +277,14 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
         // The sender's incarnation has admitted this member, which needs a snapshot to enter it.
         const auto* append = std::get_if<raft::Append>(&message);
         const auto* install = std::get_if<raft::InstallSnapshot>(&message);
-        if (append != nullptr) joining_.wish_for_state(from, *append);
+        if (append != nullptr) joining_.request_snapshot(from, *append);
         if (install != nullptr) joining_.take_state(from, *install);
         if (!inside_) return;
     } else {
         observation_.arrived(from.sender, message);
         if (group_.leads() && inside_->lost_entries.are_shown_by(from, message, *group_.raft)) {
-            context_.story("member " + post_.name_of(from.sender) +
-                           " has lost log entries that it had acknowledged");
+            context_.log_info("member " + sender_.name_of(from.sender) +
+                              " has lost log entries that it had acknowledged");
             // Mark the sender's run as outdated. Its frames are then dropped, and the reply to its
             // next Hello makes it exit.
             return peers_.set_run(from.sender, from.run + 1);
@@ -308,17 +309,17 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         observation_.sent(outgoing.to, outgoing.message);
         const auto* append = std::get_if<raft::Append>(&outgoing.message);
         if (append == nullptr || append->entries.empty()) {
-            post_.send_to(outgoing.to, timekeeper_.frame_for(outgoing));
+            sender_.send_to(outgoing.to, timekeeper_.frame_for(outgoing));
             continue;
         }
-        const std::string& endpoint = post_.endpoint_of(outgoing.to);
+        const std::string& endpoint = sender_.endpoint_of(outgoing.to);
         if (endpoint.empty()) continue;
         const std::optional<wire::Tick> tick = timekeeper_.tick_for(outgoing.to);
         if (built == nullptr || !raft::differ_in_receiver_alone(*built, *append)) {
-            shared.emplace(post_.frame_to(outgoing.to, wire::RaftFrame{outgoing.message, tick}));
+            shared.emplace(sender_.frame_to(outgoing.to, wire::RaftFrame{outgoing.message, tick}));
             built = append;
         }
-        post_.send_bytes(endpoint, shared->append_for(outgoing.to, append->successor_rank, tick));
+        sender_.send_bytes(endpoint, shared->append_for(outgoing.to, append->successor_rank, tick));
     }
     // A durable member does not flush here. It first passes the entries to its disk, which is
     // slower than sending. One fsync also releases many acknowledgements, which should share one

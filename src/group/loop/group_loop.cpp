@@ -65,27 +65,27 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
       store_(store),
       mailbox_(mailbox),
       context_(std::move(options), clock, mailbox),
-      detection_(context_, group_, peers_, post_, transport,
+      detection_(context_, group_, peers_, sender_, transport,
                  [this](MemberId id) {
-                     if (context_.is_leaderless()) leaderless_.part_with(id, Departure::lost);
+                     if (context_.is_leaderless()) leaderless_.remove_member(id, Departure::lost);
                  }),
-      watch_(context_, group_, peers_, post_, detection_,
+      watch_(context_, group_, peers_, sender_, detection_,
              [this](MemberId leader, raft::Term term) {
                  observation_.on_raft_step();
                  return observation_.elections().why_elected(leader, term);
              }),
-      founding_(context_, group_, peers_, post_, promises_,
+      founding_(context_, group_, peers_, sender_, promises_,
                 [this](auto snapshot, auto machine, Nanos withhold_until) {
                     enter(std::move(snapshot), std::move(machine), withhold_until);
                     observation_.elections().entered(now(), true);
                 }),
-      joining_(context_, group_, peers_, post_, promises_,
+      joining_(context_, group_, peers_, sender_, promises_,
                [this](auto snapshot, auto machine, Nanos withhold_until) {
                    enter(std::move(snapshot), std::move(machine), withhold_until);
                }),
       leaving_(context_, group_, watch_,
                [this](const consensus::Command& command) { proposer_.propose(command); }),
-      messages_(context_, group_, peers_, post_,
+      messages_(context_, group_, peers_, sender_,
                 [this](MemberId from, const wire::AppMessage& message) {
                     if (message.address == wire::AppMessage::Address::news) {
                         news_.arrived(from, message);
@@ -97,7 +97,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
       timekeeper_(context_, group_, group_clock_, mailbox,
                   [this] { armed_actions_.follow(group_clock_); }),
       client_desk_(
-          context_, group_, post_, mailbox,
+          context_, group_, sender_, mailbox,
           [this](std::uint64_t request, consensus::Command& command) {
               Payload bytes;
               if (group_.leads()) return !inside_->appender.take(command, bytes);
@@ -109,7 +109,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
               const auto kept = inside_->client_keeper.asked(ask, inside_->replica.applied_term());
               if (kept) client_desk_.kept(*kept);
           }),
-      inspections_(context_, group_, post_, proposer_, observation_.elections(), poll_recorder_,
+      inspections_(context_, group_, sender_, proposer_, observation_.elections(), poll_recorder_,
                    [this] { return board_.status(); }) {
     context_.self = context_.random.id<MemberId>();
     context_.run = stored.run;
@@ -131,8 +131,8 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     if (!started_) {
         started_ = true;
         context_.outbox.post(Started{context_.self, context_.options.name, transport_.endpoint()});
-        access_.judge_token();
-        if (stored_) come_back(std::move(*stored_));
+        access_.warn_if_token_is_weak();
+        if (stored_) recover(std::move(*stored_));
         stored_.reset();
     }
     if (finished_) {
@@ -196,20 +196,20 @@ void GroupLoop::Impl::notice_lateness() {
     if (group_.raft) group_.raft->stalled(time, late);
     if (late < context_.timing().election_min) return;
     // This member was stalled, so its peers' silence during that time does not indicate a failure.
-    context_.story("the group's thread stalled for " + std::to_string(late.count() / 1000000) +
-                   " ms");
+    context_.log_info("the group's thread stalled for " + std::to_string(late.count() / 1000000) +
+                      " ms");
     context_.stall_ended_at = now();
     context_.status_changed();  // The published status may be out of date.
     context_.measurements.on_local_stall();
     watch_.on_local_stall();
     if (founding_.is_under_way()) founding_.abandon("this member stalled");
-    founding_.look_anew();
+    founding_.restart_wait();
 }
 
 void GroupLoop::Impl::settle() {
     if (group_.raft && group_.raft->next_deadline() <= now()) group_.raft->tick(context_.time);
     observation_.on_raft_step();
-    if (inside_ && !disk_.is_full()) inside_->replica.go_on();
+    if (inside_ && !disk_.is_full()) inside_->replica.process_output();
     if (inside_ && group_.raft->commit_index() > Inheritance::index) group_.inheritance.reset();
     if (now() >= context_.housekeeping_at) on_heartbeat();
     if (now() >= questions_.next_deadline()) questions_.on_heartbeat();
@@ -217,7 +217,7 @@ void GroupLoop::Impl::settle() {
     notice_leader();
     if (inside_) {
         group_.leads() ? inside_->polls.on_turn() : inside_->polls.end_to_lead();
-        if (context_.looks_at_seats()) inside_->admission.on_heartbeat();
+        if (context_.seat_check_due()) inside_->admission.on_heartbeat();
     }
     detection_.on_turn();
     if (!inside_ && !context_.leaving) look_for_group();
@@ -236,7 +236,7 @@ void GroupLoop::Impl::settle() {
     go_on_with_requests();
     proposer_.on_turn();
     if (inside_) inside_->forwarder.flush();
-    if (inside_ && !disk_.is_full()) inside_->replica.go_on();
+    if (inside_ && !disk_.is_full()) inside_->replica.process_output();
     notice_leader();
     observation_.on_raft_step();
     observation_.publish_elections();
@@ -257,7 +257,7 @@ void GroupLoop::Impl::notice_leader() {
         inside_->polls.begin_to_lead(polls_to_open);
         timings_.begins_to_lead();
     }
-    if (const MemberId leader = watch_.tell_leader()) {
+    if (const MemberId leader = watch_.report_leader()) {
         inside_->own_votes.send_all_again();
         inside_->leadership_transfer.follows(leader);
     }
@@ -273,11 +273,11 @@ void GroupLoop::Impl::look_for_group() {
     if (context_.is_leaderless()) {
         if (context_.joined) return;
         leaderless_.open();
-        tell_joined();
+        report_joined();
         return;
     }
     if (founding_.is_under_way()) founding_.on_turn();
-    if (!inside_ && joining_.on_turn()) founding_.look_anew();
+    if (!inside_ && joining_.on_turn()) founding_.restart_wait();
     if (!inside_ && !joining_.is_under_way()) founding_.begin_if_possible();
 }
 
@@ -286,7 +286,8 @@ void GroupLoop::Impl::on_heartbeat() {
     context_.status_changed();
     proposer_.on_heartbeat();
     if (group_.leads()) {
-        group_.raft->show_life(context_.time, [this](MemberId id) { return post_.is_held_up(id); });
+        group_.raft->show_life(context_.time,
+                               [this](MemberId id) { return sender_.is_held_up(id); });
     }
     if (inside_) {
         inside_->leadership_transfer.on_heartbeat();
@@ -305,9 +306,9 @@ void GroupLoop::Impl::on_heartbeat() {
     peers_.count_company();
     if (context_.is_leaderless()) leaderless_.on_heartbeat();
     if (inside_ && group_.machine->level() > context_.options.level) {
-        return refuse(why_left_behind(context_.options.group));
+        return refuse(outdated_level_message(context_.options.group));
     }
-    if (inside_ && !context_.leaving) look_after_membership();
+    if (inside_ && !context_.leaving) rejoin_if_needed();
     messages_.on_heartbeat();
     questions_.on_heartbeat();
     properties_.on_heartbeat();
@@ -324,10 +325,10 @@ void GroupLoop::Impl::on_heartbeat() {
 }
 
 /// Requests readmission if this member was evicted or has lost contact with the leader.
-void GroupLoop::Impl::look_after_membership() {
+void GroupLoop::Impl::rejoin_if_needed() {
     if (group_.has(context_.self, context_.run) && watch_.is_led()) return;
     if (group_.leads()) {
-        inside_->admission.let_itself_in();
+        inside_->admission.admit_self();
     } else {
         joining_.ask_again();
     }

@@ -2,11 +2,11 @@
 
 namespace quorate::group {
 
-Incarnation::Incarnation(Context& context, const GroupState& group, const Peers& peers, Post& post,
-                         Detection& detection, const QuorumWatch& watch, Sizes& sizes,
-                         const ActionClocks& clocks, Proposer& proposer, io::Mailbox& mailbox,
-                         io::LogStore* store, std::uint64_t& last_write, Forwarder::Stuck stuck,
-                         Replica::Steps steps)
+Incarnation::Incarnation(Context& context, const GroupState& group, const Peers& peers,
+                         FrameSender& sender, Detection& detection, const QuorumWatch& watch,
+                         Sizes& sizes, const ActionClocks& clocks, Proposer& proposer,
+                         io::Mailbox& mailbox, io::LogStore* store, std::uint64_t& last_write,
+                         Forwarder::Stuck stuck, Replica::Steps steps)
     : own_votes(context, clocks, *group.machine,
                 [&group, &proposer](const consensus::CastVote& vote) {
                     if (!group.leader()) return false;
@@ -15,34 +15,34 @@ Incarnation::Incarnation(Context& context, const GroupState& group, const Peers&
                 }),
       polls(context, clocks, *group.machine,
             [this](const consensus::Command& command) { appender.append(command); }),
-      appender(context, group, post, clocks, polls),
-      forwarder(group, post, std::move(stuck)),
+      appender(context, group, sender, clocks, polls),
+      forwarder(group, sender, std::move(stuck)),
       syncs(context,
-            [this, &context, &group, &post](std::uint64_t round) {
+            [this, &context, &group, &sender](std::uint64_t round) {
                 if (group.leads()) {
-                    sync_keeper.asked(context.self, round);
+                    sync_handler.asked(context.self, round);
                 } else if (group.leader()) {
-                    post.send_to(group.leader(), wire::Sync{round});
+                    sender.send_to(group.leader(), wire::Sync{round});
                 }
             }),
-      sync_keeper(context, group, post, syncs),
+      sync_handler(context, group, sender, syncs),
       session_lease(context, group, mailbox,
-                    [this, &context, &group, &post](const wire::KeepSession& ask) {
+                    [this, &context, &group, &sender](const wire::KeepSession& ask) {
                         if (group.leads()) {
                             session_keeper.asked(context.self, ask, replica.applied_term());
                         } else if (group.leader()) {
-                            post.send_to(group.leader(), ask);
+                            sender.send_to(group.leader(), ask);
                         }
                     }),
-      session_keeper(context, group, post, session_lease,
+      session_keeper(context, group, sender, session_lease,
                      [this](const consensus::Command& command) { appender.append(command); }),
       client_keeper(context, group,
                     [this](const consensus::Command& command) { appender.append(command); }),
       leadership_transfer(context),
       expiry(context, group,
              [this](const consensus::Command& command) { appender.append(command); }),
-      admission(context, group, post, detection, peers, watch, sizes,
+      admission(context, group, sender, detection, peers, watch, sizes,
                 [&proposer](const consensus::Command& command) { proposer.propose(command); }),
-      replica(context, group, proposer, sync_keeper, store, last_write, std::move(steps)) {}
+      replica(context, group, proposer, sync_handler, store, last_write, std::move(steps)) {}
 
 }  // namespace quorate::group

@@ -11,7 +11,7 @@
 // - The group clock survives, because pending actions depend on it.
 // - Questions survives, because questions do not use the log. Pending questions fail.
 // - Promises survives, because a lease grant binds this member in every incarnation.
-// - Post, Links, Messages and Detection track peers by id, in and out of incarnations.
+// - FrameSender, Links, Messages and Detection track peers by id, in and out of incarnations.
 //   They are reset, because this member takes a new id when it abandons an incarnation.
 #pragma once
 
@@ -31,7 +31,7 @@
 namespace quorate::group {
 
 struct Incarnation {
-    Incarnation(Context& context, const GroupState& group, const Peers& peers, Post& post,
+    Incarnation(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
                 Detection& detection, const QuorumWatch& watch, Sizes& sizes,
                 const ActionClocks& clocks, Proposer& proposer, io::Mailbox& mailbox,
                 io::LogStore* store, std::uint64_t& last_write, Forwarder::Stuck stuck,
@@ -44,7 +44,7 @@ struct Incarnation {
     Appender appender;
     Forwarder forwarder;
     Syncs syncs;
-    SyncKeeper sync_keeper;
+    SyncHandler sync_handler;
     SessionLease session_lease;
     SessionKeeper session_keeper;
     ClientKeeper client_keeper;

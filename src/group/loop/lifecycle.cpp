@@ -52,13 +52,13 @@ void GroupLoop::Impl::enter(std::shared_ptr<const raft::Snapshot> snapshot,
     inside_->replica.begin();
 }
 
-void GroupLoop::Impl::come_back(io::LogStore::Stored stored) {
+void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
     // Events delivered before the restart are not redelivered, except as requested by replay_from.
     const MemberOptions& member = context_.options.member;
     ReplayedLog again = replay_log(stored, member.role, member.replay_from);
-    context_.story("recovered from the data directory: start number " +
-                   std::to_string(context_.run) + ", applied index " +
-                   std::to_string(stored.applied));
+    context_.log_info("recovered from the data directory: start number " +
+                      std::to_string(context_.run) + ", applied index " +
+                      std::to_string(stored.applied));
     sizes_.came_back(again.machine->coming_size());
     armed_actions_.acted_before(stored.acted);
     if (stored.rebooted) armed_actions_.machine_started_anew();
@@ -66,17 +66,17 @@ void GroupLoop::Impl::come_back(io::LogStore::Stored stored) {
                                  std::move(stored.base), stored.hard_state,
                                  std::move(stored.entries), stored.applied),
           std::move(again.machine));
-    timings_.wait_out_former_life();
+    timings_.extend_startup_wait();
     armed_actions_.acted_before(base::long_ago);
     if (stored.rebooted) inside_->replica.machine_started_anew();
-    for (const auto& [poll, action] : group_.machine->actions()) miss_for_good(action);
+    for (const auto& [poll, action] : group_.machine->actions()) persist_if_missed(action);
     // Peers may have restarted at other endpoints, so a refusal at a stored endpoint proves
     // nothing.
-    peers_.forget_places();
+    peers_.forget_endpoints();
     if (member.replay_from) replay(std::move(again));
 }
 
-void GroupLoop::Impl::miss_for_good(const consensus::Action& action) {
+void GroupLoop::Impl::persist_if_missed(const consensus::Action& action) {
     if (!armed_actions_.is_by_former_clock(action)) return;
     inside_->replica.note_act(action.terms.at);
 }
@@ -107,7 +107,7 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
     leadership_.on_turn();
     for (const MemberRecord& member : group_.roster()) meet(member);
     inside_.emplace(
-        context_, group_, peers_, post_, detection_, watch_, sizes_, action_clocks_, proposer_,
+        context_, group_, peers_, sender_, detection_, watch_, sizes_, action_clocks_, proposer_,
         mailbox_, store_, last_write_,
         [this](std::uint64_t request) {
             if (!client_desk_.refused(request)) proposer_.stuck(request);
@@ -127,7 +127,7 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
     client_desk_.begin_anew();
     context_.status_changed();
     if (!group_.has(context_.self)) return;
-    tell_joined();
+    report_joined();
     poll_recorder_.restored();
     inside_->own_votes.ask_for_missed({});
 }
@@ -135,9 +135,9 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
 /// Records the endpoint and run that the roster lists for `member`.
 void GroupLoop::Impl::meet(const MemberRecord& member) {
     // If the member has restarted since, its own introduction is newer than the roster's record.
-    if (post_.has_started_since(member)) return;
+    if (sender_.has_started_since(member)) return;
     notice_run(member.id, member.run);
-    post_.remember(member);
+    sender_.remember(member);
     if (member.id == context_.self) return;
     peers_.introduce(member.id, {member.name, member.endpoint, member.role}, now());
 }
@@ -145,35 +145,35 @@ void GroupLoop::Impl::meet(const MemberRecord& member) {
 void GroupLoop::Impl::notice_run(MemberId id, std::uint64_t run) {
     if (id == context_.self || !detection_.starts_again(id, run)) return;
     messages_.starts_again(id);
-    post_.forget(id);
+    sender_.forget(id);
 }
 
-void GroupLoop::Impl::tell_joined() {
+void GroupLoop::Impl::report_joined() {
     context_.joined = context_.was_joined = true;
     sizes_.joined();
-    if (group_.raft) timings_.wait_out_former_life();
+    if (group_.raft) timings_.extend_startup_wait();
     joining_.stop();
-    context_.story("joined the group, which has " + std::to_string(group_.roster().size()) +
-                   " members");
+    context_.log_info("joined the group, which has " + std::to_string(group_.roster().size()) +
+                      " members");
     context_.outbox.post(Joined{group_.incarnation(), board_.status().members});
-    if (!context_.is_leaderless()) watch_.tell_quorum();
+    if (!context_.is_leaderless()) watch_.report_quorum();
     messages_.admit_waiting();
 }
 
 /// The member takes a new id, but its lease grants remain binding in the next incarnation.
 void GroupLoop::Impl::give_up(const std::string& why) {
     if (context_.options.probe.gives_up) context_.options.probe.gives_up();
-    context_.story("resetting the group (abandoning its incarnation): " + why);
+    context_.log_info("resetting the group (abandoning its incarnation): " + why);
     const IncarnationId previous = group_.incarnation();
     promises_.back(previous, promised_until());
     withdraw_leases();
-    sizes_.take_along();
+    sizes_.keep_largest_size();
     // Send Farewell, so that peers need not wait for the old id to time out.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
         if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept()) continue;
-        post_.send_to(id, wire::Farewell{group_.term(), group_.inheritance.has_value()});
+        sender_.send_to(id, wire::Farewell{group_.term(), group_.inheritance.has_value()});
     }
-    watch_.tell_leader_lost();
+    watch_.report_leader_lost();
     observation_.elections().left(now());
     inside_->own_votes.fail_early(ErrorCode::lost,
                                   "the group was reset, and its open polls were lost");
@@ -187,9 +187,9 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     inside_->leadership_transfer.fail("the group was reset during the leadership transfer");
     questions_.end_all(ErrorCode::lost, "the group was reset, and this member has a new id");
     leave_incarnation();
-    become_another();
+    reset_identity();
     joining_.stop();
-    founding_.look_anew();
+    founding_.restart_wait();
     founding_.may_try_at_once();
     // Peers may also have taken new ids, so send a Hello to every endpoint.
     peers_.greet_all_again(now());
@@ -209,9 +209,9 @@ void GroupLoop::Impl::leave_incarnation() {
 }
 
 /// Takes a new id, which no peer knows yet, and resets all state that is keyed by member id.
-void GroupLoop::Impl::become_another() {
+void GroupLoop::Impl::reset_identity() {
     context_.take_another_id();
-    post_.forget_all();
+    sender_.forget_all();
     links_.begin_anew();
     messages_.begin_anew();
     detection_.forget_all();
@@ -256,7 +256,7 @@ void GroupLoop::Impl::give_way_to(MemberId leader) {
 /// Reports that the group has permanently refused this member, and stops the member.
 void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
     const std::string who = by ? " by member " + by.hex().substr(0, 8) : "";
-    context_.story("refused" + who + ": " + why);
+    context_.log_info("refused" + who + ": " + why);
     context_.outbox.post(Refused{why});
     finish();
 }
@@ -265,7 +265,7 @@ void GroupLoop::Impl::finish() {
     if (finished_) return;
     withdraw_leases();
     say_farewell();
-    if (inside_) watch_.tell_leader_lost();
+    if (inside_) watch_.report_leader_lost();
     armed_actions_.disarm_all("this member has left the group");
     proposer_.finished();
     if (inside_) {
@@ -279,11 +279,11 @@ void GroupLoop::Impl::finish() {
     fail_early_requests(ErrorCode::left,
                         "this member left the group before the request was sent to a leader");
     if (leaving_.request() != 0) context_.done(leaving_.request());
-    context_.story("this member has stopped");
+    context_.log_info("this member has stopped");
     if (inside_) {
         inside_->syncs.fail_all(ErrorCode::left,
                                 "this member left the group before the sync completed");
-        inside_->replica.note_told();
+        inside_->replica.persist_applied();
     }
     leave_incarnation();
     group_.members_met.clear();
@@ -305,14 +305,14 @@ void GroupLoop::Impl::say_farewell() {
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
         if (told && !configuration.is_voter(member.id)) continue;
-        post_.send(member.id, post_.endpoint_of(member), farewell);
+        sender_.send(member.id, sender_.endpoint_of(member), farewell);
     }
     for (const MemberId& id : configuration.distinct_voters()) {
         // Skip voters that have been silent: flushing a link to them would only delay the shutdown.
         const Peer* peer = peers_.find(id);
         const bool heard = peer && peer->raft_heard_at + context_.timing().peer_timeout > now();
         if (id != context_.self && !group_.has(id) && !peers_.is_dead(id) && heard) {
-            post_.send_to(id, farewell);
+            sender_.send_to(id, farewell);
         }
     }
 }

@@ -16,11 +16,11 @@ bool Links::talks_to(MemberId id) const {
     if (group_.leads() || !group_.has(id)) return true;
     const Nanos lately = 10 * context_.timing().peer_timeout;
     const Peer* peer = peers_.find(id);
-    return looks_after(id) || messages_.sent_to_all_at() + lately > context_.now() ||
+    return monitors(id) || messages_.sent_to_all_at() + lately > context_.now() ||
            (peer != nullptr && peer->sent_at + lately > context_.now());
 }
 
-bool Links::looks_after(MemberId id) const {
+bool Links::monitors(MemberId id) const {
     if (!in_a_crowd() || group_.leads() || id == group_.leader()) return true;
     // Without a leader every member monitors the voters, to detect when the group must be
     // refounded.
@@ -31,23 +31,23 @@ bool Links::looks_after(MemberId id) const {
 bool Links::reaches(MemberId id) {
     if (peers_.is_dead(id)) return false;
     if (group_.has(id)) return true;
-    const Nanos patience = context_.timing().peer_timeout;
+    const Nanos timeout = context_.timing().peer_timeout;
     const Peer* peer = peers_.find(id);
-    if (peer && peer->heard_at + patience > context_.now()) return true;
+    if (peer && peer->heard_at + timeout > context_.now()) return true;
     Nanos& again_at = retry_at_[id];
     if (context_.now() < again_at) return false;
-    again_at = context_.now() + patience / 2;
-    post_.close_unless_reused(post_.endpoint_of(id));
+    again_at = context_.now() + timeout / 2;
+    sender_.close_unless_reused(sender_.endpoint_of(id));
     return true;
 }
 
 void Links::on_heartbeat() {
     if (tidied_at_ + context_.timing().peer_timeout > context_.now()) return;
     tidied_at_ = context_.now();
-    post_.forget_former();
+    sender_.forget_former();
     std::erase_if(retry_at_, [&](const auto& entry) { return !group_.counts(entry.first); });
     std::vector<std::string_view>& in_use = in_use_;
-    for (const auto& [id, endpoint] : post_.remembered()) {
+    for (const auto& [id, endpoint] : sender_.remembered()) {
         if (talks_to(id)) in_use.push_back(endpoint);
     }
     for (const auto& [id, peer] : peers_.all()) {

@@ -16,13 +16,13 @@ namespace quorate::group {
 
 class Links {
 public:
-    Links(Context& context, const GroupState& group, Peers& peers, Post& post,
+    Links(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
           io::Transport& transport, const Introductions& introductions, const Messages& messages,
           const Joining& joining, Inspections& inspections)
         : context_(context),
           group_(group),
           peers_(peers),
-          post_(post),
+          sender_(sender),
           transport_(transport),
           introductions_(introductions),
           messages_(messages),
@@ -32,7 +32,7 @@ public:
     /// Closes unused links, at most once per peer_timeout.
     void on_heartbeat();
     /// Returns whether this member should probe `id` when its connection closes.
-    bool looks_after(MemberId id) const;
+    bool monitors(MemberId id) const;
     /// Returns whether to send Raft messages to `id` now. An evicted voter keeps its seat and may
     /// only be partitioned, so it is retried every peer_timeout / 2. Each retry uses a new link, so
     /// that frames do not accumulate.
@@ -47,7 +47,7 @@ private:
     Context& context_;
     const GroupState& group_;
     Peers& peers_;
-    Post& post_;
+    FrameSender& sender_;
     io::Transport& transport_;
     const Introductions& introductions_;
     const Messages& messages_;

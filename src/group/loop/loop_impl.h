@@ -59,7 +59,7 @@ private:
     void notice_leader();
     void on_other_timing();
     void look_for_group();
-    void look_after_membership();
+    void rejoin_if_needed();
     Nanos find_next_deadline() const;
     void read_clock() { context_.time = context_.clock.now(); }
     Nanos now() const { return context_.now(); }
@@ -68,10 +68,10 @@ private:
     void take(const io::TransportEvent& event);
     void take_frame(const io::FrameArrived& arrived);
     bool is_outdated_copy(const wire::Header& from) const;
-    void take_reply_of_copy(const wire::Header& from, const wire::HelloReply& reply);
+    void handle_outdated_reply(const wire::Header& from, const wire::HelloReply& reply);
     void ask_for_proof(MemberId id);
     void take_datagram(const Payload& bytes);
-    void hand_out(const wire::Header& from, const wire::Body& body);
+    void dispatch_frame(const wire::Header& from, const wire::Body& body);
     void take_hello_reply(const wire::Header& from, const wire::HelloReply& reply);
     void take_join_request(const wire::Header& from, const wire::JoinRequest& request);
     void take_sync_reply(const wire::Header& from, const wire::SyncReply& reply);
@@ -83,7 +83,7 @@ private:
     void stage_if_long(io::Command& command);
     void on_command(io::Command& command, std::unique_ptr<StagedCopy> staged);
     struct Commands;
-    bool is_on_its_way_in() const;
+    bool is_joining_first_group() const;
     void go_on_with_requests();
     void fail_early_requests(ErrorCode code, const char* why);
 
@@ -103,17 +103,17 @@ private:
                std::unique_ptr<consensus::StateMachine> machine, Nanos withhold_until);
     void enter(std::unique_ptr<Raft> raft, std::unique_ptr<consensus::StateMachine> machine);
     /// Recovers a durable member's incarnation from its data directory after a restart.
-    void come_back(io::LogStore::Stored stored);
+    void recover(io::LogStore::Stored stored);
     void replay(ReplayedLog again);
     /// Persists `action` as missed if it was scheduled on the monotonic clock before the host
     /// rebooted, so that it does not run after a later restart either.
-    void miss_for_good(const consensus::Action& action);
+    void persist_if_missed(const consensus::Action& action);
     raft::Options raft_options(Nanos withhold_until);
     void meet(const MemberRecord& member);
     /// Resets the state that is kept about `id` if `run` shows that the durable member has
     /// restarted.
     void notice_run(MemberId id, std::uint64_t run);
-    void tell_joined();
+    void report_joined();
     /// Abandons the incarnation, in this order: withdraws the leases, sends Farewell, posts
     /// LeaderLost, fails all pending requests, destroys the replica, takes a new id, and restarts
     /// discovery.
@@ -125,7 +125,7 @@ private:
     void withdraw_leases();
     void say_farewell();
     void leave_incarnation();
-    void become_another();
+    void reset_identity();
 
     io::Transport& transport_;
     io::LogStore* store_;  ///< Null for a volatile member.
@@ -137,11 +137,11 @@ private:
     DiskWatch disk_{context_};
     GroupState group_;
     Peers peers_{context_.options.member.peers};
-    Post post_{context_, group_, peers_, transport_};
+    FrameSender sender_{context_, group_, peers_, transport_};
     Promises promises_;
 
     // ---- discovery, membership and leadership ----
-    Access access_{context_, peers_, post_, transport_};
+    Access access_{context_, peers_, sender_, transport_};
     Detection detection_;
     QuorumWatch watch_;
     Leadership leadership_{context_, group_, mailbox_};
@@ -150,9 +150,9 @@ private:
     Founding founding_;
     Joining joining_;
     FrameGate gate_{context_, group_, peers_, joining_, promises_, access_};
-    Introductions introductions_{context_,  group_,     peers_, post_,  transport_,
-                                 promises_, detection_, watch_, sizes_, joining_};
-    LeaderlessGroup leaderless_{context_, group_, peers_, post_, detection_};
+    Introductions introductions_{context_,  group_,     peers_, sender_, transport_,
+                                 promises_, detection_, watch_, sizes_,  joining_};
+    LeaderlessGroup leaderless_{context_, group_, peers_, sender_, detection_};
     Leaving leaving_;
 
     // ---- services for the component ----
@@ -166,7 +166,7 @@ private:
     Timekeeper timekeeper_;
     Proposer proposer_{context_, group_, watch_};
     Properties properties_{
-        context_, group_, post_, leaderless_,
+        context_, group_, sender_, leaderless_,
         [this](const consensus::Command& command) { proposer_.propose(command); }};
     ClientDesk client_desk_;
     std::optional<Incarnation> inside_;
@@ -188,12 +188,12 @@ private:
     Nanos not_overruled_at_{};
 
     // ---- status and diagnostics ----
-    Observation observation_{context_,   group_,     peers_, post_,
+    Observation observation_{context_,   group_,     peers_, sender_,
                              transport_, detection_, watch_, mailbox_};
     SeatWatch seats_{context_, group_, peers_, detection_, watch_};
     StatusBoard board_{context_, group_, transport_, watch_, seats_, leadership_, disk_, mailbox_};
     Inspections inspections_;
-    Links links_{context_,       group_,    peers_,   post_,       transport_,
+    Links links_{context_,       group_,    peers_,   sender_,     transport_,
                  introductions_, messages_, joining_, inspections_};
 
     Moment last_turn_{};

@@ -11,16 +11,17 @@ namespace {
 constexpr std::size_t max_newcomers = 1024;
 }
 
-std::string why_left_behind(const std::string& group) {
+std::string outdated_level_message(const std::string& group) {
     return "the group " + group +
            " uses a newer protocol level than this member supports: upgrade this member";
 }
 
-Admission::Admission(Context& context, const GroupState& group, Post& post, Detection& detection,
-                     const Peers& peers, const QuorumWatch& watch, Sizes& sizes, Propose propose)
+Admission::Admission(Context& context, const GroupState& group, FrameSender& sender,
+                     Detection& detection, const Peers& peers, const QuorumWatch& watch,
+                     Sizes& sizes, Propose propose)
     : context_(context),
       group_(group),
-      post_(post),
+      sender_(sender),
       detection_(detection),
       peers_(peers),
       watch_(watch),
@@ -51,18 +52,18 @@ void Admission::asked(const wire::Header& from, const wire::JoinRequest& request
     if (group_.has(from.sender) && raft.log().snapshot()->index == 0 && !raft.leader()) {
         // The sender is a founder that missed FoundingDone. Resend it, because the group may be
         // unable to elect a leader without this founder.
-        post_.send(from.sender, request.self.endpoint,
-                   wire::FoundingDone{group_.machine->founding(), false}, IncarnationId{});
+        sender_.send(from.sender, request.self.endpoint,
+                     wire::FoundingDone{group_.machine->founding(), false}, IncarnationId{});
     }
     wire::JoinReply reply;
     reply.nonce = request.nonce;
     reply.leader = raft.leader();
     if (!group_.leads()) {
-        reply.leader_endpoint = reply.leader ? post_.endpoint_of(reply.leader) : std::string{};
+        reply.leader_endpoint = reply.leader ? sender_.endpoint_of(reply.leader) : std::string{};
         reply.answer = reply.leader_endpoint.empty() ? wire::JoinReply::Answer::no_leader
                                                      : wire::JoinReply::Answer::redirect;
     } else {
-        reply.leader_endpoint = post_.own_endpoint();
+        reply.leader_endpoint = sender_.own_endpoint();
         wire::JoinRequest understood = request;
         if (from.incarnation == group_.incarnation()) {
             // An evicted member may have missed a resize. It will learn the new size from the log.
@@ -70,15 +71,15 @@ void Admission::asked(const wire::Header& from, const wire::JoinRequest& request
         }
         consider(from.sender, from.run, understood, reply);
     }
-    post_.send(from.sender, request.self.endpoint, std::move(reply));
+    sender_.send(from.sender, request.self.endpoint, std::move(reply));
 }
 
-void Admission::let_itself_in() {
+void Admission::admit_self() {
     if (group_.has(context_.self, context_.run)) return;
     wire::JoinReply answer;
     GroupSpec spec = context_.options.spec;
     spec.size = group_.machine->coming_size();
-    consider(context_.self, context_.run, {post_.introduction(), spec, 0}, answer);
+    consider(context_.self, context_.run, {sender_.introduction(), spec, 0}, answer);
 }
 
 /// Returns how a newcomer's spec differs from the required spec, or nullopt if it matches. While
@@ -103,12 +104,12 @@ void Admission::consider(MemberId id, std::uint64_t run, const wire::JoinRequest
     reply.answer = wire::JoinReply::Answer::pending;
     if (const auto difference = find_difference_in(request.spec)) {
         refuse(group + std::string(other_specification) + *difference);
-        context_.story("refused to admit " + request.self.name + ": " + reply.reason);
+        context_.log_info("refused to admit " + request.self.name + ": " + reply.reason);
         return;
     }
     if (request.self.level < group_.machine->level()) {
-        refuse(why_left_behind(context_.options.group));
-        context_.story("refused to admit " + request.self.name + ": " + reply.reason);
+        refuse(outdated_level_message(context_.options.group));
+        context_.log_info("refused to admit " + request.self.name + ": " + reply.reason);
         return;
     }
     if (group_.has(id, run) || !group_.raft->established()) return;
@@ -158,16 +159,16 @@ bool Admission::all_heard_since(Nanos moment, const std::function<bool(Role)>& c
     const auto& roster = group_.roster();
     return std::all_of(roster.begin(), roster.end(), [&](const MemberRecord& member) {
         return member.id == context_.self || !counts(member.role) ||
-               (!peers_.is_dead(member.id) && detection_.last_sign(member.id) >= moment);
+               (!peers_.is_dead(member.id) && detection_.last_heard_at(member.id) >= moment);
     });
 }
 
 void Admission::on_heartbeat() {
-    const Nanos patience = context_.timing().peer_timeout;
+    const Nanos timeout = context_.timing().peer_timeout;
     std::erase_if(newcomers_, [&](const auto& entry) {
-        return entry.second.last_asked + patience < context_.now();
+        return entry.second.last_asked + timeout < context_.now();
     });
-    context_.looked_at_seats();
+    context_.clear_seat_check();
     if (!group_.leads() || !group_.raft->established() || group_.raft->handing_on()) return;
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
@@ -180,8 +181,8 @@ void Admission::on_heartbeat() {
         Nanos& again_at = evicting_[member.id];
         if (context_.now() < again_at) continue;
         again_at = context_.now() + context_.timing().election_max;
-        context_.story("evicting member " + member.name +
-                       (silent ? ": peer timeout expired" : ": declared dead"));
+        context_.log_info("evicting member " + member.name +
+                          (silent ? ": peer timeout expired" : ": declared dead"));
         propose_(consensus::Leave{member.id, Departure::lost});
     }
     for (const MemberRecord& member : group_.roster()) note_move(member);
@@ -194,10 +195,11 @@ void Admission::on_heartbeat() {
 /// Join or Leave for the member is pending: a Join after a Leave would readmit the member.
 void Admission::note_move(const MemberRecord& member) {
     const std::string& endpoint =
-        member.id == context_.self ? post_.own_endpoint() : post_.endpoint_of(member);
+        member.id == context_.self ? sender_.own_endpoint() : sender_.endpoint_of(member);
     if (endpoint == member.endpoint) return;
     // A restarted member reports its new endpoint in its own JoinRequest.
-    if (member.id == context_.self ? member.run < context_.run : post_.has_started_since(member)) {
+    if (member.id == context_.self ? member.run < context_.run
+                                   : sender_.has_started_since(member)) {
         return;
     }
     bool under_way = false;

@@ -19,14 +19,14 @@ namespace quorate::group {
 
 /// Returns the refusal message for a member whose protocol level is below the group's
 /// (consensus::RaiseLevel).
-std::string why_left_behind(const std::string& group);
+std::string outdated_level_message(const std::string& group);
 
 class Admission {
 public:
     /// Proposes a command once. Admission itself retries commands that do not take effect.
     using Propose = std::function<void(const consensus::Command&)>;
     /// Starts the peer timeout of every member of the initial roster now.
-    Admission(Context& context, const GroupState& group, Post& post, Detection& detection,
+    Admission(Context& context, const GroupState& group, FrameSender& sender, Detection& detection,
               const Peers& peers, const QuorumWatch& watch, Sizes& sizes, Propose propose);
 
     /// Handles a JoinRequest. The leader considers it; a follower redirects the sender to the
@@ -34,7 +34,7 @@ public:
     void asked(const wire::Header& from, const wire::JoinRequest& request);
     /// Proposes a Join for the leader itself if the roster lacks its current run, for example
     /// because it was evicted and then elected.
-    void let_itself_in();
+    void admit_self();
     void on_heartbeat();
 
     // ---- called when the log changes the roster ----
@@ -60,7 +60,7 @@ private:
 
     Context& context_;
     const GroupState& group_;
-    Post& post_;
+    FrameSender& sender_;
     Detection& detection_;
     const Peers& peers_;
     const QuorumWatch& watch_;

@@ -6,7 +6,7 @@
 namespace quorate::group {
 
 void Detection::suspect(MemberId id) {
-    if (peers_.is_dead(id) || suspects_.contains(id) || post_.endpoint_of(id).empty()) return;
+    if (peers_.is_dead(id) || suspects_.contains(id) || sender_.endpoint_of(id).empty()) return;
     Suspicion suspicion;
     suspicion.since = suspicion.probe_at = context_.now();
     suspicion.pause = std::chrono::milliseconds(1);
@@ -18,7 +18,7 @@ void Detection::suspect(MemberId id) {
 void Detection::on_turn() {
     for (auto entry = suspects_.begin(); entry != suspects_.end();) {
         auto& [id, suspicion] = *entry;
-        const bool heard = last_sign(id) > suspicion.since;
+        const bool heard = last_heard_at(id) > suspicion.since;
         const bool old = suspicion.since + context_.timing().peer_timeout < context_.now();
         if (heard || old || peers_.is_dead(id)) {
             entry = suspects_.erase(entry);
@@ -27,7 +27,7 @@ void Detection::on_turn() {
         if (!suspicion.asked && context_.now() >= suspicion.probe_at) {
             suspicion.asked = true;
             suspicion.probed_at = context_.now();
-            const std::string endpoint = post_.endpoint_of(id);
+            const std::string endpoint = sender_.endpoint_of(id);
             transport_.probe(endpoint);
             peers_.greet_now(endpoint, context_.now());
         }
@@ -38,7 +38,7 @@ void Detection::on_turn() {
 void Detection::probe_answered(const io::ProbeAnswered& answer) {
     std::vector<MemberId> refused;
     for (auto& [id, suspicion] : suspects_) {
-        if (!suspicion.asked || post_.endpoint_of(id) != answer.endpoint) continue;
+        if (!suspicion.asked || sender_.endpoint_of(id) != answer.endpoint) continue;
         suspicion.asked = false;
         suspicion.probe_at = context_.now() + suspicion.pause;
         suspicion.pause = std::min(2 * suspicion.pause, context_.timing().heartbeat);
@@ -50,10 +50,10 @@ void Detection::probe_answered(const io::ProbeAnswered& answer) {
         if (answer.answer == io::ProbeAnswered::Answer::refused && known) refused.push_back(id);
     }
     if (!context_.options.member.trust_refusals) return;
-    for (const MemberId& id : refused) prove_dead(id, "connection refused");
+    for (const MemberId& id : refused) declare_dead(id, "connection refused");
 }
 
-void Detection::prove_dead(MemberId id, const std::string& how, raft::Proof proof) {
+void Detection::declare_dead(MemberId id, const std::string& how, raft::Proof proof) {
     const bool farewell = proof == raft::Proof::farewell;
     if (!peers_.mark_dead(id, farewell, context_.now())) {
         // Still pass a Farewell to Raft: it is stronger evidence than the earlier refusal.
@@ -65,7 +65,7 @@ void Detection::prove_dead(MemberId id, const std::string& how, raft::Proof proo
     died_(id);
     if (!group_.raft) return;
     if (group_.raft->configuration().contains(id)) {
-        context_.story("declared member " + id.hex().substr(0, 8) + " dead: " + how);
+        context_.log_info("declared member " + id.hex().substr(0, 8) + " dead: " + how);
     }
     group_.raft->declare_dead(context_.time, id, proof);
 }
@@ -97,20 +97,20 @@ void Detection::reconsider() {
 void Detection::lift(MemberId id) {
     peers_.revive(id);
     context_.status_changed();
-    context_.story("member " + id.hex().substr(0, 8) + " is no longer considered dead");
+    context_.log_info("member " + id.hex().substr(0, 8) + " is no longer considered dead");
 }
 
 bool Detection::is_silent(MemberId id, Nanos since) {
     const Nanos patience = context_.timing().peer_timeout;
     // Restart the count at a timing change, so that a shorter timeout does not apply retroactively.
     const Nanos sign =
-        std::max({last_sign(id), since, context_.stall_ended_at, context_.retimed.at});
+        std::max({last_heard_at(id), since, context_.stall_ended_at, context_.retimed.at});
     if (sign + patience <= context_.now()) return true;
     if (sign + patience / 2 <= context_.now()) suspect(id);
     return false;
 }
 
-Nanos Detection::last_sign(MemberId id) const {
+Nanos Detection::last_heard_at(MemberId id) const {
     const Peer* peer = peers_.find(id);
     const Nanos heard = peer ? peer->heard_at : base::long_ago;
     return group_.raft ? std::max(group_.raft->heard_at(id), heard) : heard;

@@ -23,12 +23,12 @@ class Detection {
 public:
     /// `died` is called for each peer that is declared dead. A leaderless group needs it, because
     /// it has no log to report departures.
-    Detection(Context& context, const GroupState& group, Peers& peers, Post& post,
+    Detection(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
               io::Transport& transport, std::function<void(MemberId)> died)
         : context_(context),
           group_(group),
           peers_(peers),
-          post_(post),
+          sender_(sender),
           transport_(transport),
           died_(std::move(died)) {}
 
@@ -41,7 +41,8 @@ public:
     /// Declares `id` dead, both in Peers and in Raft, so that followers do not wait for a dead
     /// leader (Raft::declare_dead). The leader's Admission then evicts the member through the log.
     /// In a leaderless group, LeaderlessGroup removes the member.
-    void prove_dead(MemberId id, const std::string& how, raft::Proof proof = raft::Proof::refusal);
+    void declare_dead(MemberId id, const std::string& how,
+                      raft::Proof proof = raft::Proof::refusal);
 
     // ---- correcting false positives, such as a connection that a firewall refused ----
     /// Handles a frame from `id`. Revives the peer if it was declared dead more than 4 *
@@ -60,7 +61,7 @@ public:
     /// every heartbeat for each monitored peer.
     bool is_silent(MemberId id, Nanos since = base::long_ago);
     /// Returns the time of the last frame of any kind from `id`, or long_ago if there was none.
-    Nanos last_sign(MemberId id) const;
+    Nanos last_heard_at(MemberId id) const;
 
     void forget(MemberId id) { suspects_.erase(id); }
     void forget_all() { suspects_.clear(); }
@@ -80,7 +81,7 @@ private:
     Context& context_;
     const GroupState& group_;
     Peers& peers_;
-    Post& post_;
+    FrameSender& sender_;
     io::Transport& transport_;
     std::function<void(MemberId)> died_;
     std::map<MemberId, Suspicion> suspects_;

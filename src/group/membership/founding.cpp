@@ -16,7 +16,7 @@ Nanos Founding::age_limit() const {
 }
 
 /// Returns a random backoff, so that two members that proposed at once do not collide again.
-Nanos Founding::some_time() {
+Nanos Founding::random_backoff() {
     return context_.random.between(context_.timing().election_max,
                                    2 * context_.timing().election_max);
 }
@@ -48,12 +48,12 @@ void Founding::begin_if_possible() {
     // At most half of the voters may be witnesses.
     const std::size_t present = members + std::min(witnesses, members);
     if (present < spec.founders() || waits_for_heir()) {
-        look_anew();
+        restart_wait();
         return;
     }
     if (majority_seen_at_ == base::never) {
         majority_seen_at_ = context_.now();
-        delay_ = some_time();
+        delay_ = random_backoff();
     }
     const bool all = present >= spec.size;
     const auto smaller = std::count_if(visible.begin(), visible.end(), [&](const MemberId& id) {
@@ -75,7 +75,7 @@ void Founding::begin_if_possible() {
     if (context_.now() >= ready_at) {
         propose(visible);
     } else {
-        context_.look_again_at(ready_at);
+        context_.wake_at(ready_at);
     }
 }
 
@@ -87,7 +87,7 @@ void Founding::propose(const std::vector<MemberId>& invited) {
     own.sent = context_.time.elapsed;
     own.asked.insert(invited.begin(), invited.end());
     own.highest_epoch = promises_.highest_epoch();
-    own.accepted[self] = {self, options.name, post_.own_endpoint(), options.member.role,
+    own.accepted[self] = {self, options.name, sender_.own_endpoint(), options.member.role,
                           {},   context_.run, options.level};
     own.waiting[self] = promises_.withholds(context_.time);
     // The proposer accepts its own founding, and is bound by the same promise as the others.
@@ -96,11 +96,11 @@ void Founding::propose(const std::vector<MemberId>& invited) {
     body.founding = own.id;
     body.spec = options.spec;
     body.sent = own.sent;
-    for (const MemberId& id : invited) body.invited.push_back({id, post_.endpoint_of(id)});
-    context_.story("proposed to found incarnation " + own.id.hex().substr(0, 8) + " with " +
-                       std::to_string(invited.size()) + " other members",
-                   LogModule::discovery);
-    for (const MemberId& id : invited) post_.send_to(id, body);
+    for (const MemberId& id : invited) body.invited.push_back({id, sender_.endpoint_of(id)});
+    context_.log_info("proposed to found incarnation " + own.id.hex().substr(0, 8) + " with " +
+                          std::to_string(invited.size()) + " other members",
+                      LogModule::discovery);
+    for (const MemberId& id : invited) sender_.send_to(id, body);
     own_ = std::move(own);
     on_turn();
 }
@@ -110,7 +110,7 @@ bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& 
     const std::string endpoint = peer ? peer->intro.endpoint : std::string{};
     wire::FoundingAck answer;
     answer.founding = proposal.founding;
-    answer.self = post_.introduction();
+    answer.self = sender_.introduction();
     answer.sent = proposal.sent;
     answer.highest_epoch = promises_.highest_epoch();
     const bool promised =
@@ -122,10 +122,10 @@ bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& 
     if (answer.accepted) {
         promises_.accept(proposal.founding, context_.time.raw + context_.timing().election_min);
         answer.waiting = promises_.withholds(context_.time);
-        retry_at_ = context_.now() + some_time();
+        retry_at_ = context_.now() + random_backoff();
     }
     const bool accepted = answer.accepted;
-    post_.send(from.sender, endpoint, std::move(answer));
+    sender_.send(from.sender, endpoint, std::move(answer));
     return accepted;
 }
 
@@ -154,10 +154,10 @@ void Founding::on_turn() {
         abandon("too few members accepted in time");
         return;
     }
-    const Nanos patience = context_.timing().election_min / 2;
+    const Nanos timeout = context_.timing().election_min / 2;
     const bool by_all = own_->accepted.size() >= context_.options.spec.size;
     const bool all_answered = own_->answered.size() >= own_->asked.size();
-    const bool waited = all_answered || age >= patience;
+    const bool waited = all_answered || age >= timeout;
     std::vector<MemberRecord> roster = choose_roster(by_all);
     const bool self_counts = by_all || !own_->waiting[context_.self];
     if (by_all || (waited && roster.size() >= context_.options.spec.founders() && self_counts)) {
@@ -165,7 +165,7 @@ void Founding::on_turn() {
     } else if (all_answered) {
         abandon("too few members accepted");
     } else {
-        context_.look_again_at(context_.now() + (waited ? age_limit() : patience) - age);
+        context_.wake_at(context_.now() + (waited ? age_limit() : timeout) - age);
     }
 }
 
@@ -181,9 +181,9 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
         [](const MemberRecord& member) { return member.level >= consensus::level_of_retiming; });
     if (all_count_retimings) done.founding.retimings = context_.retimed.count;
     const std::vector<MemberRecord>& founders = done.founding.roster;
-    context_.story("founded incarnation " + own_->id.hex().substr(0, 8) + " with " +
-                   std::to_string(founders.size()) + " members, epoch " +
-                   std::to_string(done.founding.epoch));
+    context_.log_info("founded incarnation " + own_->id.hex().substr(0, 8) + " with " +
+                      std::to_string(founders.size()) + " members, epoch " +
+                      std::to_string(done.founding.epoch));
     if (group_.inheritance) {
         // Send no FoundingDone. The other founders receive the registry in a snapshot from this
         // leader, as if they had missed that message.
@@ -192,7 +192,7 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
     }
     for (const MemberRecord& member : founders) {
         if (member.id != context_.self) {
-            post_.send(member.id, member.endpoint, done, IncarnationId{});
+            sender_.send(member.id, member.endpoint, done, IncarnationId{});
         }
     }
     founded(done);
@@ -219,14 +219,14 @@ std::vector<MemberRecord> Founding::choose_roster(bool by_all) {
 }
 
 void Founding::abandon(const std::string& why) {
-    context_.story("abandoned the proposal to found the group: " + why, LogModule::discovery);
+    context_.log_info("abandoned the proposal to found the group: " + why, LogModule::discovery);
     own_.reset();
-    retry_at_ = context_.now() + some_time();
+    retry_at_ = context_.now() + random_backoff();
 }
 
 void Founding::reset() {
     own_.reset();
-    look_anew();
+    restart_wait();
 }
 
 void Founding::founded(const wire::FoundingDone& done) {

@@ -24,12 +24,12 @@ namespace quorate::group {
 
 class Founding {
 public:
-    Founding(Context& context, const GroupState& group, Peers& peers, Post& post,
+    Founding(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
              Promises& promises, Enter enter)
         : context_(context),
           group_(group),
           peers_(peers),
-          post_(post),
+          sender_(sender),
           promises_(promises),
           enter_(std::move(enter)) {}
 
@@ -42,7 +42,7 @@ public:
     bool is_under_way() const { return own_.has_value(); }
     void abandon(const std::string& why);
     /// Restarts the wait for the remaining members, because earlier observations are out of date.
-    void look_anew() { majority_seen_at_ = base::never; }
+    void restart_wait() { majority_seen_at_ = base::never; }
     /// Discards the pending proposal. Called when this member enters an incarnation.
     void reset();
     void may_try_at_once() { retry_at_ = base::long_ago; }
@@ -73,14 +73,14 @@ private:
     bool waits_for_heir() const;
     bool may_have_kept_lease() const;
     Nanos age_limit() const;
-    Nanos some_time();
+    Nanos random_backoff();
     /// Converts a time on the raw clock, such as the end of a promise, to the monotonic clock.
     Nanos when_over(Nanos raw) const { return context_.now() + (raw - context_.time.raw); }
 
     Context& context_;
     const GroupState& group_;
     Peers& peers_;
-    Post& post_;
+    FrameSender& sender_;
     Promises& promises_;
     Enter enter_;
     std::optional<Own> own_;

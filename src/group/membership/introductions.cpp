@@ -38,10 +38,10 @@ void Introductions::write_standing(wire::Standing& standing) const {
     standing.unused = context_.options.spec.durable && watch_.is_unused();
     standing.leader = group_.leader();
     if (standing.leader == context_.self) {
-        standing.leader_endpoint = post_.own_endpoint();
+        standing.leader_endpoint = sender_.own_endpoint();
         standing.lease = context_.time.elapsed < group_.raft->lease_until();
     } else if (standing.leader) {
-        standing.leader_endpoint = post_.endpoint_of(standing.leader);
+        standing.leader_endpoint = sender_.endpoint_of(standing.leader);
     }
 }
 
@@ -49,7 +49,7 @@ void Introductions::write_standing(wire::Standing& standing) const {
 /// unknown if the leader's Join lies beyond the end of this member's log.
 bool Introductions::reaches_leader() const {
     if (!watch_.has_quorum() || !group_.leader()) return false;
-    return group_.leads() || !post_.endpoint_of(group_.leader()).empty();
+    return group_.leads() || !sender_.endpoint_of(group_.leader()).empty();
 }
 
 bool Introductions::is_settled() const {
@@ -65,7 +65,7 @@ Nanos Introductions::leaderless_beat() const {
                     std::max<Nanos>(timing.heartbeat, timing.peer_timeout / 4));
 }
 
-Nanos Introductions::greeting_interval(const Greeting& greeting) const {
+Nanos Introductions::greeting_interval(const HelloTarget& greeting) const {
     const Nanos beat = greeting_beat(context_, peers_);
     if (context_.is_leaderless() && group_.has(greeting.owner)) return leaderless_beat();
     if (context_.is_leaderless() && greeting.answered) {
@@ -90,18 +90,19 @@ bool Introductions::is_between_leaders() const {
 /// One Hello and its reply serve both sides.
 bool Introductions::is_known(MemberId id) const {
     if (!context_.is_leaderless()) return group_.has(id);
-    return group_.has(id) && detection_.last_sign(id) + leaderless_beat() / 2 > context_.now();
+    return group_.has(id) && detection_.last_heard_at(id) + leaderless_beat() / 2 > context_.now();
 }
 
-void Introductions::tell_of_move() {
-    context_.story("endpoint changed from " + told_endpoint_ + " to " + post_.own_endpoint() +
-                   " because the host's addresses changed");
-    told_endpoint_ = post_.own_endpoint();
+void Introductions::announce_move() {
+    context_.log_info("endpoint changed from " + announced_endpoint_ + " to " +
+                      sender_.own_endpoint() + " because the host's addresses changed");
+    announced_endpoint_ = sender_.own_endpoint();
     context_.membership_changed();
     announce_at_ = context_.now();
     peers_.greet_all_again(context_.now());
     for (const MemberRecord& member : group_.roster()) {
-        if (member.id != context_.self) peers_.greet_now(post_.endpoint_of(member), context_.now());
+        if (member.id != context_.self)
+            peers_.greet_now(sender_.endpoint_of(member), context_.now());
     }
 }
 
@@ -109,18 +110,18 @@ void Introductions::tell_of_move() {
 /// or forged, so the caller must verify the endpoint with a Hello.
 bool Introductions::says_it_has_moved(const wire::Header& from,
                                       const wire::Introduction& self) const {
-    if (from.run != post_.run_of(from.sender) || !group_.counts(from.sender)) return false;
-    const std::string& known = post_.endpoint_of(from.sender);
+    if (from.run != sender_.run_of(from.sender) || !group_.counts(from.sender)) return false;
+    const std::string& known = sender_.endpoint_of(from.sender);
     return !known.empty() && known != self.endpoint;
 }
 
 /// Switches to the new endpoint of `id`, after the member has answered a Hello sent there.
 void Introductions::follow(MemberId id, const std::string& endpoint, Nanos asked_at) {
-    if (!peers_.found(id, asked_at) || post_.endpoint_of(id) == endpoint) return;
-    context_.story("member " + post_.name_of(id) + " moved from " + post_.endpoint_of(id) + " to " +
-                   endpoint);
-    peers_.vacate(post_.endpoint_of(id), id);
-    post_.found_elsewhere(id, endpoint);
+    if (!peers_.found(id, asked_at) || sender_.endpoint_of(id) == endpoint) return;
+    context_.log_info("member " + sender_.name_of(id) + " moved from " + sender_.endpoint_of(id) +
+                      " to " + endpoint);
+    peers_.vacate(sender_.endpoint_of(id), id);
+    sender_.found_elsewhere(id, endpoint);
     context_.membership_changed();
 }
 
@@ -132,9 +133,9 @@ void Introductions::say_hellos() {
         // While there is a leader, it monitors the roster. Only non-members and suspects need a
         // Hello.
         const bool known = (is_settled() || is_between_leaders()) && is_known(greeting.owner);
-        if ((known && !greeting.urgent) || endpoint == post_.own_endpoint()) continue;
+        if ((known && !greeting.urgent) || endpoint == sender_.own_endpoint()) continue;
         greeting.urgent = false;
-        post_.send({}, endpoint, hello_for(greeting));
+        sender_.send({}, endpoint, hello_for(greeting));
     }
 }
 
@@ -146,10 +147,10 @@ Nanos Introductions::next_deadline() const {
     return next;
 }
 
-wire::Hello Introductions::hello_for(Greeting& greeting) {
+wire::Hello Introductions::hello_for(HelloTarget& greeting) {
     greeting.nonce = context_.random.next();
     greeting.sent_at = context_.now();
-    wire::Hello hello{post_.introduction(), {}, context_.options.spec, greeting.nonce, {}};
+    wire::Hello hello{sender_.introduction(), {}, context_.options.spec, greeting.nonce, {}};
     write_standing(hello.standing);
     hello.contacts = contacts_for(greeting.answered ? greeting.owner : MemberId{});
     return hello;
@@ -183,7 +184,7 @@ std::vector<wire::Contact> Introductions::some_of(const std::vector<MemberRecord
         const base::PublicKey key = member.id == context_.self ? transport_.key()
                                     : peer != nullptr          ? peer->key
                                                                : base::PublicKey();
-        contacts.push_back({member.id, post_.endpoint_of(member), key});
+        contacts.push_back({member.id, sender_.endpoint_of(member), key});
     }
     return contacts;
 }
@@ -196,7 +197,7 @@ void Introductions::introduce(const wire::Header& from, const wire::Introduction
 /// Hello invalidates the nonce of the previous one.
 void Introductions::look_for(const wire::Header& from, const wire::Introduction& self) {
     if (!says_it_has_moved(from, self)) return;
-    const Greeting* last = peers_.find_greeting(self.endpoint);
+    const HelloTarget* last = peers_.find_greeting(self.endpoint);
     if (last != nullptr && last->sent_at + context_.timing().heartbeat > context_.now()) return;
     peers_.greet_now(self.endpoint, context_.now());
 }
@@ -223,7 +224,7 @@ void Introductions::announce() {
     frame.header.sender = context_.self;
     frame.header.run = context_.run;
     beacon.self.name = context_.options.name;
-    beacon.self.endpoint = post_.own_endpoint();
+    beacon.self.endpoint = sender_.own_endpoint();
     beacon.self.role = context_.options.member.role;
     write_standing(beacon.standing);
     beacon.key = transport_.key();
@@ -231,17 +232,17 @@ void Introductions::announce() {
 }
 
 wire::HelloReply Introductions::reply_to(const wire::Hello& hello) {
-    wire::HelloReply reply{post_.introduction(), {}, context_.options.spec, hello.nonce, {}};
+    wire::HelloReply reply{sender_.introduction(), {}, context_.options.spec, hello.nonce, {}};
     write_standing(reply.standing);
     return reply;
 }
 
-void Introductions::greeted_by_copy(const wire::Header& from, const wire::Hello& hello) {
+void Introductions::reply_to_outdated_run(const wire::Header& from, const wire::Hello& hello) {
     // The reply's header carries the latest known run. Register the endpoint first, because Links
     // closes links to unknown endpoints.
     const std::string& endpoint = hello.self.endpoint;
     if (peers_.find_greeting(endpoint) == nullptr) peers_.greet(endpoint, context_.now());
-    post_.send(from.sender, endpoint, reply_to(hello));
+    sender_.send(from.sender, endpoint, reply_to(hello));
 }
 
 void Introductions::greeted(const wire::Header& from, const wire::Hello& hello) {
@@ -254,16 +255,16 @@ void Introductions::greeted(const wire::Header& from, const wire::Hello& hello) 
     } else {
         reply.contacts = contacts_for(hello.contacts.empty() ? MemberId{} : from.sender);
     }
-    post_.send(from.sender, hello.self.endpoint, std::move(reply));
+    sender_.send(from.sender, hello.self.endpoint, std::move(reply));
     // Send a Hello back immediately, so that two new peers discover each other in one exchange.
-    const Greeting* known = peers_.find_greeting(hello.self.endpoint);
+    const HelloTarget* known = peers_.find_greeting(hello.self.endpoint);
     if (known == nullptr) {
         peers_.greet(hello.self.endpoint, context_.now()).owner = from.sender;
     } else if (!known->answered || known->owner != from.sender) {
         // Skip the Hello if one is already in flight. In a large group, allow longer for its reply.
-        const Nanos patience = known->owner == from.sender ? greeting_beat(context_, peers_)
-                                                           : context_.timing().heartbeat / 4;
-        if (known->sent_at + patience < context_.now()) {
+        const Nanos timeout = known->owner == from.sender ? greeting_beat(context_, peers_)
+                                                          : context_.timing().heartbeat / 4;
+        if (known->sent_at + timeout < context_.now()) {
             peers_.greet_now(hello.self.endpoint, context_.now());
         }
     }
@@ -271,7 +272,7 @@ void Introductions::greeted(const wire::Header& from, const wire::Hello& hello) 
     learn_contacts(hello.contacts);
 }
 
-Greeting* Introductions::find_greeting_of(std::uint64_t nonce, std::string& endpoint) {
+HelloTarget* Introductions::find_greeting_of(std::uint64_t nonce, std::string& endpoint) {
     for (auto& [at, greeting] : peers_.greetings()) {
         if (greeting.nonce == nonce && greeting.sent_at != base::long_ago) {
             endpoint = at;
@@ -283,7 +284,7 @@ Greeting* Introductions::find_greeting_of(std::uint64_t nonce, std::string& endp
 
 Nanos Introductions::asked_at(const wire::HelloReply& reply) {
     std::string endpoint;
-    const Greeting* greeting = find_greeting_of(reply.nonce, endpoint);
+    const HelloTarget* greeting = find_greeting_of(reply.nonce, endpoint);
     return greeting == nullptr ? base::long_ago : greeting->sent_at;
 }
 
@@ -297,13 +298,13 @@ void Introductions::mark_predecessors_dead(MemberId now_there, const std::string
         if (!elsewhere && !peer.dead && peer.known_at < asked_at) gone.push_back(id);
     }
     for (const MemberId& id : gone) {
-        detection_.prove_dead(id, "another member answers at its endpoint");
+        detection_.declare_dead(id, "another member answers at its endpoint");
     }
 }
 
 const Peer* Introductions::answered(const wire::Header& from, const wire::HelloReply& reply) {
     std::string endpoint;
-    Greeting* greeting = find_greeting_of(reply.nonce, endpoint);
+    HelloTarget* greeting = find_greeting_of(reply.nonce, endpoint);
     if (greeting == nullptr) {
         ++context_.drops.stale;
         return nullptr;
@@ -365,19 +366,19 @@ void Introductions::heard_beacon(const wire::Header& from, const wire::Beacon& b
     // endpoint is dialled at most once in two heartbeats.
     if (!stranger && !says_it_has_moved(from, beacon.self)) return;
     if (!transport_.lets_in(beacon.key)) return;
-    Greeting& greeting = peers_.greet_hinted(beacon.self.endpoint, context_.now());
+    HelloTarget& greeting = peers_.greet_hinted(beacon.self.endpoint, context_.now());
     const Nanos pause = 2 * context_.timing().heartbeat;
     if (!greeting.hinted || context_.now() < greeting.sent_at + pause) return;
     // In a large group, dial at most once per heartbeat. Contact lists supply the remaining peers.
     const bool many = in_a_crowd(context_, peers_);
     if (many && context_.now() < knocked_at_ + context_.timing().heartbeat) return;
     knocked_at_ = context_.now();
-    const wire::Frame knock = post_.frame_to({}, hello_for(greeting));
+    const wire::Frame knock = sender_.frame_to({}, hello_for(greeting));
     transport_.knock(beacon.self.endpoint, beacon.key, wire::encode(knock));
 }
 
 void Introductions::found_several(const io::SeveralAddresses& seed) {
-    const Greeting* greeting = peers_.find_greeting(seed.endpoint);
+    const HelloTarget* greeting = peers_.find_greeting(seed.endpoint);
     if (reaches_leader() || greeting == nullptr || !greeting->seed) return;
     for (const std::string& endpoint : seed.each) peers_.greet(endpoint, context_.now());
 }
@@ -387,7 +388,7 @@ void Introductions::learn_contacts(const std::vector<wire::Contact>& contacts) {
     for (const wire::Contact& contact : contacts) {
         if (contact.id == context_.self || peers_.is_dead(contact.id)) continue;
         transport_.learn_key(contact.endpoint, contact.key);
-        Greeting& greeting = peers_.greet(contact.endpoint, context_.now());
+        HelloTarget& greeting = peers_.greet(contact.endpoint, context_.now());
         if (!greeting.owner) greeting.owner = contact.id;
     }
 }

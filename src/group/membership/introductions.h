@@ -18,23 +18,23 @@ namespace quorate::group {
 
 class Introductions {
 public:
-    Introductions(Context& context, const GroupState& group, Peers& peers, Post& post,
+    Introductions(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
                   io::Transport& transport, Promises& promises, Detection& detection,
                   const QuorumWatch& watch, Sizes& sizes, Joining& joining)
         : context_(context),
           group_(group),
           peers_(peers),
-          post_(post),
+          sender_(sender),
           transport_(transport),
           promises_(promises),
           detection_(detection),
           watch_(watch),
           sizes_(sizes),
           joining_(joining),
-          told_endpoint_(transport.endpoint()) {}
+          announced_endpoint_(transport.endpoint()) {}
 
     void on_turn() {
-        if (post_.own_endpoint() != told_endpoint_) tell_of_move();
+        if (sender_.own_endpoint() != announced_endpoint_) announce_move();
         say_hellos();
         announce();
     }
@@ -44,7 +44,7 @@ public:
     Nanos asked_at(const wire::HelloReply& reply);
     /// Replies to a Hello from an outdated run of a durable member. The reply carries the latest
     /// known run, from which the sender can detect that its data directory is an old copy.
-    void greeted_by_copy(const wire::Header& from, const wire::Hello& hello);
+    void reply_to_outdated_run(const wire::Header& from, const wire::Hello& hello);
     void greeted(const wire::Header& from, const wire::Hello& hello);
     /// Handles a HelloReply. Returns the updated peer, or null if the nonce is unknown.
     const Peer* answered(const wire::Header& from, const wire::HelloReply& reply);
@@ -65,24 +65,24 @@ public:
 
 private:
     /// Notifies all peers that this member's address changed (docs/internals/protocol.md, Moving).
-    void tell_of_move();
+    void announce_move();
     bool says_it_has_moved(const wire::Header& from, const wire::Introduction& self) const;
     void look_for(const wire::Header& from, const wire::Introduction& self);
     void follow(MemberId id, const std::string& endpoint, Nanos asked_at);
     void say_hellos();
     /// Announces this member on the beacon, if the beacon is enabled and an announcement is due.
     void announce();
-    wire::Hello hello_for(Greeting& greeting);
+    wire::Hello hello_for(HelloTarget& greeting);
     wire::HelloReply reply_to(const wire::Hello& hello);
     void write_standing(wire::Standing& standing) const;
     std::vector<wire::Contact> contacts_for(MemberId to);
     std::vector<wire::Contact> some_of(const std::vector<MemberRecord>& members, std::size_t most);
     void learn_contacts(const std::vector<wire::Contact>& contacts);
-    Greeting* find_greeting_of(std::uint64_t nonce, std::string& endpoint);
+    HelloTarget* find_greeting_of(std::uint64_t nonce, std::string& endpoint);
     void mark_predecessors_dead(MemberId now_there, const std::string& endpoint, Nanos asked_at);
     Nanos leaderless_beat() const;
     Nanos announcement_interval() const;
-    Nanos greeting_interval(const Greeting& greeting) const;
+    Nanos greeting_interval(const HelloTarget& greeting) const;
     bool reaches_leader() const;
     bool is_between_leaders() const;
     bool is_known(MemberId id) const;
@@ -90,14 +90,14 @@ private:
     Context& context_;
     const GroupState& group_;
     Peers& peers_;
-    Post& post_;
+    FrameSender& sender_;
     io::Transport& transport_;
     Promises& promises_;
     Detection& detection_;
     const QuorumWatch& watch_;
     Sizes& sizes_;
     Joining& joining_;
-    std::string told_endpoint_;  ///< This member's endpoint, as last announced to its peers.
+    std::string announced_endpoint_;  ///< This member's endpoint, as last announced to its peers.
     Nanos announce_at_{};
     Nanos knocked_at_ = base::long_ago;
     wire::Frame announcement_;  ///< The last beacon frame, kept to reuse its memory.

@@ -12,7 +12,7 @@ bool Joining::decides(const Peer& peer) const {
 }
 
 bool Joining::on_turn() {
-    if (target_) give_up_hope();
+    if (target_) check_timeouts();
     const bool begins = !target_;
     if (begins) {
         const Peer* best = find_best();
@@ -20,8 +20,9 @@ bool Joining::on_turn() {
         const wire::Standing& standing = best->standing;
         ask(standing.incarnation,
             standing.leader_endpoint.empty() ? best->intro.endpoint : standing.leader_endpoint);
-        context_.story("requesting to join incarnation " + standing.incarnation.hex().substr(0, 8),
-                       LogModule::discovery);
+        context_.log_info(
+            "requesting to join incarnation " + standing.incarnation.hex().substr(0, 8),
+            LogModule::discovery);
     }
     if (context_.now() >= target_->ask_at) {
         target_->ask_at = context_.now() + context_.timing().heartbeat;
@@ -30,14 +31,14 @@ bool Joining::on_turn() {
     return begins;
 }
 
-void Joining::give_up_hope() {
+void Joining::check_timeouts() {
     const auto& peers = peers_.all();
     const bool still_there = std::any_of(peers.begin(), peers.end(), [&](const auto& entry) {
         return decides(entry.second) && entry.second.standing.incarnation == target_->incarnation;
     });
-    const Nanos patience = context_.timing().peer_timeout;
-    const bool hopeless = !still_there && target_->since + patience < context_.now();
-    const bool unheard = still_there && target_->since + 10 * patience < context_.now();
+    const Nanos timeout = context_.timing().peer_timeout;
+    const bool hopeless = !still_there && target_->since + timeout < context_.now();
+    const bool unheard = still_there && target_->since + 10 * timeout < context_.now();
     if (unheard) take_another_id();
     if (hopeless || unheard) stop();
 }
@@ -84,7 +85,7 @@ void Joining::ask_again() {
 /// reports, because this member may have been partitioned during the election.
 std::string Joining::find_leader_endpoint() const {
     const MemberId leader = group_.leader();
-    std::string endpoint = leader ? post_.endpoint_of(leader) : std::string{};
+    std::string endpoint = leader ? sender_.endpoint_of(leader) : std::string{};
     for (const auto& [id, peer] : peers_.all()) {
         if (!endpoint.empty()) break;
         if (answers(context_, peers_, peer) && peer.standing.leader != context_.self &&
@@ -96,7 +97,7 @@ std::string Joining::find_leader_endpoint() const {
 }
 
 void Joining::send_request() {
-    wire::JoinRequest request{post_.introduction(), context_.options.spec, target_->nonce};
+    wire::JoinRequest request{sender_.introduction(), context_.options.spec, target_->nonce};
     if (wanted_size_ != 0) request.spec.size = wanted_size_;
     const bool inside = group_.raft != nullptr;
     // Address the request to the id that is known at the target endpoint. If there is none (the
@@ -106,7 +107,7 @@ void Joining::send_request() {
     for (const auto& [id, peer] : peers_.all()) {
         const bool there = inside ? !peer.dead : answers(context_, peers_, peer);
         if (there && peer.intro.endpoint == target_->endpoint) {
-            asked |= post_.send(id, target_->endpoint, request);
+            asked |= sender_.send(id, target_->endpoint, request);
         }
     }
     target_->asked_there = asked;
@@ -119,7 +120,7 @@ void Joining::send_request() {
     for (const auto& [id, peer] : peers_.all()) {
         if (asked) break;
         if (answers(context_, peers_, peer) && peer.standing.incarnation == target_->incarnation) {
-            asked = post_.send(id, peer.intro.endpoint, request);
+            asked = sender_.send(id, peer.intro.endpoint, request);
         }
     }
     if (!target_->endpoint.empty()) peers_.greet(target_->endpoint, context_.now());
@@ -149,7 +150,7 @@ bool Joining::waits_after(const std::string& refusal) {
         return wanted_size_ != 0 && refusal.find(other_specification) != std::string::npos;
     }
     if (!std::exchange(target_->waits, true))
-        context_.story("waiting for a vacancy in the group: " + refusal);
+        context_.log_info("waiting for a vacancy in the group: " + refusal);
     return true;
 }
 
@@ -200,8 +201,8 @@ void Joining::take_state(const wire::Header& from, const raft::InstallSnapshot& 
     if (!arrived.whole) {
         const raft::SnapshotReply reply{install.term, install.snapshot->index,
                                         arriving_.received(install.snapshot->index), install.sent};
-        post_.send(from.sender, post_.endpoint_of(from.sender), wire::RaftFrame{reply},
-                   from.incarnation);
+        sender_.send(from.sender, sender_.endpoint_of(from.sender), wire::RaftFrame{reply},
+                     from.incarnation);
         return;
     }
     const consensus::StateMachine& machine = codec::LoadedImage::in(*arrived.whole).machine();
@@ -209,13 +210,13 @@ void Joining::take_state(const wire::Header& from, const raft::InstallSnapshot& 
            promises_.withheld_in(from.incarnation, promises_.withhold_until()));
 }
 
-void Joining::wish_for_state(const wire::Header& from, const raft::Append& append) {
+void Joining::request_snapshot(const wire::Header& from, const raft::Append& append) {
     raft::AppendReply reply;
     reply.term = append.term;
     reply.needs_snapshot = true;
     reply.sent = append.sent;
-    post_.send(from.sender, post_.endpoint_of(from.sender), wire::RaftFrame{reply},
-               from.incarnation);
+    sender_.send(from.sender, sender_.endpoint_of(from.sender), wire::RaftFrame{reply},
+                 from.incarnation);
 }
 
 }  // namespace quorate::group

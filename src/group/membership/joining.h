@@ -64,12 +64,12 @@ private:
 
 class Joining {
 public:
-    Joining(Context& context, const GroupState& group, Peers& peers, Post& post, Promises& promises,
-            Enter enter)
+    Joining(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
+            Promises& promises, Enter enter)
         : context_(context),
           group_(group),
           peers_(peers),
-          post_(post),
+          sender_(sender),
           promises_(promises),
           enter_(std::move(enter)) {}
 
@@ -100,7 +100,7 @@ public:
     // ---- Raft messages from an incarnation that has admitted this member, before it enters ----
     void take_state(const wire::Header& from, const raft::InstallSnapshot& install);
     /// Answers an Append with needs_snapshot, so that the leader sends its snapshot.
-    void wish_for_state(const wire::Header& from, const raft::Append& append);
+    void request_snapshot(const wire::Header& from, const raft::Append& append);
 
     Nanos next_deadline() const { return target_ ? target_->ask_at : base::never; }
 
@@ -117,7 +117,7 @@ private:
         bool waits = false;  ///< True once the wait for a vacancy in a full group has been logged.
     };
     bool decides(const Peer& peer) const;
-    void give_up_hope();
+    void check_timeouts();
     const Peer* find_best() const;
     void take_another_id();
     std::string find_leader_endpoint() const;
@@ -127,7 +127,7 @@ private:
     Context& context_;
     const GroupState& group_;
     Peers& peers_;
-    Post& post_;
+    FrameSender& sender_;
     Promises& promises_;
     Enter enter_;
     std::optional<Target> target_;

@@ -14,19 +14,20 @@ constexpr std::size_t max_out_of_touch = 1000;
 
 void LeaderlessGroup::open() {
     const LoopOptions& options = context_.options;
-    group_.members_met = {{context_.self, options.name, post_.own_endpoint(), options.member.role}};
+    group_.members_met = {
+        {context_.self, options.name, sender_.own_endpoint(), options.member.role}};
     context_.status_changed();
 }
 
 void LeaderlessGroup::on_heartbeat() {
-    if (!group_.members_met.empty()) group_.members_met.front().endpoint = post_.own_endpoint();
+    if (!group_.members_met.empty()) group_.members_met.front().endpoint = sender_.own_endpoint();
     std::vector<MemberId> silent;
     for (const MemberRecord& member : group_.members_met) {
         if (member.id != context_.self && detection_.is_silent(member.id)) {
             silent.push_back(member.id);
         }
     }
-    for (const MemberId& id : silent) part_with(id, Departure::lost);
+    for (const MemberId& id : silent) remove_member(id, Departure::lost);
     std::erase_if(out_of_touch_, [&](const auto& entry) {
         return entry.second.since + out_of_touch_bound < context_.now();
     });
@@ -56,15 +57,15 @@ bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
     peers_.keep(from.sender, true);  // Non-members must not displace it from the table.
     members.push_back({from.sender, peer.intro.name, peer.intro.endpoint, peer.intro.role});
     context_.status_changed();
-    context_.story("member " + peer.intro.name + " joined");
+    context_.log_info("member " + peer.intro.name + " joined");
     context_.outbox.post(MemberJoined{from.sender, peer.intro.name, peer.intro.role});
     show(members.back(), peer.properties);
     return true;
 }
 
-void LeaderlessGroup::part_with(MemberId id, Departure reason) {
+void LeaderlessGroup::remove_member(MemberId id, Departure reason) {
     const bool dead = peers_.is_dead(id) || reason == Departure::left;
-    if (dead) out_of_touch_.erase(post_.endpoint_of(id));
+    if (dead) out_of_touch_.erase(sender_.endpoint_of(id));
     std::vector<MemberRecord>& members = group_.members_met;
     const auto found = std::find_if(members.begin(), members.end(),
                                     [&](const auto& member) { return member.id == id; });
@@ -74,12 +75,13 @@ void LeaderlessGroup::part_with(MemberId id, Departure reason) {
     peers_.keep(id, false);
     peers_.shows(id, {});  // The member resends its properties when it rejoins.
     context_.status_changed();
-    context_.story("member " + member.name + (reason == Departure::left ? " left" : " was lost"));
+    context_.log_info("member " + member.name +
+                      (reason == Departure::left ? " left" : " was lost"));
     if (!dead && out_of_touch_.size() < max_out_of_touch) {
         out_of_touch_[member.endpoint] = {id, context_.now()};
     }
     context_.outbox.post(MemberLeft{id, member.name, reason});
-    if (dead) post_.close_unless_reused(member.endpoint);
+    if (dead) sender_.close_unless_reused(member.endpoint);
 }
 
 void LeaderlessGroup::shows(MemberId id, const std::vector<Property>& properties) {
@@ -98,7 +100,7 @@ void LeaderlessGroup::show(MemberRecord& member, const std::vector<Property>& pr
 
 void LeaderlessGroup::say_farewell() {
     for (const MemberRecord& member : group_.members_met) {
-        if (member.id != context_.self) post_.send(member.id, member.endpoint, wire::Farewell{});
+        if (member.id != context_.self) sender_.send(member.id, member.endpoint, wire::Farewell{});
     }
 }
 

@@ -15,9 +15,9 @@ namespace quorate::group {
 
 class LeaderlessGroup {
 public:
-    LeaderlessGroup(Context& context, GroupState& group, Peers& peers, Post& post,
+    LeaderlessGroup(Context& context, GroupState& group, Peers& peers, FrameSender& sender,
                     Detection& detection)
-        : context_(context), group_(group), peers_(peers), post_(post), detection_(detection) {}
+        : context_(context), group_(group), peers_(peers), sender_(sender), detection_(detection) {}
 
     /// Starts the member list with only this member in it.
     void open();
@@ -27,7 +27,7 @@ public:
     /// Handles a HelloReply with a valid nonce, which proves that its sender is alive. Returns true
     /// if the sender was added to the member list.
     bool met(const wire::Header& from, const Peer& peer);
-    void part_with(MemberId id, Departure reason);
+    void remove_member(MemberId id, Departure reason);
     /// Stores the properties of `id` and notifies the component if they changed. If `id` is not a
     /// member yet, the notification follows when it joins.
     void shows(MemberId id, const std::vector<Property>& properties);
@@ -39,7 +39,7 @@ private:
     Context& context_;
     GroupState& group_;
     Peers& peers_;
-    Post& post_;
+    FrameSender& sender_;
     Detection& detection_;
     struct Missed {
         MemberId id;

@@ -14,18 +14,18 @@ Nanos Leadership::hung_at() const {
 void Leadership::on_turn() {
     if (const bool hung = context_.now() >= hung_at(); hung != hung_) {
         hung_ = hung;
-        context_.story(
+        context_.log_info(
             hung ? "declining leadership: the component has been unresponsive for component_timeout"
                  : "the component is responsive again");
     }
     declines_ = hung_ || context_.now() < resigned_until_;
-    tell();  // The lease may have expired.
-    tell_raft();
+    report_lease();  // The lease may have expired.
+    update_raft();
 }
 
 void Leadership::release() {
     kept_until_ = base::long_ago;
-    tell_raft();
+    update_raft();
 }
 
 void Leadership::resign(Nanos pause) {
@@ -34,7 +34,7 @@ void Leadership::resign(Nanos pause) {
     release();
 }
 
-void Leadership::tell_raft() const {
+void Leadership::update_raft() const {
     if (!group_.raft) return;
     // A leaving member reports priority 0, so that its successor does not transfer leadership back.
     const bool goes = context_.leaving && (!group_.leads() || group_.raft->handing_on());
@@ -57,23 +57,23 @@ Nanos Leadership::lease_until() const {
 void Leadership::shown(Nanos until) {
     shown_until_ = until;
     if (context_.options.member.keeps_lease) kept_until_ = std::max(kept_until_, until);
-    tell();
+    report_lease();
 }
 
-void Leadership::tell() {
+void Leadership::report_lease() {
     const bool held = context_.time.elapsed < shown_until_;
-    if (held == told_.held) return;
-    told_ = held ? LeaseChanged{true, group_.epoch(), group_.term()}
-                 : LeaseChanged{false, told_.epoch, told_.term};
-    context_.outbox.post(told_);
+    if (held == reported_.held) return;
+    reported_ = held ? LeaseChanged{true, group_.epoch(), group_.term()}
+                     : LeaseChanged{false, reported_.epoch, reported_.term};
+    context_.outbox.post(reported_);
 }
 
 /// Only a leader needs an exact deadline. A follower can wait for its next heartbeat.
 Nanos Leadership::next_deadline() const {
     if (!group_.leads()) return base::never;
     Nanos next = hung_ ? base::never : hung_at();
-    if (told_.held || is_kept()) {
-        const Nanos end = told_.held ? shown_until_ : kept_until_;
+    if (reported_.held || is_kept()) {
+        const Nanos end = reported_.held ? shown_until_ : kept_until_;
         next = std::min(next, context_.now() + (end - context_.time.elapsed));
     }
     return next;

@@ -40,8 +40,8 @@ private:
     /// Returns the time at which the component counts as hung if it stays unresponsive, or never if
     /// component_timeout is off.
     Nanos hung_at() const;
-    void tell();
-    void tell_raft() const;
+    void report_lease();
+    void update_raft() const;
 
     Context& context_;
     const GroupState& group_;
@@ -52,7 +52,7 @@ private:
     Nanos shown_until_ = base::long_ago;     ///< The end of the published lease (Moment::elapsed).
     /// With keeps_lease: the latest published lease end, until released (Moment::elapsed).
     Nanos kept_until_ = base::long_ago;
-    LeaseChanged told_;
+    LeaseChanged reported_;
 };
 
 }  // namespace quorate::group

@@ -12,7 +12,7 @@ void Leaving::begin(RequestId request, bool stays_member) {
                           .stays_member = stays_member,
                           .deadline = context_.now() + longest_leave,
                           .ask_at = context_.now()};
-    context_.story(stays_member ? "stopping without giving up membership" : "leaving the group");
+    context_.log_info(stays_member ? "stopping without giving up membership" : "leaving the group");
 }
 
 /// Broadcasts the commit index. Returns true once all followers have acknowledged it, or after two
@@ -26,7 +26,7 @@ bool Leaving::all_know() {
     }
     const Nanos until = told_at.monotonic + 2 * context_.timing().heartbeat;
     if (context_.now() >= until || group_.raft->all_have_answered(told_at.elapsed)) return true;
-    context_.look_again_at(until);
+    context_.wake_at(until);
     return false;
 }
 
@@ -47,7 +47,7 @@ bool Leaving::on_turn() {
         return true;
     }
     if (out_of_roster) {
-        context_.look_again_at(under_way_->hand_on_deadline);
+        context_.wake_at(under_way_->hand_on_deadline);
     } else if (context_.now() >= under_way_->ask_at && group_.leader()) {
         under_way_->ask_at = context_.now() + 2 * context_.timing().heartbeat;
         // Repeated until it is applied.

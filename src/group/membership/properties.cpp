@@ -40,12 +40,12 @@ void Properties::on_heartbeat() {
         return;
     }
     leaderless_.shows(context_.self, own_);
-    for (const MemberRecord& member : group_.members_met) tell(member.id);
+    for (const MemberRecord& member : group_.members_met) send_own_to(member.id);
 }
 
-void Properties::tell(MemberId id) {
+void Properties::send_own_to(MemberId id) {
     if (id == context_.self || !has_any_) return;
-    post_.send_to(id, wire::Properties{own_});
+    sender_.send_to(id, wire::Properties{own_});
 }
 
 }  // namespace quorate::group

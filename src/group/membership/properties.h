@@ -20,24 +20,24 @@ class Properties {
 public:
     using Propose = std::function<void(const consensus::Command& command)>;
 
-    Properties(Context& context, const GroupState& group, Post& post, LeaderlessGroup& leaderless,
-               Propose propose)
+    Properties(Context& context, const GroupState& group, FrameSender& sender,
+               LeaderlessGroup& leaderless, Propose propose)
         : context_(context),
           group_(group),
-          post_(post),
+          sender_(sender),
           leaderless_(leaderless),
           propose_(std::move(propose)) {}
 
     void set(const io::SetProperty& command);
     void on_heartbeat();
-    void met(MemberId id) { tell(id); }
+    void met(MemberId id) { send_own_to(id); }
 
 private:
-    void tell(MemberId id);
+    void send_own_to(MemberId id);
 
     Context& context_;
     const GroupState& group_;
-    Post& post_;
+    FrameSender& sender_;
     LeaderlessGroup& leaderless_;
     const Propose propose_;
     std::vector<Property> own_;  ///< This member's properties, sorted by name.

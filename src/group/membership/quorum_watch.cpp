@@ -34,41 +34,41 @@ bool QuorumWatch::begins_to_lead() {
     return true;
 }
 
-MemberId QuorumWatch::tell_leader() {
+MemberId QuorumWatch::report_leader() {
     const MemberId leader = group_.leader();
     const raft::Term term = group_.term();
     // A leader counts only if its endpoint is known, because this member cannot catch up without
     // replying. If the others wrongly declared this member dead, it may never learn the endpoint of
     // a leader that joined later.
-    const bool answerable = group_.leads() || (leader && !post_.endpoint_of(leader).empty());
+    const bool answerable = group_.leads() || (leader && !sender_.endpoint_of(leader).empty());
     if (answerable && group_.raft->hears_leader(context_.time))
         seen_.leader_heard_at = context_.now();
-    const bool changed = leader != seen_.told_leader || (leader && term != seen_.told_term);
-    if (!changed || (!context_.joined && !seen_.told_leader)) return {};
+    const bool changed = leader != seen_.reported_leader || (leader && term != seen_.reported_term);
+    if (!changed || (!context_.joined && !seen_.reported_leader)) return {};
     // A late heartbeat starts a pre-vote, although the leader is usually still alive. Report the
     // leader as lost only after a new term begins, it is declared dead, or 2 * election_max passes.
     const bool only_late =
-        !leader && term == seen_.told_term && seen_.told_leader != context_.self &&
-        !peers_.is_dead(seen_.told_leader) &&
+        !leader && term == seen_.reported_term && seen_.reported_leader != context_.self &&
+        !peers_.is_dead(seen_.reported_leader) &&
         context_.now() < seen_.leader_heard_at + 2 * context_.timing().election_max;
     if (only_late) return {};
     context_.membership_changed();
-    tell_leader_lost();
+    report_leader_lost();
     if (!leader || !context_.joined) return {};
-    seen_.told_leader = leader;
-    seen_.told_term = term;
-    context_.story("member " + leader.hex().substr(0, 8) + " is the leader in term " +
-                   std::to_string(term));
+    seen_.reported_leader = leader;
+    seen_.reported_term = term;
+    context_.log_info("member " + leader.hex().substr(0, 8) + " is the leader in term " +
+                      std::to_string(term));
     const ElectionTrigger trigger = why_elected_(leader, term);
-    context_.outbox.post(LeaderElected{leader, post_.name_of(leader), term, group_.epoch(),
+    context_.outbox.post(LeaderElected{leader, sender_.name_of(leader), term, group_.epoch(),
                                        group_.incarnation(), trigger});
     return leader;
 }
 
-void QuorumWatch::tell_leader_lost() {
-    if (!seen_.told_leader) return;
-    context_.outbox.post(LeaderLost{seen_.told_leader, seen_.told_term, group_.epoch()});
-    seen_.told_leader = {};
+void QuorumWatch::report_leader_lost() {
+    if (!seen_.reported_leader) return;
+    context_.outbox.post(LeaderLost{seen_.reported_leader, seen_.reported_term, group_.epoch()});
+    seen_.reported_leader = {};
 }
 
 bool QuorumWatch::is_possible() const {
@@ -95,7 +95,7 @@ bool QuorumWatch::is_alive(MemberId id) const {
     if (id == context_.self) return true;
     if (peers_.is_dead(id)) return false;
     const Nanos election_max = context_.timing().election_max;
-    if (group_.leads()) return detection_.last_sign(id) + election_max >= context_.now();
+    if (group_.leads()) return detection_.last_heard_at(id) + election_max >= context_.now();
     // A follower hears only the leader, so it assumes that members not yet evicted are alive.
     if (seen_.has_quorum) return true;
     const Peer* peer = peers_.find(id);
@@ -111,9 +111,9 @@ std::uint32_t QuorumWatch::alive_count() const {
         }));
 }
 
-void QuorumWatch::tell_quorum() {
-    if (!context_.joined || seen_.has_quorum != told_quorum_lost_) return;
-    told_quorum_lost_ = !seen_.has_quorum;
+void QuorumWatch::report_quorum() {
+    if (!context_.joined || seen_.has_quorum != reported_quorum_lost_) return;
+    reported_quorum_lost_ = !seen_.has_quorum;
     // When a group grows from one to two, the second member joins before the size changes.
     const std::uint32_t size = std::max(context_.options.spec.size, group_.machine->deployed());
     if (seen_.has_quorum) {
@@ -129,10 +129,10 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     if (seen_.has_quorum) seen_.quorum_at = context_.now();
     if (seen_.has_quorum != had) {
         context_.status_changed();
-        context_.story(seen_.has_quorum ? "quorum regained" : "quorum lost");
+        context_.log_info(seen_.has_quorum ? "quorum regained" : "quorum lost");
     }
-    tell_quorum();
-    std::optional<std::string> why = why_hopeless();
+    report_quorum();
+    std::optional<std::string> why = reason_to_abandon();
     if (seen_.has_quorum || !claim_of_heir(context_, group_, peers_)) return why;
     // This member holds a registry to carry over, so it stays until a founding is possible. If the
     // quorum may still return, it leaves only when enough others could found without it, because
@@ -142,10 +142,10 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     return "enough members are available to found a new incarnation that keeps the registry";
 }
 
-std::optional<std::string> QuorumWatch::why_hopeless() const {
+std::optional<std::string> QuorumWatch::reason_to_abandon() const {
     const auto& refound_after = context_.options.spec.refound_after;
     if (context_.leaving || !refound_after) return std::nullopt;
-    if (context_.options.spec.durable && !has_come_to_nothing()) return std::nullopt;
+    if (context_.options.spec.durable && !can_be_replaced()) return std::nullopt;
     if (seen_.has_quorum) {
         // A quorum can lack an electable member: entries that the last leader committed with a
         // witness may be missing from every member that could lead.
@@ -162,7 +162,7 @@ std::optional<std::string> QuorumWatch::why_hopeless() const {
 /// that other members never persisted. If the incarnation is unused, no data is lost, and it may be
 /// replaced once so many members are free that the rest cannot form its quorum. Members of other
 /// unused incarnations count as free.
-bool QuorumWatch::has_come_to_nothing() const {
+bool QuorumWatch::can_be_replaced() const {
     if (!is_unused()) return false;
     const GroupSpec& spec = context_.options.spec;
     // Of `size` members, a majority must be free to found, and the rest must be too few for a
@@ -186,7 +186,7 @@ bool QuorumWatch::is_unused() const {
 /// Returns whether this incarnation has had a leader for 2 * election_max since the other one was
 /// first seen. The wait keeps delayed frames from a former leader, or frames that queued up while
 /// this member was stalled, from being mistaken for a split.
-bool QuorumWatch::decides_for_long(const wire::Standing& theirs) {
+bool QuorumWatch::has_coexisted_with(const wire::Standing& theirs) {
     const bool decides =
         group_.raft->commit_index() > 0 && group_.raft->hears_leader(context_.time);
     if (!decides || other_seen_ != theirs.incarnation) {
@@ -228,10 +228,10 @@ std::optional<std::string> QuorumWatch::met_other_incarnation(MemberId id, const
         std::pair(theirs.epoch, theirs.incarnation) < std::pair(group_.epoch(), ours);
     // Two incarnations are active at once, which means that more members run than the group's size.
     const bool split =
-        seen_.has_quorum && (we_lead || (theirs_is_older && decides_for_long(theirs)));
-    if (split && told_splits_.insert(theirs.incarnation).second) {
-        context_.story("split detected: incarnation " + theirs.incarnation.hex().substr(0, 8) +
-                       " of this group also has a quorum");
+        seen_.has_quorum && (we_lead || (theirs_is_older && has_coexisted_with(theirs)));
+    if (split && reported_splits_.insert(theirs.incarnation).second) {
+        context_.log_info("split detected: incarnation " + theirs.incarnation.hex().substr(0, 8) +
+                          " of this group also has a quorum");
         context_.outbox.post(Split{ours, theirs.incarnation});
     }
     // A durable member never abandons committed data. It need not check for commits that it has not

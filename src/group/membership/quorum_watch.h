@@ -5,7 +5,7 @@
 // this member must abandon its incarnation (docs/internals/protocol.md, Lost quorum and Split).
 //
 //   watch.entered();
-//   if (const MemberId leader = watch.tell_leader()) …   // every iteration: a new leader
+//   if (const MemberId leader = watch.report_leader()) …   // every iteration: a new leader
 //   if (const auto why = watch.check_quorum()) …          // every heartbeat: must abandon
 //   if (const auto why = watch.met_other_incarnation(id, peer)) …  // must abandon
 //
@@ -25,12 +25,12 @@ namespace quorate::group {
 class QuorumWatch {
 public:
     using WhyElected = std::function<ElectionTrigger(MemberId leader, raft::Term term)>;
-    QuorumWatch(Context& context, const GroupState& group, Peers& peers, const Post& post,
+    QuorumWatch(Context& context, const GroupState& group, Peers& peers, const FrameSender& sender,
                 const Detection& detection, WhyElected why_elected)
         : context_(context),
           group_(group),
           peers_(peers),
-          post_(post),
+          sender_(sender),
           detection_(detection),
           why_elected_(std::move(why_elected)) {}
 
@@ -45,8 +45,8 @@ public:
     bool begins_to_lead();
     /// Posts LeaderLost and LeaderElected if the leader changed. Returns the newly reported leader,
     /// or an empty id if there is none.
-    MemberId tell_leader();
-    void tell_leader_lost();
+    MemberId report_leader();
+    void report_leader_lost();
     /// Returns when this member last heard a leader whose endpoint it knows.
     Nanos leader_heard_at() const { return seen_.leader_heard_at; }
     /// Returns whether a leader was heard within the time that an election takes (2 *
@@ -67,7 +67,7 @@ public:
     std::optional<std::string> check_quorum();
     /// Posts QuorumLost or QuorumRegained if the state changed. The two events strictly alternate,
     /// even across evictions and incarnations.
-    void tell_quorum();
+    void report_quorum();
     bool is_alive(MemberId id) const;
 
     /// Handles a HelloReply from another incarnation of this group. Returns the reason if this
@@ -79,29 +79,29 @@ public:
 
 private:
     bool hears_quorum() const;
-    std::optional<std::string> why_hopeless() const;
-    bool has_come_to_nothing() const;
+    std::optional<std::string> reason_to_abandon() const;
+    bool can_be_replaced() const;
     std::uint32_t alive_count() const;
-    bool decides_for_long(const wire::Standing& theirs);
+    bool has_coexisted_with(const wire::Standing& theirs);
     bool was_used(raft::Index up_to) const;
 
     Context& context_;
     const GroupState& group_;
     Peers& peers_;
-    const Post& post_;
+    const FrameSender& sender_;
     const Detection& detection_;
     WhyElected why_elected_;
     /// State that is reset when this member leaves its incarnation.
     struct Seen {
-        MemberId told_leader;
-        raft::Term told_term = 0;
+        MemberId reported_leader;
+        raft::Term reported_term = 0;
         Nanos leader_heard_at{};
         Nanos led_since = base::never;
         bool has_quorum = false;
         Nanos quorum_at{};  ///< The last time that this member had a quorum.
     } seen_;
-    bool told_quorum_lost_ = false;  ///< True if the last quorum event was QuorumLost.
-    std::set<IncarnationId> told_splits_;
+    bool reported_quorum_lost_ = false;  ///< True if the last quorum event was QuorumLost.
+    std::set<IncarnationId> reported_splits_;
     /// Another incarnation that has a leader at the same time as this member's.
     IncarnationId other_seen_;
     Nanos other_seen_at_{};  ///< The time when `other_seen_` was first observed.

@@ -21,7 +21,7 @@ void Sizes::agreed(std::uint32_t size) {
     context_.set_size(size);
     inside_.finish_again_at = base::long_ago;
     context_.membership_changed();
-    context_.story("group size is now " + std::to_string(size));
+    context_.log_info("group size is now " + std::to_string(size));
 }
 
 std::optional<consensus::FinishResize> Sizes::finish() {
@@ -67,16 +67,16 @@ std::uint32_t Sizes::largest_behind_own_join() const {
     return largest;
 }
 
-void Sizes::take_along() {
+void Sizes::keep_largest_size() {
     // A newcomer's log may not yet contain the size that it was admitted with.
     const std::uint32_t came_with = std::exchange(inside_, {}).came_with;
     const bool newcomer = came_with != 0;
     if (newcomer) context_.set_size(came_with);
     const std::uint32_t known = newcomer ? largest_behind_own_join() : largest_known();
-    if (known > context_.options.spec.size) go_with_greater(known);
+    if (known > context_.options.spec.size) adopt_greater(known);
 }
 
-void Sizes::go_with_greater(std::uint32_t size) {
+void Sizes::adopt_greater(std::uint32_t size) {
     former_ = context_.options.spec.size;
     context_.set_size(size);
 }
@@ -86,9 +86,9 @@ void Sizes::consider_greater(const wire::HelloReply& reply) {
     if (group_.raft || reply.standing.incarnation) return;
     if (reply.standing.other_size != size && reply.spec.size != context_.configured_size) return;
     if (reply.spec.size <= size || former_) return;
-    go_with_greater(reply.spec.size);
+    adopt_greater(reply.spec.size);
     context_.status_changed();
-    context_.story("adopted group size " + std::to_string(reply.spec.size) + " from a peer");
+    context_.log_info("adopted group size " + std::to_string(reply.spec.size) + " from a peer");
 }
 
 void Sizes::consider_former(MemberId from, const wire::HelloReply& reply) {
@@ -101,8 +101,8 @@ void Sizes::consider_former(MemberId from, const wire::HelloReply& reply) {
     context_.set_size(size);
     former_.reset();
     context_.status_changed();
-    context_.story("reverted to group size " + std::to_string(size) +
-                   ", which the leader requires");
+    context_.log_info("reverted to group size " + std::to_string(size) +
+                      ", which the leader requires");
 }
 
 }  // namespace quorate::group

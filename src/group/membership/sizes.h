@@ -46,7 +46,7 @@ public:
     /// both that and the Resize. From then on no member can found with the old size.
     std::optional<consensus::FinishResize> finish();
     /// Keeps the largest size that may have taken effect. Called when the incarnation is abandoned.
-    void take_along();
+    void keep_largest_size();
 
     // ---- outside an incarnation, based on HelloReplies ----
     /// Adopts the larger size of a peer that is also in no incarnation, so that the two do not wait
@@ -62,7 +62,7 @@ public:
 
 private:
     /// Adopts a larger size that may never have taken effect, and remembers the former size.
-    void go_with_greater(std::uint32_t size);
+    void adopt_greater(std::uint32_t size);
     std::uint32_t largest_known() const;
     std::uint32_t largest_behind_own_join() const;
 

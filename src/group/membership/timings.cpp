@@ -50,7 +50,7 @@ void Timings::withhold_for(Nanos promise) {
                        base::longer_than(promise, context_.options.member.clock_drift));
 }
 
-void Timings::wait_out_former_life() {
+void Timings::extend_startup_wait() {
     if (!context_.retimed.ever && !is_retimed(group_)) return;
     withhold_for(longest_in_log());
     group_.raft->withhold(promises_.withhold_until());
@@ -75,12 +75,12 @@ bool Timings::take(const Timing& timing, std::uint32_t retimings) {
     context_.retimed.ever = true;
     if (std::exchange(context_.options.spec.timing, timing) == timing) return false;
     context_.retimed.at = context_.now();
-    context_.look_again_at(context_.now());
+    context_.wake_at(context_.now());
     context_.status_changed();
-    context_.story("timing changed: heartbeat " + base::in_milliseconds(timing.heartbeat) +
-                   " ms, election timeout " + base::in_milliseconds(timing.election_min) + " to " +
-                   base::in_milliseconds(timing.election_max) + " ms, peer timeout " +
-                   base::in_milliseconds(timing.peer_timeout) + " ms");
+    context_.log_info("timing changed: heartbeat " + base::in_milliseconds(timing.heartbeat) +
+                      " ms, election timeout " + base::in_milliseconds(timing.election_min) +
+                      " to " + base::in_milliseconds(timing.election_max) + " ms, peer timeout " +
+                      base::in_milliseconds(timing.peer_timeout) + " ms");
     changed_();
     return true;
 }

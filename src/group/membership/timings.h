@@ -43,7 +43,7 @@ public:
     void follow(raft::Index index);
     /// Extends the startup wait to the longest election_min in the log, since the previous process
     /// may have made promises of that length. Call it after joining or after recovering from disk.
-    void wait_out_former_life();
+    void extend_startup_wait();
     /// Makes a new leader allow for the longest lease in its log. An earlier leader may have used a
     /// timing that this member has not applied yet.
     void begins_to_lead() { expect_leases_of(longest_in_log()); }

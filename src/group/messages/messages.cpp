@@ -21,12 +21,12 @@ std::size_t bytes_of(const wire::AppMessages& messages) {
 }
 }  // namespace
 
-Messages::Messages(Context& context, const GroupState& group, Peers& peers, Post& post,
+Messages::Messages(Context& context, const GroupState& group, Peers& peers, FrameSender& post,
                    TakeOther take_other)
     : context_(context),
       group_(group),
       peers_(peers),
-      post_(post),
+      sender_(post),
       take_other_(std::move(take_other)),
       sent_(context.options.member.peers, {}),
       order_(context.options.member.peers, {}) {
@@ -124,21 +124,21 @@ bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
     SentMessages::Receiver& receiver = sent_.to(to);
     const std::size_t count = messages.messages.size();
     messages.before = receiver.count;
-    const bool taken = post_.send_to(to, std::move(messages));
+    const bool taken = sender_.send_to(to, std::move(messages));
     if (taken) sent_.add(receiver, count, context_.now());
     return taken;
 }
 
 bool Messages::send_to_roster(wire::AppMessages messages) {
     const std::size_t count = messages.messages.size();
-    wire::FrameEncoder frame(post_.frame_to({}, std::move(messages)));
+    wire::FrameEncoder frame(sender_.frame_to({}, std::move(messages)));
     bool all = true;
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self || member.role == Role::witness) continue;
         SentMessages::Receiver& receiver = sent_.to(member.id);
-        const bool taken = post_.send_bytes(
-            post_.endpoint_of(member),
-            frame.messages_for(member.id, post_.addressed_run_of(member.id), receiver.count));
+        const bool taken = sender_.send_bytes(
+            sender_.endpoint_of(member),
+            frame.messages_for(member.id, sender_.addressed_run_of(member.id), receiver.count));
         if (taken) sent_.add(receiver, count, context_.now());
         all &= taken;
     }
@@ -263,7 +263,7 @@ void Messages::on_heartbeat() {
         wire::AppMessages none;
         none.sequence = ++sequence_;
         none.before = count;
-        post_.send_to(to, std::move(none));
+        sender_.send_to(to, std::move(none));
     });
 }
 

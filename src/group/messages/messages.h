@@ -29,7 +29,7 @@ public:
     /// Receives the messages that other classes handle: questions and answers (questions.h), and
     /// published messages (news.h).
     using TakeOther = std::function<void(MemberId from, const wire::AppMessage&)>;
-    Messages(Context& context, const GroupState& group, Peers& peers, Post& post,
+    Messages(Context& context, const GroupState& group, Peers& peers, FrameSender& post,
              TakeOther take_other);
 
     // ---- sending ----
@@ -100,7 +100,7 @@ private:
     Context& context_;
     const GroupState& group_;
     Peers& peers_;
-    Post& post_;
+    FrameSender& sender_;
     TakeOther take_other_;
     std::vector<Batch> batches_;
     std::uint64_t sequence_ = 0;

@@ -241,7 +241,7 @@ void ClientDesk::ask_to_keep() {
     if (group_.leads()) {
         keep_(ask);
     } else {
-        post_.send_to(leader_, std::move(ask));
+        sender_.send_to(leader_, std::move(ask));
     }
 }
 

@@ -36,11 +36,11 @@ public:
     /// Handles a keepalive request locally, when this member is the leader.
     using Keep = std::function<void(const wire::KeepClients& ask)>;
 
-    ClientDesk(Context& context, const GroupState& group, Post& post, io::Mailbox& mailbox,
+    ClientDesk(Context& context, const GroupState& group, FrameSender& sender, io::Mailbox& mailbox,
                Propose propose, Keep keep)
         : context_(context),
           group_(group),
-          post_(post),
+          sender_(sender),
           mailbox_(mailbox),
           propose_(std::move(propose)),
           keep_(std::move(keep)) {}
@@ -93,7 +93,7 @@ private:
 
     Context& context_;
     const GroupState& group_;
-    Post& post_;
+    FrameSender& sender_;
     io::Mailbox& mailbox_;
     const Propose propose_;
     const Keep keep_;

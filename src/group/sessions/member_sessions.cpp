@@ -98,7 +98,7 @@ void SessionKeeper::asked(MemberId member, const wire::KeepSession& ask, raft::T
     if (member == context_.self) {
         own_.answered(kept);
     } else {
-        post_.send_to(member, kept);
+        sender_.send_to(member, kept);
     }
 }
 

@@ -72,11 +72,11 @@ class SessionKeeper {
 public:
     using Propose = std::function<void(const consensus::Command& command)>;
 
-    SessionKeeper(const Context& context, const GroupState& group, Post& post, SessionLease& own,
-                  Propose propose)
+    SessionKeeper(const Context& context, const GroupState& group, FrameSender& sender,
+                  SessionLease& own, Propose propose)
         : context_(context),
           group_(group),
-          post_(post),
+          sender_(sender),
           own_(own),
           propose_(std::move(propose)),
           former_end_(context.time.elapsed + a_whole_lease(context.retimed.configured_lease)) {}
@@ -95,7 +95,7 @@ private:
 
     const Context& context_;
     const GroupState& group_;
-    Post& post_;
+    FrameSender& sender_;
     SessionLease& own_;  ///< The lease of this member's own session.
     const Propose propose_;
     /// The time by which all leases of earlier incarnations have expired (Moment::elapsed).

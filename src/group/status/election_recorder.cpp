@@ -69,7 +69,7 @@ ElectionRecord& ElectionRecorder::open(Nanos now) {
         open_->previous_leader = leader_;
         if (leader_) open_->previous_leader_name = surroundings_.name_of(leader_);
     }
-    election_->last_sign = now;
+    election_->last_heard_at = now;
     return *open_;
 }
 
@@ -102,8 +102,8 @@ const ElectionRecord* ElectionRecorder::observe(const View& view) {
     }
     const bool changed = view.leader != leader_ || view.term != leader_term_;
     if (!changed) {
-        const bool quiet = open_ && election_->last_sign + view.quiet < view.now;
-        return quiet ? close(election_->last_sign, ElectionOutcome::kept, view) : nullptr;
+        const bool quiet = open_ && election_->last_heard_at + view.quiet < view.now;
+        return quiet ? close(election_->last_heard_at, ElectionOutcome::kept, view) : nullptr;
     }
     const bool first_seen = !leader_ && !open_;
     if (!first_seen) open(view.now);

@@ -70,7 +70,7 @@ private:
     /// The election that is recorded, or was last: votes come behind its outcome, too.
     struct Election {
         Nanos began{};
-        Nanos last_sign{};
+        Nanos last_heard_at{};
         std::map<MemberId, raft::Term> asked;  ///< by candidate
         raft::Term campaign = 0;               ///< this member's own: the term it asked for
         bool rehearsing = false;

@@ -96,7 +96,7 @@ void Inspections::take_up(const Waiting& next) {
 
 void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
                          decltype(wire::Inspection::answer) answer) {
-    post_.send(to, reply_to, wire::Inspection{nonce, context_.options.name, std::move(answer)});
+    sender_.send(to, reply_to, wire::Inspection{nonce, context_.options.name, std::move(answer)});
     if (askers_.size() < max_askers || askers_.contains(reply_to)) {
         askers_[reply_to] = context_.now() + context_.timing().peer_timeout;
     }
@@ -179,7 +179,7 @@ void Inspections::change(const wire::Header& from, const wire::Inspect& question
         return;
     }
     auto problem = find_why_not();
-    if (!problem) problem = proposer_.no_way_to_decide();
+    if (!problem) problem = proposer_.check_can_commit();
     if (!problem) {
         problem = proposer_.propose(consensus::ChangeRegistry{
             .from = context_.self, .parts = question.parts, .visit = question.nonce});

@@ -21,12 +21,12 @@ namespace quorate::group {
 
 class Inspections {
 public:
-    Inspections(Context& context, const GroupState& group, Post& post, Proposer& proposer,
+    Inspections(Context& context, const GroupState& group, FrameSender& sender, Proposer& proposer,
                 const ElectionRecorder& elections, const PollRecorder& polls,
                 std::function<GroupStatus()> status)
         : context_(context),
           group_(group),
-          post_(post),
+          sender_(sender),
           proposer_(proposer),
           elections_(elections),
           polls_(polls),
@@ -77,7 +77,7 @@ private:
 
     Context& context_;
     const GroupState& group_;
-    Post& post_;
+    FrameSender& sender_;
     Proposer& proposer_;
     const ElectionRecorder& elections_;
     const PollRecorder& polls_;

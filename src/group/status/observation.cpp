@@ -10,18 +10,18 @@ namespace {
 constexpr Nanos drop_log_pause = std::chrono::seconds(1);
 }
 
-Observation::Observation(Context& context, const GroupState& group, Peers& peers, const Post& post,
-                         const io::Transport& transport, const Detection& detection,
-                         const QuorumWatch& watch, io::Mailbox& mailbox)
+Observation::Observation(Context& context, const GroupState& group, Peers& peers,
+                         const FrameSender& sender, const io::Transport& transport,
+                         const Detection& detection, const QuorumWatch& watch, io::Mailbox& mailbox)
     : context_(context),
       group_(group),
       peers_(peers),
-      post_(post),
+      sender_(sender),
       transport_(transport),
       detection_(detection),
       watch_(watch),
       mailbox_(mailbox),
-      elections_({.name_of = [this](MemberId id) { return post_.name_of(id); },
+      elections_({.name_of = [this](MemberId id) { return sender_.name_of(id); },
                   .realtime = [this] { return context_.clock.realtime(); }}) {}
 
 void Observation::arrived(MemberId from, const raft::Message& message) {
@@ -186,7 +186,7 @@ void Observation::publish_metrics() {
         if (metrics.peers.size() <= peers) metrics.peers.emplace_back();
         PeerMetrics& shown = metrics.peers[peers++];
         const Peer* peer = peers_.find(member.id);
-        const Nanos silence = context_.now() - detection_.last_sign(member.id);
+        const Nanos silence = context_.now() - detection_.last_heard_at(member.id);
         shown.id = member.id;
         shown.name = member.name;
         shown.round_trip = peer ? peer->round_trip : Nanos{0};

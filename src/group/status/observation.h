@@ -16,7 +16,7 @@ namespace quorate::group {
 
 class Observation {
 public:
-    Observation(Context& context, const GroupState& group, Peers& peers, const Post& post,
+    Observation(Context& context, const GroupState& group, Peers& peers, const FrameSender& sender,
                 const io::Transport& transport, const Detection& detection,
                 const QuorumWatch& watch, io::Mailbox& mailbox);
 
@@ -45,7 +45,7 @@ private:
     Context& context_;
     const GroupState& group_;
     Peers& peers_;
-    const Post& post_;
+    const FrameSender& sender_;
     const io::Transport& transport_;
     const Detection& detection_;
     const QuorumWatch& watch_;

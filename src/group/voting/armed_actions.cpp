@@ -40,7 +40,7 @@ bool ArmedActions::is_by_former_clock(const consensus::Action& action) const {
 void ArmedActions::miss(const consensus::Action& action, const std::string& why,
                         std::optional<Nanos> lateness) {
     recorder_.became_of(action, ActionFate::missed, lateness, why);
-    context_.story("missed an action: " + why);
+    context_.log_info("missed an action: " + why);
     ++context_.measurements.values().actions.missed;
     context_.outbox.post(ActionMissed{action.poll, action.topic.str(), action.terms.at, why});
 }

@@ -95,7 +95,7 @@ void OwnVotes::ask_for_missed(const std::set<PollId>& told) {
 
 /// Votes no on the component's behalf, because this member's clock is unsuitable for the action.
 void OwnVotes::refuse_for_the_clock(const consensus::Poll& poll) {
-    context_.story("voted no on an action: " + clocks_.why_not_for(*poll.action));
+    context_.log_info("voted no on an action: " + clocks_.why_not_for(*poll.action));
     votes_[poll.id] = Vote{false, false, context_.now(), true};
     send_uncounted();
 }

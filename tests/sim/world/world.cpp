@@ -98,7 +98,7 @@ group::LoopOptions World::loop_options(Node node, Process& process) {
     };
     options.probe.gives_up = [this, self] { referee_.gives_up(*self); };
     if (story_.on()) {
-        options.probe.story = [this, self](const std::string& line) {
+        options.probe.log_info = [this, self](const std::string& line) {
             story_.tell(scheduler_.now(), self->label(), line);
         };
     }

@@ -139,7 +139,7 @@ struct AmongOthers : OneMember {
     NotingTransport transport;
     GroupState known;
     Peers peers{100};
-    Post post{context, known, peers, transport};
+    FrameSender post{context, known, peers, transport};
     Promises promises;
     Detection detection{context, known, peers, post, transport, [](MemberId) {}};
     QuorumWatch watch{context, known,     peers,

@@ -33,10 +33,10 @@ TEST(Appender, TakesWhatAMemberSaysInItsOwnNameAlone) {
     Appending here;
     const raft::Index before = here.length();
     const consensus::Command in_anothers_name = consensus::Resize{member(3), 7, 5};
-    here.appender->handed_in(here.from(2), {7, consensus::encode(in_anothers_name)});
+    here.appender->handle_proposal(here.from(2), {7, consensus::encode(in_anothers_name)});
     EXPECT_EQ(here.length(), before);
     EXPECT_EQ(here.context.drops.garbage, 1u);
-    here.appender->handed_in(here.from(3), {7, consensus::encode(in_anothers_name)});
+    here.appender->handle_proposal(here.from(3), {7, consensus::encode(in_anothers_name)});
     EXPECT_EQ(here.length(), before + 1);
 }
 
@@ -44,7 +44,7 @@ TEST(Appender, PutsItsOwnTimeOnAChangeOfTheRegistryWhoeverAsked) {
     Appending here;
     const consensus::ChangeRegistry change{
         .from = member(2), .request = 1, .now_ms = 7, .parts = {registry::Create{.path = "/a"}}};
-    here.appender->handed_in(here.from(2), {1, consensus::encode(change)});
+    here.appender->handle_proposal(here.from(2), {1, consensus::encode(change)});
     const auto appended = std::get<consensus::ChangeRegistry>(here.last());
     EXPECT_EQ(appended.now_ms, here.context.realtime_ms());
     EXPECT_NE(appended.now_ms, 7);
@@ -55,13 +55,13 @@ TEST(Appender, TakesNothingThatAnOlderMemberCanNotRead) {
     const consensus::ChangeRegistry change{
         .from = member(2), .parts = {registry::SetStat{"/"}}, .visit = 1};
     const raft::Index before = here.length();
-    here.appender->handed_in(here.from(2), {1, consensus::encode(change)});
+    here.appender->handle_proposal(here.from(2), {1, consensus::encode(change)});
     EXPECT_EQ(here.length(), before + 1);
 
     consensus::Founding founding = here.known.machine->founding();
     founding.roster[2].level = 1;
     *here.known.machine = consensus::StateMachine(founding);
-    here.appender->handed_in(here.from(2), {1, consensus::encode(change)});
+    here.appender->handle_proposal(here.from(2), {1, consensus::encode(change)});
     EXPECT_EQ(here.length(), before + 1);
     EXPECT_EQ(here.sent<wire::ProposalReply>().size(), 1u);
 }

@@ -16,7 +16,7 @@ struct Replicating : AmongOthers {
         enter(1, learners);
         watch.entered();
         replica.emplace(
-            context, known, proposer, sync_keeper, nullptr, last_write,
+            context, known, proposer, sync_handler, nullptr, last_write,
             Replica::Steps{
                 .before_output = [] {},
                 .before_sending = [this] { steps.emplace_back("before"); },
@@ -52,7 +52,7 @@ struct Replicating : AmongOthers {
     std::size_t states_sent = 0;
     Proposer proposer{context, known, watch};
     Syncs syncs{context, [](std::uint64_t) {}};
-    SyncKeeper sync_keeper{context, known, post, syncs};
+    SyncHandler sync_handler{context, known, post, syncs};
     std::optional<Replica> replica;
 };
 
@@ -68,15 +68,15 @@ TEST(Replica, FreesCompactedEntriesGradually) {
         here.say("entry");
         entries.push_back(log.find(log.last_index())->data.owner());
         here.replica->begin_turn();
-        here.replica->go_on();
+        here.replica->process_output();
     }
     const auto live = [&] {
         return std::count_if(entries.begin(), entries.end(),
                              [](const auto& entry) { return !entry.expired(); });
     };
-    here.replica->go_on();
+    here.replica->process_output();
     EXPECT_GT(live(), count / 2);
-    for (int iteration = 0; iteration < 20; ++iteration) here.replica->go_on();
+    for (int iteration = 0; iteration < 20; ++iteration) here.replica->process_output();
     EXPECT_EQ(live(), 0);
 }
 
@@ -86,11 +86,11 @@ TEST(Replica, AppliesNoMoreInATurnThanItMay) {
     here.say("one");
     here.say("two");
     here.replica->begin_turn();
-    here.replica->go_on();
+    here.replica->process_output();
     EXPECT_EQ(here.heard, std::vector<std::string>{"one"});
     EXPECT_TRUE(here.replica->has_more());
     here.replica->begin_turn();
-    here.replica->go_on();
+    here.replica->process_output();
     EXPECT_EQ(here.heard, (std::vector<std::string>{"one", "two"}));
     EXPECT_FALSE(here.replica->has_more());
     EXPECT_EQ(here.replica->applied_index(), here.known.raft->log().last_index());
@@ -104,14 +104,14 @@ TEST(Replica, SendsNoMoreInATurnThanItMay) {
     here.say(long_one);
     here.say(long_one);
     here.replica->begin_turn();
-    here.replica->go_on();
+    here.replica->process_output();
     EXPECT_EQ(here.entries_sent, 1u);
     EXPECT_TRUE(here.replica->has_more());
     here.replica->begin_turn();
-    here.replica->go_on();
+    here.replica->process_output();
     EXPECT_EQ(here.entries_sent, 2u);
     here.replica->begin_turn();
-    here.replica->go_on();
+    here.replica->process_output();
     EXPECT_EQ(here.entries_sent, 2u);
     EXPECT_FALSE(here.replica->has_more());
 }
@@ -119,7 +119,7 @@ TEST(Replica, SendsNoMoreInATurnThanItMay) {
 TEST(Replica, CountsAStateAsWellAsEntries) {
     Replicating here(1);
     here.replica->begin_turn();
-    here.replica->go_on();
+    here.replica->process_output();
     EXPECT_FALSE(here.replica->has_more());
     here.context.options.sent_a_turn = 1;
     here.replica->begin_turn();
@@ -128,7 +128,7 @@ TEST(Replica, CountsAStateAsWellAsEntries) {
     lacks_all.needs_snapshot = true;
     lacks_all.sent = here.context.time.elapsed;
     here.known.raft->receive(here.context.time, member(2), lacks_all);
-    here.replica->go_on();
+    here.replica->process_output();
     EXPECT_EQ(here.states_sent, 1u);
     EXPECT_TRUE(here.replica->has_more()) << "whatever else there is waits for the next turn";
 }
@@ -136,7 +136,7 @@ TEST(Replica, CountsAStateAsWellAsEntries) {
 TEST(Replica, LetsOthersActBeforeAWordGoesOut) {
     Replicating here;
     here.say("one");
-    here.replica->go_on();
+    here.replica->process_output();
     ASSERT_GE(here.steps.size(), 2u);
     EXPECT_EQ(here.steps[0], "before");
     EXPECT_EQ(here.steps[1], "send");
@@ -150,7 +150,7 @@ TEST(Replica, CutsTheLogWhereEnoughWasApplied) {
     for (int i = 0; i < 5; ++i) {
         here.say("more");
         here.replica->begin_turn();
-        here.replica->go_on();
+        here.replica->process_output();
     }
     EXPECT_GT(here.known.raft->log().first_index(), 2u);
 }

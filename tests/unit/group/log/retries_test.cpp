@@ -54,9 +54,9 @@ TEST(Retries, AreKeptForAWhile) {
     Retries retries;
     retries.keep(1, pending(1), 0s);
     retries.keep(2, pending(2), 10s);
-    retries.expire(Retries::patience);
+    retries.expire(Retries::max_age);
     EXPECT_EQ(retries.find(1), 1u);
-    retries.expire(Retries::patience + 1ns);
+    retries.expire(Retries::max_age + 1ns);
     EXPECT_EQ(retries.find(1), std::nullopt);
     EXPECT_EQ(retries.find(2), 2u);
 }
@@ -65,9 +65,9 @@ TEST(Retries, AreKeptForLongerWhereSomebodyAsksForThemInVain) {
     Retries retries;
     retries.keep(1, pending(1), 0s);
     retries.asked_again(1, 10s);
-    retries.expire(Retries::patience + 10s);
+    retries.expire(Retries::max_age + 10s);
     EXPECT_EQ(retries.find(1), 1u);
-    retries.expire(Retries::patience + 10s + 1ns);
+    retries.expire(Retries::max_age + 10s + 1ns);
     EXPECT_EQ(retries.find(1), std::nullopt);
 }
 

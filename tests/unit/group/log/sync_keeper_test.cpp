@@ -22,10 +22,10 @@ struct Leading : AmongOthers {
         }
     }
     Syncs own{context, [this](std::uint64_t round) { keeper.asked(context.self, round); }};
-    SyncKeeper keeper{context, known, post, own};
+    SyncHandler keeper{context, known, post, own};
 };
 
-TEST(SyncKeeper, AnswersWhoAskedByItsOwnRound) {
+TEST(SyncHandler, AnswersWhoAskedByItsOwnRound) {
     Leading here;
     here.keeper.asked(member(2), 17);
     EXPECT_TRUE(here.sent<wire::SyncReply>().empty());
@@ -37,7 +37,7 @@ TEST(SyncKeeper, AnswersWhoAskedByItsOwnRound) {
     EXPECT_EQ(answers[0].body.index, here.known.raft->commit_index());
 }
 
-TEST(SyncKeeper, AnswersItsOwnMemberWithoutAFrame) {
+TEST(SyncHandler, AnswersItsOwnMemberWithoutAFrame) {
     Leading here;
     here.own.ask(5);
     here.own.on_turn();

@@ -60,7 +60,7 @@ TEST(Access, TellsOfATokenThatOthersCouldGuess) {
     const auto notices_about = [](const std::string& token) {
         Guarded here;
         here.context.options.member.security.token = token;
-        here.access.judge_token();
+        here.access.warn_if_token_is_weak();
         return here.told<SecurityNotice>().size();
     };
     EXPECT_EQ(notices_about("plant 4"), 1u);

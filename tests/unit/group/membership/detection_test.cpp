@@ -69,14 +69,14 @@ TEST(Detection, WhereRefusalsAreNotTrustedTheyProveNothing) {
     here.detection.suspect(member(2));
     here.answer(2, ProbeAnswer::refused);
     EXPECT_TRUE(here.dead.empty());
-    here.detection.prove_dead(member(2), "it said farewell", raft::Proof::farewell);
+    here.detection.declare_dead(member(2), "it said farewell", raft::Proof::farewell);
     EXPECT_EQ(here.dead.size(), 1u);
 }
 
 TEST(Detection, WhoSpeaksLongAfterARefusalWasHeldDeadByMistake) {
     Watching here;
-    here.detection.prove_dead(member(2), "its endpoint refuses connections");
-    here.detection.prove_dead(member(3), "it said farewell", raft::Proof::farewell);
+    here.detection.declare_dead(member(2), "its endpoint refuses connections");
+    here.detection.declare_dead(member(3), "it said farewell", raft::Proof::farewell);
     here.detection.speaks(member(2));
     EXPECT_TRUE(here.peers.is_dead(member(2))) << "that was on its way still";
     here.pass(5 * here.context.timing().election_max);
@@ -88,7 +88,7 @@ TEST(Detection, WhoSpeaksLongAfterARefusalWasHeldDeadByMistake) {
 
 TEST(Detection, WhomTheLeaderKeepsLives) {
     Watching here;
-    here.detection.prove_dead(member(2), "its endpoint refuses connections");
+    here.detection.declare_dead(member(2), "its endpoint refuses connections");
     here.detection.reconsider();
     EXPECT_TRUE(here.peers.is_dead(member(2)));
     here.pass(3 * here.context.timing().peer_timeout);

@@ -23,13 +23,13 @@ TEST(QuorumWatch, TellsOnceWhoLeads) {
     Hearer here(1);
     EXPECT_TRUE(here.watch.begins_to_lead());
     EXPECT_FALSE(here.watch.begins_to_lead());
-    EXPECT_EQ(here.watch.tell_leader(), member(1));
-    EXPECT_EQ(here.watch.tell_leader(), MemberId{});
+    EXPECT_EQ(here.watch.report_leader(), member(1));
+    EXPECT_EQ(here.watch.report_leader(), MemberId{});
     const auto elected = here.told<LeaderElected>();
     ASSERT_EQ(elected.size(), 1u);
     EXPECT_EQ(elected[0].leader, member(1));
-    here.watch.tell_leader_lost();
-    here.watch.tell_leader_lost();
+    here.watch.report_leader_lost();
+    here.watch.report_leader_lost();
     EXPECT_EQ(here.told<LeaderLost>().size(), 1u);
 }
 

@@ -88,7 +88,7 @@ TEST(Sizes, InsideTheAgreedOneHolds) {
     EXPECT_EQ(here.size(), 3u);
     here.sizes.agreed(4);
     EXPECT_EQ(here.size(), 4u);
-    EXPECT_TRUE(here.context.looks_at_seats());
+    EXPECT_TRUE(here.context.seat_check_due());
 }
 
 }  // namespace
