@@ -77,12 +77,12 @@ registry::Outcome StateMachine::change_registry(std::uint64_t index, const Chang
                                                 std::uint64_t session) {
     const std::vector<std::string_view> identities(command.identities.begin(),
                                                    command.identities.end());
-    const registry::Asker asker{.session = session,
-                                .identities = identities,
-                                .at = change_number(index),
-                                .now_ms = command.now_ms,
-                                .most_data_bytes = max_data_bytes_at(level_)};
-    registry::Outcome outcome = registry_.apply(asker, command.parts);
+    const registry::RequestContext request{.session = session,
+                                           .identities = identities,
+                                           .at = change_number(index),
+                                           .now_ms = command.now_ms,
+                                           .most_data_bytes = max_data_bytes_at(level_)};
+    registry::Outcome outcome = registry_.apply(request, command.parts);
     // Forget the orphaned sessions that have no locks left: the former holder may have removed its
     // lock nodes in this transaction.
     std::erase_if(orphaned_locks_,

@@ -249,7 +249,7 @@ Result<StateMachine> StateMachine::restore(const Payload& bytes) {
 }
 
 void StateMachine::take_registry(registry::Registry registry) {
-    registry.changed_before(registry_.changed_at());
+    registry.raise_changed_at(registry_.changed_at());
     registry_ = std::move(registry);
     find_orphaned_locks();
 }
@@ -316,7 +316,7 @@ Result<StateMachine> StateMachine::restore_beginning(std::string_view bytes,
         }
         machine.sessions_ever_ = state.getSessionsEver();
         behind.clients = state.getClients();
-        machine.registry_.changed_before(state.getRegistryChangedAt());
+        machine.registry_.raise_changed_at(state.getRegistryChangedAt());
         return machine;
     } catch (const kj::Exception&) {
         return bad;

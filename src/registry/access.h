@@ -37,9 +37,9 @@ struct Access {
     bool operator==(const Access&) const = default;
 };
 
-struct AccessList : Counted {
+struct AccessList : RefCounted {
     explicit AccessList(std::vector<Access> listed) : entries(std::move(listed)) {}
-    std::size_t room() const { return sizeof(AccessList); }
+    std::size_t allocated_size() const { return sizeof(AccessList); }
     std::vector<Access> entries;
 };
 

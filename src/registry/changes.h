@@ -79,7 +79,7 @@ std::size_t bytes_of(const Part& part);
 std::optional<Error> find_problem_in(std::span<const Part> parts);
 
 /// The context of a transaction: the caller's session and identities, and the time of the change.
-struct Asker {
+struct RequestContext {
     /// The caller's session, or 0 if it has none and so cannot create ephemeral or lock nodes.
     std::uint64_t session = 0;
     /// The caller's identities, each in the form SCHEME:ID (see access.h).

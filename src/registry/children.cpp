@@ -10,8 +10,8 @@ namespace {
 
 using Branch = Shared<ChildEntry>;
 
-constexpr std::uint64_t most_uneven = 3;
-constexpr std::uint64_t turns_once = 2;
+constexpr std::uint64_t max_weight_ratio = 3;
+constexpr std::uint64_t single_rotation_ratio = 2;
 
 std::uint64_t weight(const Branch& branch) {
     return branch ? branch->siblings + std::uint64_t{1} : 1;
@@ -27,18 +27,18 @@ Branch join(const Branch& before, const ChildEntry& middle, const Branch& after)
 
 /// Like join(), but rotates to restore the balance after one side gained or lost a single entry.
 Branch balance(const Branch& before, const ChildEntry& middle, const Branch& after) {
-    if (weight(after) > most_uneven * weight(before)) {
+    if (weight(after) > max_weight_ratio * weight(before)) {
         const ChildEntry& heavy = *after;
-        if (weight(heavy.before) < turns_once * weight(heavy.after)) {
+        if (weight(heavy.before) < single_rotation_ratio * weight(heavy.after)) {
             return join(join(before, middle, heavy.before), heavy, heavy.after);
         }
         const ChildEntry& inner = *heavy.before;
         return join(join(before, middle, inner.before), inner,
                     join(inner.after, heavy, heavy.after));
     }
-    if (weight(before) > most_uneven * weight(after)) {
+    if (weight(before) > max_weight_ratio * weight(after)) {
         const ChildEntry& heavy = *before;
-        if (weight(heavy.after) < turns_once * weight(heavy.before)) {
+        if (weight(heavy.after) < single_rotation_ratio * weight(heavy.before)) {
             return join(heavy.before, heavy, join(heavy.after, middle, after));
         }
         const ChildEntry& inner = *heavy.after;
@@ -58,10 +58,10 @@ Branch built_of(std::span<const Child> sorted) {
 
 /// Like join(), but returns a balanced tree however much the two sides differ in weight.
 Branch link(const Branch& before, const Child& middle, const Branch& after) {
-    if (weight(after) > most_uneven * weight(before)) {
+    if (weight(after) > max_weight_ratio * weight(before)) {
         return balance(link(before, middle, after->before), *after, after->after);
     }
-    if (weight(before) > most_uneven * weight(after)) {
+    if (weight(before) > max_weight_ratio * weight(after)) {
         return balance(before->before, *before, link(before->after, middle, after));
     }
     return Branch::make(before, middle.name, middle.node, after);

@@ -6,9 +6,9 @@ namespace {
 
 /// The stack of an in-order traversal: the siblings that remain to be compared, with the smallest
 /// name on top. Each item is either a whole subtree or, if `alone` is set, a single entry.
-class Rest {
+class PendingSiblings {
 public:
-    explicit Rest(const Children& children) { add(children.first().get()); }
+    explicit PendingSiblings(const Children& children) { add(children.first().get()); }
 
     struct Item {
         const ChildEntry* entry = nullptr;
@@ -39,9 +39,9 @@ private:
 
 Differences differences(const Children& before, const Children& after) {
     Differences found;
-    Rest old(before);
-    Rest fresh(after);
-    const auto take_rest = [](Rest& rest, std::vector<std::string_view>& names) {
+    PendingSiblings old(before);
+    PendingSiblings fresh(after);
+    const auto take_rest = [](PendingSiblings& rest, std::vector<std::string_view>& names) {
         while (!rest.empty()) {
             if (!rest.top().alone) {
                 rest.open();
@@ -52,8 +52,8 @@ Differences differences(const Children& before, const Children& after) {
         }
     };
     while (!old.empty() && !fresh.empty()) {
-        const Rest::Item& was = old.top();
-        const Rest::Item& is = fresh.top();
+        const PendingSiblings::Item& was = old.top();
+        const PendingSiblings::Item& is = fresh.top();
         if (was == is) {
             old.drop();
             fresh.drop();

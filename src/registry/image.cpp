@@ -61,7 +61,7 @@ struct Numbers {
     std::uint32_t children = 0;
     std::uint32_t lifetime = 0;
     std::uint32_t lacks_data = 0;
-    bool can_be() const {
+    bool is_valid() const {
         return name_bytes < max_path_bytes && data_bytes <= max_data_bytes &&
                access_bytes <= max_access_entries * (access_numbers_bytes + max_identity_bytes) &&
                children <= max_children &&
@@ -219,7 +219,7 @@ std::size_t ImageReader::read_node(std::string_view bytes) {
     if (failed_ || bytes.size() < numbers_bytes) return 0;
     Node node;
     const Numbers numbers = read_numbers(bytes, node);
-    failed_ = !numbers.can_be();
+    failed_ = !numbers.is_valid();
     if (failed_ || bytes.size() < numbers.node_bytes()) return 0;
     const std::string_view name = bytes.substr(numbers_bytes, numbers.name_bytes);
     node.data = make_text(bytes.substr(numbers_bytes + name.size(), numbers.data_bytes));
@@ -238,12 +238,12 @@ bool ImageReader::open(std::string_view name, Node node, std::uint32_t children)
     if (open_.empty() && node.lifetime != Lifetime::persistent) return false;
     if (!open_.empty()) {
         Open& parent = open_.back();
-        if (!is_part(name) || name <= parent.last) return false;
+        if (!is_valid_component(name) || name <= parent.last) return false;
         --parent.missing;
     }
     note(name, node);
     open_.push_back({make_text(name), std::move(node), children, {}, {}});
-    close_whole_ones();
+    finish_complete_nodes();
     return true;
 }
 
@@ -258,7 +258,7 @@ void ImageReader::note(std::string_view name, const Node& node) {
     lifetimes_.note({node.session, std::move(path), node.lifetime, true});
 }
 
-void ImageReader::close_whole_ones() {
+void ImageReader::finish_complete_nodes() {
     while (!open_.empty() && open_.back().missing == 0) {
         Open whole = std::move(open_.back());
         open_.pop_back();

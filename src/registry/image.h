@@ -61,7 +61,7 @@ private:
     std::size_t read_node(std::string_view bytes);
     bool open(std::string_view name, Node node, std::uint32_t children);
     void note(std::string_view name, const Node& node);
-    void close_whole_ones();
+    void finish_complete_nodes();
 
     std::string rest_;  ///< The received bytes of an incomplete record.
     bool failed_ = false;

@@ -4,9 +4,9 @@
 
 namespace quorate::registry {
 
-void Lifetimes::note(const Noted& change) {
+void Lifetimes::note(const LifetimeChange& change) {
     if (change.session == 0) {
-        change.made ? void(mortal_.insert(change.path)) : void(mortal_.erase(change.path));
+        change.made ? void(expirable_.insert(change.path)) : void(expirable_.erase(change.path));
         return;
     }
     Owned& all = owned(change.lifetime);

@@ -12,7 +12,7 @@
 namespace quorate::registry {
 
 /// The creation or removal of a non-persistent node.
-struct Noted {
+struct LifetimeChange {
     std::uint64_t session = 0;
     std::string path;
     Lifetime lifetime = Lifetime::ephemeral;
@@ -25,22 +25,22 @@ public:
     /// Paths by owning session. A session that owns no nodes has no entry.
     using Owned = std::map<std::uint64_t, Paths>;
 
-    void note(const Noted& change);
+    void note(const LifetimeChange& change);
     /// Removes the session's nodes of the given lifetime from the index, and returns their paths.
     Paths end(std::uint64_t session, Lifetime lifetime);
-    void expired(const std::string& path) { mortal_.erase(path); }
+    void expired(const std::string& path) { expirable_.erase(path); }
 
     const Owned& ephemerals() const { return ephemerals_; }
     const Owned& locks() const { return locks_; }
     /// Returns the paths of container nodes and of nodes with a time to live.
-    const Paths& mortal() const { return mortal_; }
+    const Paths& expirable() const { return expirable_; }
 
 private:
     Owned& owned(Lifetime lifetime) { return lifetime == Lifetime::lock ? locks_ : ephemerals_; }
 
     Owned ephemerals_;
     Owned locks_;
-    Paths mortal_;
+    Paths expirable_;
 };
 
 }  // namespace quorate::registry

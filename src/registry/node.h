@@ -80,8 +80,8 @@ enum class Lifetime : std::uint8_t {
     expiring,   ///< Removed when it has no children and has not changed for expires_after_ms.
 };
 
-struct Node : Counted {
-    std::size_t room() const;
+struct Node : RefCounted {
+    std::size_t allocated_size() const;
 
     Shared<Text> data;
     Shared<AccessList> access;  ///< The ACL. Null permits everything.
@@ -106,10 +106,10 @@ struct Node : Counted {
 
 /// A vertex of the search tree that stores a node's children. It holds one child, and the subtrees
 /// of the siblings with smaller (`before`) and greater (`after`) names.
-struct ChildEntry : Counted {
+struct ChildEntry : RefCounted {
     ChildEntry(Shared<ChildEntry> smaller, Shared<Text> named, Shared<Node> child,
                Shared<ChildEntry> greater);
-    std::size_t room() const { return sizeof(ChildEntry); }
+    std::size_t allocated_size() const { return sizeof(ChildEntry); }
 
     Shared<Text> name;
     Shared<Node> node;
@@ -119,7 +119,7 @@ struct ChildEntry : Counted {
     Totals totals;  ///< The totals of the children in this subtree and of their descendants.
 };
 
-inline std::size_t Node::room() const {
+inline std::size_t Node::allocated_size() const {
     return sizeof(Node);
 }
 inline std::size_t Children::size() const {

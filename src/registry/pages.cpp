@@ -24,7 +24,7 @@ std::size_t first_from(const Children& children, std::string_view name) {
 
 class Page {
 public:
-    Page(const PageWanted& wanted,
+    Page(const PageRequest& wanted,
          const std::function<void(const std::string& path, const Node& node)>& found)
         : wanted_(wanted), found_(found), path_(wanted.path == "/" ? "" : wanted.path) {}
 
@@ -71,7 +71,7 @@ private:
         return all;
     }
 
-    const PageWanted& wanted_;
+    const PageRequest& wanted_;
     const std::function<void(const std::string& path, const Node& node)>& found_;
     std::string path_;
     std::size_t nodes_ = 0;
@@ -80,7 +80,7 @@ private:
 
 }  // namespace
 
-bool read_page(const Tree& tree, const PageWanted& wanted,
+bool read_page(const Tree& tree, const PageRequest& wanted,
                const std::function<void(const std::string& path, const Node& node)>& found) {
     const Node* first = tree.find(wanted.path);
     if (first == nullptr) return false;

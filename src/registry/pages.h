@@ -11,7 +11,7 @@
 
 namespace quorate::registry {
 
-struct PageWanted {
+struct PageRequest {
     std::string_view path;
     std::uint32_t levels = 0;  ///< The number of levels to list below `path`.
     /// The path after which to resume, if any. That node need not exist any more.
@@ -24,7 +24,7 @@ struct PageWanted {
 
 /// Calls `found` with each node of the page and its path. Returns true if more nodes follow, and
 /// false at the end or if `wanted.path` does not exist.
-bool read_page(const Tree& tree, const PageWanted& wanted,
+bool read_page(const Tree& tree, const PageRequest& wanted,
                const std::function<void(const std::string& path, const Node& node)>& found);
 
 }  // namespace quorate::registry

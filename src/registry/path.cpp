@@ -7,7 +7,7 @@
 
 namespace quorate::registry {
 
-bool is_part(std::string_view name) {
+bool is_valid_component(std::string_view name) {
     if (name.empty() || name == "." || name == ".." || name.size() >= max_path_bytes) return false;
     while (!name.empty()) {
         const auto character = base::take_character(name);
@@ -40,7 +40,7 @@ std::optional<Error> find_problem_in_path(std::string_view path) {
     if (path.ends_with('/')) return problem("invalid path: remove the trailing /");
     if (auto excess = find_excess_in_path(path)) return excess;
     while (!path.empty()) {
-        if (!is_part(take_part(path))) {
+        if (!is_valid_component(take_part(path))) {
             return problem(
                 "invalid path: each component must be non-empty UTF-8 without control or reserved "
                 "characters, and not . or ..");

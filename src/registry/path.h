@@ -18,7 +18,7 @@ std::optional<Error> find_excess_in_path(std::string_view path);
 /// Returns an error if `path` is malformed or exceeds the limits, otherwise nullopt.
 std::optional<Error> find_problem_in_path(std::string_view path);
 /// Returns true if `name` is a valid path component.
-bool is_part(std::string_view name);
+bool is_valid_component(std::string_view name);
 
 /// These return the parent's path and the last component of `path`, which must be valid and not the
 /// root.

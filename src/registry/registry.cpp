@@ -9,10 +9,10 @@ Registry::Registry(ImageReader image)
     tree_ = Tree(image.take());
 }
 
-Outcome Registry::apply(const Asker& asker, std::span<const Part> parts) {
+Outcome Registry::apply(const RequestContext& request, std::span<const Part> parts) {
     Outcome outcome;
     outcome.count = parts.size();
-    Transaction transaction(asker, tree_, max_bytes_);
+    Transaction transaction(request, tree_, max_bytes_);
     transaction.record_into(records_);
     const std::size_t recorded = records_ ? records_->size() : 0;
     for (const Part& part : parts) {
@@ -27,14 +27,14 @@ Outcome Registry::apply(const Asker& asker, std::span<const Part> parts) {
         }
     }
     tree_ = transaction.tree();
-    changed_at_ = asker.at;
-    for (const Noted& change : transaction.noted()) lifetimes_.note(change);
+    changed_at_ = request.at;
+    for (const LifetimeChange& change : transaction.lifetime_changes()) lifetimes_.note(change);
     return outcome;
 }
 
 void Registry::expire(const std::string& path, std::uint64_t changed_at, std::uint64_t children_at,
                       std::uint64_t at) {
-    const Node* node = mortal().contains(path) ? tree_.find(path) : nullptr;
+    const Node* node = expirable().contains(path) ? tree_.find(path) : nullptr;
     if (node == nullptr || !node->children.empty()) return;
     if (node->changed_at != changed_at || node->children_at != children_at) return;
     lifetimes_.expired(path);
@@ -47,7 +47,7 @@ void Registry::remove(std::string_view path, std::uint64_t at) {
         const Shared<AccessList>& access = tree_.find(path)->access;
         records_->push_back(record_of(Recorded::What::removed, path, at, access));
     }
-    take_out(tree_, path, at);
+    remove_node(tree_, path, at);
 }
 
 void Registry::end_session(std::uint64_t session, std::uint64_t at) {

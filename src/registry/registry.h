@@ -36,7 +36,7 @@ public:
 
     /// Applies `parts` in order, atomically: if any operation fails, nothing changes. Each
     /// operation sees the effects of the earlier operations.
-    Outcome apply(const Asker& asker, std::span<const Part> parts);
+    Outcome apply(const RequestContext& request, std::span<const Part> parts);
 
     /// Removes the ephemeral nodes of a session that has ended. Its lock nodes remain until
     /// end_locks(), because their holder may not know yet that the session has ended.
@@ -48,12 +48,12 @@ public:
     std::uint64_t changed_at() const { return changed_at_; }
     /// Raises changed_at() to at least `at`. A restored registry needs this, because not every
     /// change leaves its number in the tree.
-    void changed_before(std::uint64_t at) { changed_at_ = std::max(changed_at_, at); }
+    void raise_changed_at(std::uint64_t at) { changed_at_ = std::max(changed_at_, at); }
     /// These return the indexes of the nodes that sessions own and of the nodes that expire
     /// automatically.
     const Lifetimes::Owned& ephemerals() const { return lifetimes_.ephemerals(); }
     const Lifetimes::Owned& locks() const { return lifetimes_.locks(); }
-    const Lifetimes::Paths& mortal() const { return lifetimes_.mortal(); }
+    const Lifetimes::Paths& expirable() const { return lifetimes_.expirable(); }
     /// Removes the expired container or time-to-live node at `path`. Does nothing if the node has
     /// children or no longer matches `changed_at` and `children_at`.
     void expire(const std::string& path, std::uint64_t changed_at, std::uint64_t children_at,

@@ -19,12 +19,12 @@
 
 namespace quorate::registry {
 
-/// The base class of objects that Shared can point to. A derived class must define `room()`, which
-/// returns the size of its allocation in bytes.
-struct Counted {
-    Counted() = default;
-    Counted(const Counted&) {}  ///< A copy starts with no references.
-    Counted& operator=(const Counted&) { return *this; }
+/// The base class of objects that Shared can point to. A derived class must define
+/// `allocated_size()`, which returns the size of its allocation in bytes.
+struct RefCounted {
+    RefCounted() = default;
+    RefCounted(const RefCounted&) {}  ///< A copy starts with no references.
+    RefCounted& operator=(const RefCounted&) { return *this; }
 
     mutable std::uint32_t references = 0;
 };
@@ -43,15 +43,15 @@ public:
     }
     ~Shared() {
         if (!part_ || --part_->references != 0) return;
-        const std::size_t room = part_->room();
+        const std::size_t allocated_size = part_->allocated_size();
         part_->~T();
-        base::give_block_back(const_cast<T*>(part_), room);
+        base::give_block_back(const_cast<T*>(part_), allocated_size);
     }
 
-    /// Constructs a T in a new block of `room` bytes.
+    /// Constructs a T in a new block of `allocated_size` bytes.
     template <class... Arguments>
-    static Shared make_in(std::size_t room, Arguments&&... arguments) {
-        void* block = base::take_block(room);
+    static Shared make_in(std::size_t allocated_size, Arguments&&... arguments) {
+        void* block = base::take_block(allocated_size);
         return Shared(new (block) T(std::forward<Arguments>(arguments)...));
     }
     template <class... Arguments>
@@ -73,13 +73,13 @@ private:
 };
 
 /// An immutable byte string, stored in the same allocation as its reference count.
-class Text : public Counted {
+class Text : public RefCounted {
 public:
     explicit Text(std::string_view bytes) : size_(static_cast<std::uint32_t>(bytes.size())) {
         bytes.copy(reinterpret_cast<char*>(this + 1), bytes.size());
     }
     std::string_view view() const { return {reinterpret_cast<const char*>(this + 1), size_}; }
-    std::size_t room() const { return sizeof(Text) + size_; }
+    std::size_t allocated_size() const { return sizeof(Text) + size_; }
 
 private:
     std::uint32_t size_;

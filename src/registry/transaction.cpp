@@ -131,8 +131,8 @@ std::optional<Error> Transaction::look_up(std::string_view path, Right right,
     if (auto wrong = find_problem_in_path(path)) return wrong;
     node = tree_.find(path);
     if (node == nullptr) return problem(ErrorCode::no_node, path, "there is no such node");
-    const bool owns = node->session != 0 && node->session == asker_.session;
-    if (permits(node->access, right, asker_.identities, owns)) return std::nullopt;
+    const bool owns = node->session != 0 && node->session == request_.session;
+    if (permits(node->access, right, request_.identities, owns)) return std::nullopt;
     return problem(ErrorCode::no_access, path, "permission denied by the node's access list");
 }
 
@@ -159,8 +159,8 @@ std::optional<Error> Transaction::take(const Set& part, PartDone& done) {
         changed.data = make_text(part.data.view());
         changed.lacks_data = part.lacks_data && !changed.data;
         ++changed.version;
-        changed.changed_at = asker_.at;
-        changed.changed_ms = asker_.now_ms;
+        changed.changed_at = request_.at;
+        changed.changed_ms = request_.now_ms;
         done.stat = stat_of(changed);
         record(Recorded::What::data_changed, part.path, changed);
     });
@@ -216,7 +216,7 @@ std::optional<Error> Transaction::take(const Remove& part, PartDone&) {
     if (part.path == "/") return Error{ErrorCode::bad_argument, "cannot remove the root node"};
     const Node* node = tree_.find(part.path);
     if (node == nullptr) return problem(ErrorCode::no_node, part.path, "there is no such node");
-    if (!permits(tree_.find(parent_of(part.path))->access, may_remove, asker_.identities)) {
+    if (!permits(tree_.find(parent_of(part.path))->access, may_remove, request_.identities)) {
         return problem(ErrorCode::no_access, part.path,
                        "permission denied by the parent node's access list");
     }
@@ -225,16 +225,16 @@ std::optional<Error> Transaction::take(const Remove& part, PartDone&) {
         return problem(ErrorCode::not_empty, part.path, "cannot remove a node that has children");
     }
     if (node->lifetime != Lifetime::persistent) {
-        noted_.push_back({node->session, part.path, node->lifetime, false});
+        lifetime_changes_.push_back({node->session, part.path, node->lifetime, false});
     }
     record(Recorded::What::removed, part.path, *node);
-    take_out(tree_, part.path, asker_.at);
+    remove_node(tree_, part.path, request_.at);
     return std::nullopt;
 }
 
 std::optional<Error> Transaction::take(const Create& part, PartDone& done) {
     const bool owned = goes_with_session(part.lifetime);
-    if (owned && asker_.session == 0) {
+    if (owned && request_.session == 0) {
         return problem(ErrorCode::session_lost, part.path,
                        "cannot create an ephemeral or lock node without a session");
     }
@@ -244,7 +244,7 @@ std::optional<Error> Transaction::take(const Create& part, PartDone& done) {
     node.data = make_text(part.data.view());
     node.lacks_data = part.lacks_data && !node.data;
     node.access = list_of(part.access);
-    node.session = owned ? asker_.session : 0;
+    node.session = owned ? request_.session : 0;
     node.lifetime = part.lifetime;
     if (part.lifetime == Lifetime::expiring) node.expires_after_ms = part.expires_after_ms;
     return make(part.path, part, std::move(node), done);
@@ -252,7 +252,7 @@ std::optional<Error> Transaction::take(const Create& part, PartDone& done) {
 
 std::optional<Error> Transaction::find_excess_in_data(std::string_view path,
                                                       const Payload& data) const {
-    if (data.size() <= asker_.most_data_bytes) return std::nullopt;
+    if (data.size() <= request_.most_data_bytes) return std::nullopt;
     return problem(
         ErrorCode::too_large, path,
         "data too large: " + std::to_string(data.size()) +
@@ -285,7 +285,7 @@ std::optional<Error> Transaction::make(std::string_view path, const Create& how,
     }
     const Node* parent = tree_.find(above);
     if (parent == nullptr) return problem(ErrorCode::no_node, above, "there is no such node");
-    if (!permits(parent->access, may_create, asker_.identities)) {
+    if (!permits(parent->access, may_create, request_.identities)) {
         return problem(ErrorCode::no_access, path,
                        "permission denied by the parent node's access list");
     }
@@ -305,21 +305,21 @@ std::optional<Error> Transaction::make(std::string_view path, const Create& how,
                            std::to_string(max_nodes) + " nodes and " + std::to_string(max_bytes_) +
                            " bytes");
     }
-    node.created_at = node.changed_at = node.children_at = asker_.at;
-    node.created_ms = node.changed_ms = asker_.now_ms;
+    node.created_at = node.changed_at = node.children_at = request_.at;
+    node.created_ms = node.changed_ms = request_.now_ms;
     if (node.lifetime != Lifetime::persistent) {
-        noted_.push_back({node.session, std::string(path), node.lifetime, true});
+        lifetime_changes_.push_back({node.session, std::string(path), node.lifetime, true});
     }
     done.path.assign(path);
     done.version = 0;
-    done.created_at = asker_.at;
+    done.created_at = request_.at;
     done.stat = stat_of(node);
     record(Recorded::What::created, path, node);
     const Shared<Node> made = Shared<Node>::make(std::move(node));
     tree_.change(above, [&](Node& changed) {
         changed.children = changed.children.with(make_text(name), made);
         ++changed.children_ever;
-        changed.children_at = asker_.at;
+        changed.children_at = request_.at;
     });
     return std::nullopt;
 }
@@ -334,7 +334,7 @@ std::optional<Error> Transaction::make_parents(std::string_view path, const Crea
     return make(path, Create{}, std::move(node), unsaid);
 }
 
-void take_out(Tree& tree, std::string_view path, std::uint64_t at) {
+void remove_node(Tree& tree, std::string_view path, std::uint64_t at) {
     tree.change(parent_of(path), [&](Node& parent) {
         parent.children = parent.children.without(name_in(path));
         parent.children_at = at;

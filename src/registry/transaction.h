@@ -20,8 +20,9 @@ namespace quorate::registry {
 class Transaction {
 public:
     /// `max_bytes` limits the tree's encoded size (see image.h).
-    Transaction(const Asker& asker, const Tree& tree, std::uint64_t max_bytes = max_image_bytes)
-        : asker_(asker), max_bytes_(max_bytes), tree_(tree) {}
+    Transaction(const RequestContext& request, const Tree& tree,
+                std::uint64_t max_bytes = max_image_bytes)
+        : request_(request), max_bytes_(max_bytes), tree_(tree) {}
 
     /// Each overload applies one operation. It returns nullopt on success, with the result in
     /// `done`.
@@ -34,7 +35,7 @@ public:
 
     const Tree& tree() const { return tree_; }
 
-    const std::vector<Noted>& noted() const { return noted_; }
+    const std::vector<LifetimeChange>& lifetime_changes() const { return lifetime_changes_; }
 
     /// Appends all later node changes to `records`. Null turns recording off.
     void record_into(std::vector<Recorded>* records) { records_ = records; }
@@ -50,17 +51,17 @@ private:
     std::optional<Error> make(std::string_view path, const Create& how, Node node, PartDone& done);
     std::optional<Error> make_parents(std::string_view path, const Create& how);
     void record(Recorded::What what, std::string_view path, const Node& node) {
-        if (records_) records_->push_back(record_of(what, path, asker_.at, node.access));
+        if (records_) records_->push_back(record_of(what, path, request_.at, node.access));
     }
 
-    const Asker& asker_;
+    const RequestContext& request_;
     const std::uint64_t max_bytes_;
     Tree tree_;
-    std::vector<Noted> noted_;
+    std::vector<LifetimeChange> lifetime_changes_;
     std::vector<Recorded>* records_ = nullptr;
 };
 
 /// Removes the childless node at `path`, and records the change number `at` in its parent.
-void take_out(Tree& tree, std::string_view path, std::uint64_t at);
+void remove_node(Tree& tree, std::string_view path, std::uint64_t at);
 
 }  // namespace quorate::registry

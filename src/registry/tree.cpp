@@ -39,7 +39,7 @@ bool Tree::differs_at(std::string_view path, const Tree& other) const {
     return here != there;
 }
 
-Tree::Way::Way(const Node& root, std::string_view path) {
+Tree::NodeChain::NodeChain(const Node& root, std::string_view path) {
     steps_[0] = &root;
     while (true) {
         const std::string_view part = take_part(path);
@@ -51,7 +51,7 @@ Tree::Way::Way(const Node& root, std::string_view path) {
     }
 }
 
-Shared<Node> Tree::Way::with(Node changed) const {
+Shared<Node> Tree::NodeChain::with(Node changed) const {
     Shared<Node> node = Shared<Node>::make(std::move(changed));
     for (std::size_t depth = depth_; depth > 0; --depth) {
         Node parent = *steps_[depth - 1];

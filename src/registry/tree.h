@@ -35,7 +35,7 @@ public:
     /// must exist.
     template <class Edit>
     void change(std::string_view path, Edit&& edit) {
-        Way way(*root_, path);
+        NodeChain way(*root_, path);
         Node changed = way.node();
         std::forward<Edit>(edit)(changed);
         root_ = way.with(std::move(changed));
@@ -48,9 +48,9 @@ public:
 
 private:
     /// The chain of nodes from the root down to one node.
-    class Way {
+    class NodeChain {
     public:
-        Way(const Node& root, std::string_view path);
+        NodeChain(const Node& root, std::string_view path);
         const Node& node() const { return *steps_[depth_]; }
         /// Returns the root of a new tree in which `changed` replaces the last node of the chain.
         Shared<Node> with(Node changed) const;

@@ -76,7 +76,7 @@ void check_path(std::string_view text) {
     const std::string_view parent = registry::parent_of(text);
     const std::string_view name = registry::name_in(text);
     require(!registry::find_problem_in_path(parent), "there can be a node above a node");
-    require(registry::is_part(name), "a node has a name");
+    require(registry::is_valid_component(name), "a node has a name");
     const std::string again = (parent == "/" ? "" : std::string(parent)) + "/" + std::string(name);
     require(again == text, "a path is its parent's and its name");
 }

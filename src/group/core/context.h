@@ -87,7 +87,7 @@ struct Context {
     void set_durable(bool durable) { options.spec.durable = durable; }
 
     // ---- work that a part schedules for the loop ----
-    /// Makes StatusBoard publish the status to the component at the end of this loop iteration.
+    /// Makes StatusPublisher publish the status to the component at the end of this loop iteration.
     void status_changed() { status_is_new_ = true; }
     bool status_is_new() const { return status_is_new_; }
     void status_shown() { status_is_new_ = false; }

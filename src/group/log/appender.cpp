@@ -115,7 +115,7 @@ bool Appender::put_time_on(consensus::Command& command) const {
         change->now_ms = context_.realtime_ms();
         return true;
     }
-    if (!ActionClocks::belongs_into(command)) return false;
+    if (!ActionClocks::needs_stamp(command)) return false;
     clocks_.put_stamp_on(command, *group_.machine);
     return true;
 }

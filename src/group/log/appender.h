@@ -31,7 +31,7 @@ namespace quorate::group {
 class Appender {
 public:
     Appender(Context& context, const GroupState& group, FrameSender& sender,
-             const ActionClocks& clocks, PollKeeper& polls)
+             const ActionClocks& clocks, PollManager& polls)
         : context_(context), group_(group), sender_(sender), clocks_(clocks), polls_(polls) {}
 
     /// Returns whether this member is the leader and is not transferring leadership.
@@ -59,7 +59,7 @@ private:
     const GroupState& group_;
     FrameSender& sender_;
     const ActionClocks& clocks_;
-    PollKeeper& polls_;
+    PollManager& polls_;
     std::deque<Payload> early_;  ///< Encoded commands that wait for the first commit.
     raft::Term early_in_ = 0;    ///< The term in which `early_` was filled.
 };

@@ -94,7 +94,7 @@ struct GroupLoop::Impl::Commands {
                            "no receiver was given, and there is no direct message to reply to");
             return;
         }
-        if (const auto error = loop.messages_.why_not_to(to)) {
+        if (const auto error = loop.messages_.check_receiver(to)) {
             return context.failed(command.request, *error);
         }
         loop.messages_.send(to, wire::AppMessage::Address::member, command.request,
@@ -102,7 +102,7 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::Ask& command) const {
-        if (const auto error = loop.messages_.why_not_to(command.to)) {
+        if (const auto error = loop.messages_.check_receiver(command.to)) {
             return context.failed(command.request, *error);
         }
         loop.questions_.ask(command);
@@ -155,7 +155,7 @@ struct GroupLoop::Impl::Commands {
         poll.action = {command.at, command.tolerance, margin, clock};
         if (!loop.action_clocks_.good_enough_for(*poll.action)) {
             context.failed(command.request, ErrorCode::clock_unsynchronised,
-                           loop.action_clocks_.why_not_for(*poll.action));
+                           loop.action_clocks_.explain_unsuitable_clock(*poll.action));
             return;
         }
         if (command.at <= loop.action_clocks_.read(clock) + command.timeout) {
@@ -310,7 +310,7 @@ void GroupLoop::Impl::stage_if_long(io::Command& command) {
         staged_ = std::make_unique<StagedCopy>(std::exchange(data, {}), header_bytes);
     };
     if (auto* news = std::get_if<io::Publish>(&command)) {
-        stage(news->data, NewsDesk::header_bytes(*news));
+        stage(news->data, PubSub::header_bytes(*news));
     }
     if (!consensus::has_ordered_bytes) return;
     if (auto* message = std::get_if<io::SendOrdered>(&command)) {

@@ -106,7 +106,7 @@ struct GroupLoop::Impl::Effects {
     }
 
     void operator()(const consensus::PollOpened& effect) const {
-        loop.inside_->polls.applied_question();
+        loop.inside_->polls.applied_open_poll();
         const consensus::Poll* poll = loop.group_.machine->find_poll(effect.poll);
         if (poll == nullptr) return;
         if (loop.inside_->replica.is_before_start()) {
@@ -120,7 +120,7 @@ struct GroupLoop::Impl::Effects {
     }
 
     void operator()(const consensus::PollRejected& effect) const {
-        loop.inside_->polls.applied_question();
+        loop.inside_->polls.applied_open_poll();
         loop.proposer_.failed(effect.requester, effect.request, effect.error);
     }
 
@@ -151,7 +151,7 @@ struct GroupLoop::Impl::Effects {
 
     void operator()(const consensus::ActionOff& effect) const {
         loop.proposer_.settled(effect.requester, effect.request);
-        loop.armed_actions_.call_off(effect.poll);
+        loop.armed_actions_.cancel(effect.poll);
     }
 
     void operator()(const consensus::CancelRejected& effect) const {
@@ -239,13 +239,13 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
         own_votes.tell(missed);
         if (restored.actions().contains(missed.poll)) continue;
         const consensus::Poll* open = machine.find_poll(missed.poll);
-        armed_actions_.tell_missed(missed, open != nullptr ? open->topic : Payload());
+        armed_actions_.report_missed(missed, open != nullptr ? open->topic : Payload());
     }
     std::set<PollId> told;
     for (const auto& [id, poll] : machine.open_polls()) {
         told.insert(id);
         // The poll's result is lost: so many polls have closed since that the snapshot omits it.
-        if (!restored.find_poll(id) && !restored.find_result(id)) own_votes.tell_lost(poll);
+        if (!restored.find_poll(id) && !restored.find_result(id)) own_votes.report_lost(poll);
     }
     std::set<PollId> known_actions;
     for (const auto& [id, action] : machine.actions()) known_actions.insert(id);

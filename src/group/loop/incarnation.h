@@ -6,7 +6,7 @@
 //   longer-lived parts also read them.
 // - Proposer, QuorumWatch and Sizes survive. Each keeps its per-incarnation state in one struct,
 //   which it resets.
-// - ClientDesk survives, because the server of the clients does. It is reset.
+// - ClientProxy survives, because the server of the clients does. It is reset.
 // - ArmedActions survives, so that an action that has already fired is still reported.
 // - The group clock survives, because pending actions depend on it.
 // - Questions survives, because questions do not use the log. Pending questions fail.
@@ -40,14 +40,14 @@ struct Incarnation {
     Incarnation& operator=(const Incarnation&) = delete;
 
     OwnVotes own_votes;
-    PollKeeper polls;
+    PollManager polls;
     Appender appender;
     Forwarder forwarder;
     Syncs syncs;
     SyncHandler sync_handler;
     SessionLease session_lease;
-    SessionKeeper session_keeper;
-    ClientKeeper client_keeper;
+    MemberSessionManager session_keeper;
+    ClientSessionManager client_keeper;
     LeadershipTransfer leadership_transfer;
     Expiry expiry;
     Admission admission;

@@ -179,7 +179,8 @@ void GroupLoop::Impl::give_up(const std::string& why) {
                                   "the group was reset, and its open polls were lost");
     inside_->syncs.fail_all(ErrorCode::no_quorum,
                             "the group was reset: retry after the next joined event");
-    for (const auto& [id, poll] : group_.machine->open_polls()) inside_->own_votes.tell_lost(poll);
+    for (const auto& [id, poll] : group_.machine->open_polls())
+        inside_->own_votes.report_lost(poll);
     armed_actions_.disarm_all("the group was reset after the action was agreed");
     proposer_.fail_all("the group was reset before the request's outcome was known");
     fail_early_requests(ErrorCode::no_quorum,

@@ -158,7 +158,7 @@ private:
     // ---- services for the component ----
     Messages messages_;
     Questions questions_{context_, group_, messages_};
-    NewsDesk news_{context_, messages_};
+    PubSub news_{context_, messages_};
     GroupClock group_clock_{context_.options.raw_drift_ppm};
     ActionClocks action_clocks_{context_, group_clock_};
     PollRecorder poll_recorder_{context_, group_};
@@ -168,7 +168,7 @@ private:
     Properties properties_{
         context_, group_, sender_, leaderless_,
         [this](const consensus::Command& command) { proposer_.propose(command); }};
-    ClientDesk client_desk_;
+    ClientProxy client_desk_;
     std::optional<Incarnation> inside_;
     /// Commands that exceeded their loop iteration's copy budget, in order. Empty unless the budget
     /// is spent.
@@ -191,7 +191,8 @@ private:
     Observation observation_{context_,   group_,     peers_, sender_,
                              transport_, detection_, watch_, mailbox_};
     SeatWatch seats_{context_, group_, peers_, detection_, watch_};
-    StatusBoard board_{context_, group_, transport_, watch_, seats_, leadership_, disk_, mailbox_};
+    StatusPublisher board_{context_, group_,      transport_, watch_,
+                           seats_,   leadership_, disk_,      mailbox_};
     Inspections inspections_;
     Links links_{context_,       group_,    peers_,   sender_,     transport_,
                  introductions_, messages_, joining_, inspections_};

@@ -40,7 +40,7 @@ MessageOrder::Place MessageOrder::place(const wire::Header& from, const wire::Ap
         // Frame sequence numbers only increase, so a newer frame with a lower message count means
         // that the sender has restarted its count.
         const bool anew = messages.sequence > sender.sequence;
-        if (!anew && !speaks_on_behind(sender, messages, now)) return Place::late;
+        if (!anew && !is_persistently_behind(sender, messages, now)) return Place::late;
         if (!anew) add_lost(sender, messages.before - sender.behind_from);
         drop_all(sender);
         sender.next = messages.before;
@@ -55,7 +55,7 @@ void MessageOrder::take(Sender& sender, const wire::AppMessages& messages, Nanos
     sender.behind_since = base::never;
     if (sender.held.empty()) return;
     // The gap is being filled, so extend the wait.
-    sender.give_up_at = now + patience_;
+    sender.give_up_at = now + gap_timeout_;
     while (!sender.held.empty() && sender.held.begin()->second.since + held_at_most < now) {
         drop(sender, sender.held.begin());
     }
@@ -74,7 +74,7 @@ MessageOrder::Place MessageOrder::hold(Sender& sender, const wire::Header& from,
         held_bytes_ + bytes > max_held_bytes) {
         return Place::early;
     }
-    if (sender.held.empty()) sender.give_up_at = now + patience_;
+    if (sender.held.empty()) sender.give_up_at = now + gap_timeout_;
     sender.held.emplace(messages.before, Held{from, messages, now});
     ++held_frames_;
     held_bytes_ += bytes;
@@ -85,7 +85,8 @@ MessageOrder::Place MessageOrder::hold(Sender& sender, const wire::Header& from,
 /// believed_after. That happens when a forged frame has advanced the expected number. Frames from
 /// an old connection also look late, but they stop soon or are interrupted by frames from the new
 /// connection.
-bool MessageOrder::speaks_on_behind(Sender& sender, const wire::AppMessages& messages, Nanos now) {
+bool MessageOrder::is_persistently_behind(Sender& sender, const wire::AppMessages& messages,
+                                          Nanos now) {
     if (sender.behind_since == base::never || messages.before != sender.behind_next) {
         sender.behind_since = now;
         sender.behind_from = messages.before;
@@ -117,7 +118,7 @@ MemberId MessageOrder::give_up_waiting(Nanos now) {
         const std::uint64_t first = sender.held.begin()->first;
         add_lost(sender, first - sender.next);
         sender.next = first;
-        sender.give_up_at = now + patience_;
+        sender.give_up_at = now + gap_timeout_;
         return id;
     }
     return {};
@@ -125,7 +126,7 @@ MemberId MessageOrder::give_up_waiting(Nanos now) {
 
 void MessageOrder::on_local_stall(Nanos now) {
     if (held_frames_ == 0) return;
-    for (auto& [id, sender] : senders_) sender.give_up_at = now + patience_;
+    for (auto& [id, sender] : senders_) sender.give_up_at = now + gap_timeout_;
 }
 
 void MessageOrder::add_lost(Sender& sender, std::uint64_t count) {
@@ -180,7 +181,7 @@ void MessageOrder::drop_all(Sender& sender) {
 
 namespace {
 /// The time within which a broken connection is detected and, if possible, re-established.
-constexpr Nanos made_anew_after = std::chrono::seconds(4);
+constexpr Nanos reconnect_time = std::chrono::seconds(4);
 }  // namespace
 
 SentMessages::Receiver& SentMessages::to(MemberId id) {
@@ -197,25 +198,25 @@ SentMessages::Receiver& SentMessages::to(MemberId id) {
 void SentMessages::add(Receiver& receiver, std::size_t messages, Nanos now) {
     receiver.count += messages;
     receiver.last = now;
-    tell_soon(receiver, now);
+    schedule_count(receiver, now);
 }
 
-void SentMessages::tell_soon(Receiver& receiver, Nanos now) {
-    receiver.tell_at = now + soon_;
-    receiver.tell_again = true;
-    next_ = std::min(next_, receiver.tell_at);
+void SentMessages::schedule_count(Receiver& receiver, Nanos now) {
+    receiver.send_count_at = now + soon_;
+    receiver.repeat_count = true;
+    next_ = std::min(next_, receiver.send_count_at);
 }
 
 void SentMessages::heard_again(MemberId id, Nanos since, Nanos now) {
     const auto known = receivers_.find(id);
-    if (known != receivers_.end() && known->second.last + made_anew_after >= since) {
-        tell_soon(known->second, now);
+    if (known != receivers_.end() && known->second.last + reconnect_time >= since) {
+        schedule_count(known->second, now);
     }
 }
 
 void SentMessages::told(Receiver& receiver, Nanos now) {
-    receiver.tell_at = receiver.tell_again ? now + made_anew_after : base::never;
-    receiver.tell_again = false;
+    receiver.send_count_at = receiver.repeat_count ? now + reconnect_time : base::never;
+    receiver.repeat_count = false;
 }
 
 }  // namespace quorate::group

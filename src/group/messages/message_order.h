@@ -42,9 +42,9 @@ public:
         Nanos since{};
     };
 
-    /// Tracks at most `most` senders, and waits up to `patience` for a missing frame.
-    MessageOrder(std::size_t most, Nanos patience) : most_(most), patience_(patience) {}
-    void set_patience(Nanos patience) { patience_ = patience; }
+    /// Tracks at most `most` senders, and waits up to `gap_timeout` for a missing frame.
+    MessageOrder(std::size_t most, Nanos gap_timeout) : most_(most), gap_timeout_(gap_timeout) {}
+    void set_gap_timeout(Nanos gap_timeout) { gap_timeout_ = gap_timeout; }
 
     Place place(const wire::Header& from, const wire::AppMessages& messages, Nanos now);
     /// Removes and returns the sender's held frame that is now next in order, or nullopt if there
@@ -78,7 +78,8 @@ private:
         /// When to count the missing messages as lost. Postponed whenever a missing frame arrives.
         Nanos give_up_at = base::never;
         std::map<std::uint64_t, Held> held;
-        // The current uninterrupted run of consecutive frames below `next`; see speaks_on_behind().
+        // The current uninterrupted run of consecutive frames below `next`; see
+        // is_persistently_behind().
         std::uint64_t behind_from = 0;
         std::uint64_t behind_next = 0;
         Nanos behind_since = base::never;
@@ -90,12 +91,13 @@ private:
     void take(Sender& sender, const wire::AppMessages& messages, Nanos now);
     Place hold(Sender& sender, const wire::Header& from, const wire::AppMessages& messages,
                Nanos now);
-    static bool speaks_on_behind(Sender& sender, const wire::AppMessages& messages, Nanos now);
+    static bool is_persistently_behind(Sender& sender, const wire::AppMessages& messages,
+                                       Nanos now);
     void drop(Sender& sender, std::map<std::uint64_t, Held>::iterator held);
     void drop_all(Sender& sender);
 
     std::size_t most_;
-    Nanos patience_;
+    Nanos gap_timeout_;
     std::map<MemberId, Sender> senders_;
     bool forgot_ = false;     ///< True if a sender has ever been dropped from the full table.
     bool some_lost_ = false;  ///< True if any loss has been counted since the last clear().
@@ -112,8 +114,8 @@ public:
     struct Receiver {
         std::uint64_t count = 0;
         Nanos last = base::long_ago;  ///< When the last message was sent to this receiver.
-        Nanos tell_at = base::never;
-        bool tell_again = false;
+        Nanos send_count_at = base::never;
+        bool repeat_count = false;
     };
 
     /// `soon` is the delay before the first count-only frame, at most one heartbeat. At most `most`
@@ -130,15 +132,15 @@ public:
     void heard_again(MemberId id, Nanos since, Nanos now);
     /// Calls tell(id, count) for each receiver whose count-only frame is due.
     template <class Tell>
-    void tell_due(Nanos now, Tell&& tell) {
+    void send_due_counts(Nanos now, Tell&& tell) {
         if (now < next_) return;
         next_ = base::never;
         for (auto& [id, receiver] : receivers_) {
-            if (receiver.tell_at <= now) {
+            if (receiver.send_count_at <= now) {
                 tell(id, receiver.count);
                 told(receiver, now);
             }
-            next_ = std::min(next_, receiver.tell_at);
+            next_ = std::min(next_, receiver.send_count_at);
         }
     }
     /// Forgets a receiver that has restarted.
@@ -148,7 +150,7 @@ public:
 
 private:
     static void told(Receiver& receiver, Nanos now);
-    void tell_soon(Receiver& receiver, Nanos now);
+    void schedule_count(Receiver& receiver, Nanos now);
 
     std::size_t most_;
     Nanos soon_;

@@ -33,7 +33,7 @@ Messages::Messages(Context& context, const GroupState& group, Peers& peers, Fram
     on_other_timing();
 }
 
-std::optional<Error> Messages::why_not_to(MemberId to) const {
+std::optional<Error> Messages::check_receiver(MemberId to) const {
     const MemberRecord* member = group_.find(to);
     if (member == nullptr || !context_.joined) {
         return Error{ErrorCode::unknown_member,
@@ -258,7 +258,7 @@ void Messages::begin_anew() {
 void Messages::on_heartbeat() {
     admit_waiting();
     while (const MemberId sender = order_.give_up_waiting(context_.now())) take_held(sender);
-    sent_.tell_due(context_.now(), [this](MemberId to, std::uint64_t count) {
+    sent_.send_due_counts(context_.now(), [this](MemberId to, std::uint64_t count) {
         if (!group_.has(to)) return;
         wire::AppMessages none;
         none.sequence = ++sequence_;

@@ -34,7 +34,7 @@ public:
 
     // ---- sending ----
     /// Returns an error if `to` cannot receive a direct message, otherwise nullopt.
-    std::optional<Error> why_not_to(MemberId to) const;
+    std::optional<Error> check_receiver(MemberId to) const;
     /// Adds a message to the batch for `to`, or for the whole group if `to` is empty. `request`
     /// completes when the batch is handed to the link.
     void send(MemberId to, wire::AppMessage::Address address, RequestId request, Payload data);
@@ -65,7 +65,7 @@ public:
     void on_other_timing() {
         const Nanos heartbeat = context_.timing().heartbeat;
         sent_.set_soon(heartbeat / 2);
-        order_.set_patience(std::max<Nanos>(2 * heartbeat, std::chrono::milliseconds(100)));
+        order_.set_gap_timeout(std::max<Nanos>(2 * heartbeat, std::chrono::milliseconds(100)));
     }
     /// Call when member `id` has restarted. Resets the message counts in both directions.
     void starts_again(MemberId id);

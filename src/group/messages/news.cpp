@@ -11,7 +11,7 @@ constexpr std::size_t max_topics = 1024;
 constexpr char end_of_topic = '\0';
 }  // namespace
 
-void NewsDesk::subscribe(const io::Subscribe& command) {
+void PubSub::subscribe(const io::Subscribe& command) {
     if (!command.wanted) {
         topics_.erase(command.topic);
     } else if (topics_.size() < max_topics) {
@@ -24,7 +24,7 @@ void NewsDesk::subscribe(const io::Subscribe& command) {
     context_.done(command.request);
 }
 
-void NewsDesk::publish(io::Publish& command, StagedCopy* staged) {
+void PubSub::publish(io::Publish& command, StagedCopy* staged) {
     std::string data = std::move(command.topic);
     data += end_of_topic;
     if (staged != nullptr) {
@@ -36,7 +36,7 @@ void NewsDesk::publish(io::Publish& command, StagedCopy* staged) {
                    staged != nullptr ? staged->whole() : Payload(std::move(data)));
 }
 
-void NewsDesk::arrived(MemberId from, const wire::AppMessage& message) {
+void PubSub::arrived(MemberId from, const wire::AppMessage& message) {
     const std::string_view all = message.data.view();
     const std::size_t end = all.find(end_of_topic);
     if (end == all.npos) {
@@ -49,7 +49,7 @@ void NewsDesk::arrived(MemberId from, const wire::AppMessage& message) {
                               context_.message_time()});
 }
 
-bool NewsDesk::wants(std::string_view topic) const {
+bool PubSub::wants(std::string_view topic) const {
     return std::any_of(topics_.begin(), topics_.end(),
                        [&](const std::string& wanted) { return topic.starts_with(wanted); });
 }

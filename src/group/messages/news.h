@@ -15,9 +15,9 @@
 
 namespace quorate::group {
 
-class NewsDesk {
+class PubSub {
 public:
-    NewsDesk(Context& context, Messages& messages) : context_(context), messages_(messages) {}
+    PubSub(Context& context, Messages& messages) : context_(context), messages_(messages) {}
 
     void subscribe(const io::Subscribe& command);
     /// `staged` is either null or a copy of the command's data with header_bytes() of space in

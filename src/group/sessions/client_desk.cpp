@@ -7,13 +7,13 @@ namespace quorate::group {
 
 namespace {
 
-/// Marks the request number of a proposal as belonging to ClientDesk. The remaining bits are the
-/// key in lines_.
-constexpr std::uint64_t desk_bit = std::uint64_t{1} << 63;
+/// Marks the request number of a proposal as belonging to ClientProxy. The remaining bits are the
+/// key in queues_.
+constexpr std::uint64_t proxy_bit = std::uint64_t{1} << 63;
 /// If a queue makes no progress for this long, its requests are resent, because they may have been
 /// lost on the way to the leader. The leader may only be busy, so the timeout doubles with each
 /// resend.
-constexpr Nanos first_standstill = std::chrono::seconds(2);
+constexpr Nanos first_resend_timeout = std::chrono::seconds(2);
 /// The limit on buffered change records. Beyond it the records are discarded, and the server is
 /// notified that its list of changes is incomplete.
 constexpr std::size_t most_records = 100'000;
@@ -29,7 +29,7 @@ const consensus::Turn* turn_in(const consensus::Command& command) {
 
 }  // namespace
 
-void ClientDesk::asked(io::ClientRequests& requests) {
+void ClientProxy::asked(io::ClientRequests& requests) {
     if (!std::exchange(serves_, true)) begin_anew();
     for (consensus::Command& command : requests.commands) {
         std::uint64_t key = 0;
@@ -45,16 +45,16 @@ void ClientDesk::asked(io::ClientRequests& requests) {
             // connection has ended.
             if (!is_served(turn)) continue;
             key = turn.session;
-            if (change != nullptr) replace_if_refused(*change, lines_[key]);
+            if (change != nullptr) replace_if_refused(*change, queues_[key]);
         }
-        Line& line = lines_[key];
-        line.waiting.push_back(std::move(command));
-        has_more(key, line);
+        RequestQueue& queue = queues_[key];
+        queue.waiting.push_back(std::move(command));
+        has_more(key, queue);
     }
     heard_.insert(heard_.end(), requests.heard.begin(), requests.heard.end());
 }
 
-bool ClientDesk::is_served(const consensus::Turn& turn) const {
+bool ClientProxy::is_served(const consensus::Turn& turn) const {
     const consensus::Client* client =
         group_.machine ? group_.machine->clients().find(turn.session) : nullptr;
     return client != nullptr && client->link == turn.link;
@@ -64,17 +64,17 @@ bool ClientDesk::is_served(const consensus::Turn& turn) const {
 /// the real error for the client. The replacement uses up the sequence number, so later requests
 /// can proceed. Checking against this member's protocol level is safe, because the leader's level
 /// is at least as high.
-void ClientDesk::replace_if_refused(consensus::ChangeRegistry& change, Line& line) const {
+void ClientProxy::replace_if_refused(consensus::ChangeRegistry& change, RequestQueue& queue) const {
     auto refusal = consensus::find_refusal_of(change, group_.machine->level());
     if (!refusal) return;
-    line.refusals.emplace(change.client->number, std::move(*refusal));
+    queue.refusals.emplace(change.client->number, std::move(*refusal));
     change.parts = {registry::impossible_part()};
     change.identities.clear();
 }
 
-void ClientDesk::begin_anew() {
+void ClientProxy::begin_anew() {
     if (!serves_) return;
-    lines_.clear();
+    queues_.clear();
     unsent_.clear();
     heard_.clear();
     unconfirmed_.clear();
@@ -87,67 +87,67 @@ void ClientDesk::begin_anew() {
 
 // ---- results ----
 
-void ClientDesk::take(const consensus::ClientOpened& effect) {
+void ClientProxy::take(const consensus::ClientOpened& effect) {
     if (!serves_) return;
     // No request here waits for this entry: it is another member's, a duplicate, or from before a
     // restart. It still ends the session's previous connection, which this member may have served.
-    if (effect.server != context_.self || lines_.erase(effect.request) == 0) {
+    if (effect.server != context_.self || queues_.erase(effect.request) == 0) {
         if (effect.former_server == context_.self) {
-            part_with(effect.session, effect.link - 1, false);
+            disconnect(effect.session, effect.link - 1, false);
         }
         return;
     }
     // Discard the requests of the session's previous connection, which can no longer be applied.
-    if (effect.session != 0) lines_.erase(effect.session);
+    if (effect.session != 0) queues_.erase(effect.session);
     news_.opened.push_back(effect);
     news_.opened.back().request -= context_.outbox.requests_before();
 }
 
-void ClientDesk::take(const consensus::ClientChanged& effect) {
+void ClientProxy::take(const consensus::ClientChanged& effect) {
     if (!serves_ || effect.server != context_.self) return;
-    const auto found = lines_.find(effect.turn.session);
-    if (found == lines_.end()) return;
-    Line& line = found->second;
-    while (!line.waiting.empty() && turn_in(line.waiting.front())->number <= effect.turn.number) {
-        line.waiting.pop_front();
-        if (line.sent > 0) --line.sent;
+    const auto found = queues_.find(effect.turn.session);
+    if (found == queues_.end()) return;
+    RequestQueue& queue = found->second;
+    while (!queue.waiting.empty() && turn_in(queue.waiting.front())->number <= effect.turn.number) {
+        queue.waiting.pop_front();
+        if (queue.sent > 0) --queue.sent;
     }
-    line.progress_at = context_.now();
-    line.standstills = 0;
+    queue.progress_at = context_.now();
+    queue.resends = 0;
     news_.changed.push_back(effect);
-    if (auto refusal = line.refusals.extract(effect.turn.number)) {
+    if (auto refusal = queue.refusals.extract(effect.turn.number)) {
         news_.changed.back().outcome = std::move(refusal.mapped());
     }
-    if (line.waiting.empty()) lines_.erase(found);
+    if (queue.waiting.empty()) queues_.erase(found);
 }
 
-void ClientDesk::take(const consensus::ClientEnded& effect) {
+void ClientProxy::take(const consensus::ClientEnded& effect) {
     if (!serves_ || effect.server != context_.self) return;
     if (effect.turn.number != 0) {
         news_.changed.push_back(
             {effect.server, effect.turn, group_.machine->registry_changed_at(), {}});
     }
-    part_with(effect.turn.session, effect.turn.link, true);
+    disconnect(effect.turn.session, effect.turn.link, true);
 }
 
-void ClientDesk::part_with(std::uint64_t session, std::uint64_t link, bool is_over) {
-    lines_.erase(session);
+void ClientProxy::disconnect(std::uint64_t session, std::uint64_t link, bool is_over) {
+    queues_.erase(session);
     unconfirmed_.erase(session);
     news_.gone.push_back({session, link, is_over});
 }
 
 /// The cause is temporary (the leader is busy or deposed, or the link to it is full), so the whole
 /// queue is resent after a short pause.
-bool ClientDesk::refused(std::uint64_t request) {
-    if ((request & desk_bit) == 0) return false;
-    const std::uint64_t key = request & ~desk_bit;
-    const auto found = lines_.find(key);
-    if (found != lines_.end()) send_again(key, found->second);
+bool ClientProxy::refused(std::uint64_t request) {
+    if ((request & proxy_bit) == 0) return false;
+    const std::uint64_t key = request & ~proxy_bit;
+    const auto found = queues_.find(key);
+    if (found != queues_.end()) send_again(key, found->second);
     send_at_ = std::max(send_at_, context_.now() + context_.timing().heartbeat / 4);
     return true;
 }
 
-void ClientDesk::kept(const wire::ClientsKept& kept) {
+void ClientProxy::kept(const wire::ClientsKept& kept) {
     // A timestamp in the future is invalid
     if (!serves_ || kept.asked > context_.time.elapsed) return;
     for (const std::uint64_t session : kept.sessions) unconfirmed_.erase(session);
@@ -156,79 +156,79 @@ void ClientDesk::kept(const wire::ClientsKept& kept) {
 
 // ---- called in every loop iteration ----
 
-void ClientDesk::has_more(std::uint64_t key, Line& line) {
-    if (!std::exchange(line.is_unsent, true)) unsent_.push_back(key);
+void ClientProxy::has_more(std::uint64_t key, RequestQueue& queue) {
+    if (!std::exchange(queue.is_unsent, true)) unsent_.push_back(key);
 }
 
-void ClientDesk::send_again(std::uint64_t key, Line& line) {
-    line.sent = 0;
-    has_more(key, line);
+void ClientProxy::send_again(std::uint64_t key, RequestQueue& queue) {
+    queue.sent = 0;
+    has_more(key, queue);
 }
 
-void ClientDesk::notice_other_leader() {
+void ClientProxy::notice_other_leader() {
     const MemberId leader = context_.joined ? group_.leader() : MemberId{};
     if (leader == leader_ && group_.term() == term_) return;
     leader_ = leader;
     term_ = group_.term();
     send_at_ = context_.now();
     ask_again_at_ = context_.now();
-    for (auto& [key, line] : lines_) send_again(key, line);
+    for (auto& [key, queue] : queues_) send_again(key, queue);
 }
 
-void ClientDesk::notice_losses() {
-    if (context_.now() < look_at_) return;
-    look_at_ = context_.now() + first_standstill / 4;
+void ClientProxy::notice_losses() {
+    if (context_.now() < next_check_at_) return;
+    next_check_at_ = context_.now() + first_resend_timeout / 4;
     // The leader appends directly to its own log, so nothing is lost in transit
     if (group_.leads()) return;
-    for (auto& [key, line] : lines_) {
-        const Nanos patience = first_standstill * (1 << std::min(line.standstills, 10));
-        if (line.sent == 0 || context_.now() < line.progress_at + patience) continue;
-        ++line.standstills;
-        send_again(key, line);
+    for (auto& [key, queue] : queues_) {
+        const Nanos timeout = first_resend_timeout * (1 << std::min(queue.resends, 10));
+        if (queue.sent == 0 || context_.now() < queue.progress_at + timeout) continue;
+        ++queue.resends;
+        send_again(key, queue);
     }
 }
 
-void ClientDesk::on_turn() {
+void ClientProxy::on_turn() {
     if (!serves_) return;
     notice_other_leader();
     if (!leader_) return;
     notice_losses();
     if (context_.now() >= send_at_) send();
-    ask_to_keep();
+    send_keepalives();
 }
 
-void ClientDesk::send() {
+void ClientProxy::send() {
     bool sent_any = false;
     while (!unsent_.empty()) {
         const std::uint64_t key = unsent_.front();
-        const auto found = lines_.find(key);
-        if (found != lines_.end() && !send(key, found->second, sent_any)) break;
+        const auto found = queues_.find(key);
+        if (found != queues_.end() && !send(key, found->second, sent_any)) break;
         unsent_.pop_front();
-        if (found != lines_.end()) found->second.is_unsent = false;
+        if (found != queues_.end()) found->second.is_unsent = false;
     }
 }
 
 /// Proposes the queue's unsent commands. Returns false if some must wait for a later attempt.
-bool ClientDesk::send(std::uint64_t key, Line& line, bool& sent_any) {
+bool ClientProxy::send(std::uint64_t key, RequestQueue& queue, bool& sent_any) {
     // Start the timeout only with the first command. Sending more commands must not extend it,
     // because the first may have been lost.
-    if (line.sent == 0) line.progress_at = context_.now();
-    while (line.sent < line.waiting.size()) {
+    if (queue.sent == 0) queue.progress_at = context_.now();
+    while (queue.sent < queue.waiting.size()) {
         // Always send at least one request, so that the component's own requests cannot starve the
         // clients by using up the copy budget.
         if (std::exchange(sent_any, true) && context_.copy_budget.is_spent()) return false;
-        if (!propose_(desk_bit | key, line.waiting[line.sent])) {
+        if (!propose_(proxy_bit | key, queue.waiting[queue.sent])) {
             send_at_ = context_.now() + context_.timing().heartbeat / 4;
             return false;
         }
-        ++line.sent;
+        ++queue.sent;
     }
     return true;
 }
 
 /// Sends keepalives to the leader: immediately for the sessions that were just active, and once per
 /// heartbeat for all sessions that are still unconfirmed.
-void ClientDesk::ask_to_keep() {
+void ClientProxy::send_keepalives() {
     wire::KeepClients ask{context_.time.elapsed, std::exchange(heard_, {})};
     unconfirmed_.insert(ask.sessions.begin(), ask.sessions.end());
     if (unconfirmed_.empty()) return;
@@ -246,7 +246,7 @@ void ClientDesk::ask_to_keep() {
 }
 
 /// Publishes nothing while this member is rejoining, because it replays old entries then.
-void ClientDesk::publish() {
+void ClientProxy::publish() {
     if (!serves_) return;
     if (records_.size() > most_records) {
         records_.clear();
@@ -269,11 +269,11 @@ void ClientDesk::publish() {
     mailbox_.tell_clients(std::exchange(news_, {}), shown_);
 }
 
-Nanos ClientDesk::next_deadline() const {
+Nanos ClientProxy::next_deadline() const {
     Nanos next = base::never;
     if (!serves_ || !leader_) return next;
     if (!unsent_.empty()) next = std::min(next, send_at_);
-    if (!lines_.empty()) next = std::min(next, look_at_);
+    if (!queues_.empty()) next = std::min(next, next_check_at_);
     if (!unconfirmed_.empty()) next = std::min(next, ask_again_at_);
     return next;
 }

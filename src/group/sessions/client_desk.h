@@ -28,7 +28,7 @@
 
 namespace quorate::group {
 
-class ClientDesk {
+class ClientProxy {
 public:
     /// Appends a command to the log or forwards it to the leader. Returns false if there is no
     /// capacity for it now.
@@ -36,8 +36,8 @@ public:
     /// Handles a keepalive request locally, when this member is the leader.
     using Keep = std::function<void(const wire::KeepClients& ask)>;
 
-    ClientDesk(Context& context, const GroupState& group, FrameSender& sender, io::Mailbox& mailbox,
-               Propose propose, Keep keep)
+    ClientProxy(Context& context, const GroupState& group, FrameSender& sender,
+                io::Mailbox& mailbox, Propose propose, Keep keep)
         : context_(context),
           group_(group),
           sender_(sender),
@@ -65,31 +65,31 @@ public:
 
 private:
     /// The queue of unapplied commands of one session, or a single pending OpenClient.
-    struct Line {
+    struct RequestQueue {
         std::deque<consensus::Command> waiting;
         /// The number of commands at the front of `waiting` that have been proposed.
         std::size_t sent = 0;
         bool is_unsent = false;  ///< True if this queue's key is in unsent_.
         Nanos progress_at{};
         /// The number of timeouts, each followed by a resend, since a command was last applied.
-        int standstills = 0;
+        int resends = 0;
         /// The errors of the requests that replace_if_refused() replaced, by sequence number.
         std::map<std::uint64_t, registry::Outcome> refusals;
     };
-    using Lines = std::unordered_map<std::uint64_t, Line>;
+    using RequestQueues = std::unordered_map<std::uint64_t, RequestQueue>;
 
     /// Returns true if `turn` belongs to its session's current connection, according to this
     /// member's state machine.
     bool is_served(const consensus::Turn& turn) const;
-    void replace_if_refused(consensus::ChangeRegistry& change, Line& line) const;
-    void send_again(std::uint64_t key, Line& line);
-    void has_more(std::uint64_t key, Line& line);
+    void replace_if_refused(consensus::ChangeRegistry& change, RequestQueue& queue) const;
+    void send_again(std::uint64_t key, RequestQueue& queue);
+    void has_more(std::uint64_t key, RequestQueue& queue);
     void notice_losses();
     void notice_other_leader();
     void send();
-    bool send(std::uint64_t key, Line& line, bool& sent_any);
-    void ask_to_keep();
-    void part_with(std::uint64_t session, std::uint64_t link, bool is_over);
+    bool send(std::uint64_t key, RequestQueue& queue, bool& sent_any);
+    void send_keepalives();
+    void disconnect(std::uint64_t session, std::uint64_t link, bool is_over);
 
     Context& context_;
     const GroupState& group_;
@@ -99,12 +99,12 @@ private:
     const Keep keep_;
     bool serves_ = false;
 
-    Lines lines_;
+    RequestQueues queues_;
     std::deque<std::uint64_t> unsent_;  ///< The keys of the queues that have commands to send.
     MemberId leader_;                   ///< The leader to which the outstanding commands were sent.
     raft::Term term_ = 0;
     Nanos send_at_{};  ///< The earliest time for the next send, which is delayed after a rejection.
-    Nanos look_at_{};  ///< The time of the next check for lost requests.
+    Nanos next_check_at_{};  ///< The time of the next check for lost requests.
 
     /// The sessions that were active since the last keepalive to the leader.
     std::vector<std::uint64_t> heard_;

@@ -14,13 +14,13 @@ constexpr std::size_t ended_at_once = 1024;
 
 }  // namespace
 
-Nanos ClientKeeper::ends_after(const consensus::Client& client) const {
+Nanos ClientSessionManager::ends_after(const consensus::Client& client) const {
     return io::expiry_delay(std::chrono::milliseconds(client.timeout_ms),
                             context_.options.member.clock_drift);
 }
 
-std::optional<wire::ClientsKept> ClientKeeper::asked(const wire::KeepClients& ask,
-                                                     raft::Term applied) {
+std::optional<wire::ClientsKept> ClientSessionManager::asked(const wire::KeepClients& ask,
+                                                             raft::Term applied) {
     // Wait until all entries of earlier terms are applied, because such an entry may close a
     // session that still looks open here.
     if (!group_.leads() || applied != group_.raft->term()) return std::nullopt;
@@ -34,7 +34,7 @@ std::optional<wire::ClientsKept> ClientKeeper::asked(const wire::KeepClients& as
     return kept;
 }
 
-void ClientKeeper::opened(std::uint64_t session) {
+void ClientSessionManager::opened(std::uint64_t session) {
     // If timers are not running yet, on_turn() adds the session when they start
     if (term_ == 0 || session == 0) return;
     if (!heard_.contains(session)) due_.emplace(context_.time.raw, session);
@@ -43,19 +43,19 @@ void ClientKeeper::opened(std::uint64_t session) {
 
 /// Returns true if this member may run the session timers. A previous leader can renew sessions
 /// until its lease expires, so the timers start only once this leader holds its own lease.
-bool ClientKeeper::may_count() const {
+bool ClientSessionManager::may_count() const {
     if (!group_.leads()) return false;
     return term_ == group_.term() || context_.time.elapsed < group_.raft->lease_until();
 }
 
-bool ClientKeeper::begins_to_lead() {
+bool ClientSessionManager::begins_to_lead() {
     if (term_ == group_.term() && stall_ended_at_ == context_.stall_ended_at) return false;
     term_ = group_.term();
     stall_ended_at_ = context_.stall_ended_at;
     return true;
 }
 
-void ClientKeeper::on_turn() {
+void ClientSessionManager::on_turn() {
     if (!may_count()) {
         term_ = 0;
         heard_.clear();
@@ -88,7 +88,7 @@ void ClientKeeper::on_turn() {
     }
 }
 
-Nanos ClientKeeper::next_deadline() const {
+Nanos ClientSessionManager::next_deadline() const {
     if (due_.empty()) return base::never;
     return context_.now() + std::max(due_.begin()->first - context_.time.raw, Nanos{0});
 }

@@ -20,11 +20,11 @@
 
 namespace quorate::group {
 
-class ClientKeeper {
+class ClientSessionManager {
 public:
     using Propose = std::function<void(const consensus::Command& command)>;
 
-    ClientKeeper(const Context& context, const GroupState& group, Propose propose)
+    ClientSessionManager(const Context& context, const GroupState& group, Propose propose)
         : context_(context), group_(group), propose_(std::move(propose)) {}
 
     /// Renews the listed sessions that exist, and returns the confirmation. Returns nullopt if this

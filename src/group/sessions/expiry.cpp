@@ -5,7 +5,7 @@
 namespace quorate::group {
 
 namespace {
-constexpr int looks_at_once = 200;
+constexpr int checks_per_heartbeat = 200;
 }
 
 void Expiry::on_heartbeat() {
@@ -13,22 +13,22 @@ void Expiry::on_heartbeat() {
         seen_.clear();
         return;
     }
-    const auto& mortal = group_.machine->registry().mortal();
-    if (mortal.empty()) return;
-    for (int i = 0; i < looks_at_once; ++i) {
-        const auto at = mortal.lower_bound(next_);
-        if (at == mortal.end()) {
+    const auto& expirable = group_.machine->registry().expirable();
+    if (expirable.empty()) return;
+    for (int i = 0; i < checks_per_heartbeat; ++i) {
+        const auto at = expirable.lower_bound(next_);
+        if (at == expirable.end()) {
             // The pass is complete: start over, and drop the timers of removed nodes
             next_.clear();
-            std::erase_if(seen_, [&](const auto& each) { return !mortal.contains(each.first); });
+            std::erase_if(seen_, [&](const auto& each) { return !expirable.contains(each.first); });
             return;
         }
-        look_at(*at);
+        check_node(*at);
         next_ = *at + '\0';
     }
 }
 
-void Expiry::look_at(const std::string& path) {
+void Expiry::check_node(const std::string& path) {
     const registry::Node* node = group_.machine->registry().tree().find(path);
     if (node == nullptr || !node->children.empty()) return;
     const bool container = node->lifetime == registry::Lifetime::container;
@@ -37,9 +37,9 @@ void Expiry::look_at(const std::string& path) {
     if (seen.changed_at != node->changed_at || seen.children_at != node->children_at) {
         seen = {node->changed_at, node->children_at, context_.now()};
     }
-    const Nanos patience = container ? Nanos(context_.options.member.container_grace)
-                                     : std::chrono::milliseconds(node->expires_after_ms);
-    if (context_.now() - seen.since < patience) return;
+    const Nanos timeout = container ? Nanos(context_.options.member.container_grace)
+                                    : std::chrono::milliseconds(node->expires_after_ms);
+    if (context_.now() - seen.since < timeout) return;
     // Every pass proposes this again until the node has been removed.
     propose_(consensus::Expire{path, node->changed_at, node->children_at});
 }

@@ -32,7 +32,7 @@ private:
         std::uint64_t children_at = 0;
         Nanos since{};
     };
-    void look_at(const std::string& path);
+    void check_node(const std::string& path);
 
     const Context& context_;
     const GroupState& group_;

@@ -78,12 +78,13 @@ Nanos SessionLease::next_deadline() const {
 
 // ---- the leader's side ----
 
-Nanos SessionKeeper::a_whole_lease(Nanos at_least) const {
+Nanos MemberSessionManager::max_lease_duration(Nanos at_least) const {
     return base::longer_than(std::max(context_.longest_lease(), at_least),
                              context_.options.member.clock_drift);
 }
 
-void SessionKeeper::asked(MemberId member, const wire::KeepSession& ask, raft::Term applied) {
+void MemberSessionManager::asked(MemberId member, const wire::KeepSession& ask,
+                                 raft::Term applied) {
     // Wait until all entries of earlier terms are applied, because such an entry may end a session
     // that still looks open here.
     if (!group_.leads() || applied != group_.raft->term()) return;
@@ -102,8 +103,8 @@ void SessionKeeper::asked(MemberId member, const wire::KeepSession& ask, raft::T
     }
 }
 
-void SessionKeeper::on_turn() {
-    look_at_ = base::never;
+void MemberSessionManager::on_turn() {
+    next_check_at_ = base::never;
     if (!group_.leads()) {
         confirmed_.clear();
         ending_.clear();
@@ -118,9 +119,9 @@ void SessionKeeper::on_turn() {
     const std::set<std::uint64_t>& orphaned = group_.machine->orphaned_locks();
     std::erase_if(ending_, [&](const auto& each) { return !orphaned.contains(each.first); });
     if (orphaned.empty()) return;
-    look_at_ = context_.now() + context_.timing().heartbeat;
+    next_check_at_ = context_.now() + context_.timing().heartbeat;
     if (now >= group_.raft->lease_until()) return;
-    const Nanos former_end = leads_since_ + a_whole_lease();
+    const Nanos former_end = leads_since_ + max_lease_duration();
     for (const std::uint64_t session : orphaned) {
         const auto confirmed = confirmed_.find(session);
         const Nanos end =
@@ -133,9 +134,9 @@ void SessionKeeper::on_turn() {
                 again_at = context_.now() + context_.timing().heartbeat;
                 propose_(consensus::EndLocks{session});
             }
-            look_at_ = std::min(look_at_, again_at);
+            next_check_at_ = std::min(next_check_at_, again_at);
         } else {
-            look_at_ = std::min(look_at_, context_.now() + (end - now));
+            next_check_at_ = std::min(next_check_at_, context_.now() + (end - now));
         }
     }
 }

@@ -68,30 +68,31 @@ private:
 ///
 /// Every member has an instance, because any member may become the leader. It lives as long as the
 /// incarnation.
-class SessionKeeper {
+class MemberSessionManager {
 public:
     using Propose = std::function<void(const consensus::Command& command)>;
 
-    SessionKeeper(const Context& context, const GroupState& group, FrameSender& sender,
-                  SessionLease& own, Propose propose)
+    MemberSessionManager(const Context& context, const GroupState& group, FrameSender& sender,
+                         SessionLease& own, Propose propose)
         : context_(context),
           group_(group),
           sender_(sender),
           own_(own),
           propose_(std::move(propose)),
-          former_end_(context.time.elapsed + a_whole_lease(context.retimed.configured_lease)) {}
+          former_end_(context.time.elapsed + max_lease_duration(context.retimed.configured_lease)) {
+    }
 
     /// Grants `member` a lease on its session if possible. Otherwise sends no response, and the
     /// member retries. `applied` is the term of the last applied entry.
     void asked(MemberId member, const wire::KeepSession& ask, raft::Term applied);
     /// Proposes EndLocks for ended sessions whose lease has expired. Call in every loop iteration.
     void on_turn();
-    Nanos next_deadline() const { return look_at_; }
+    Nanos next_deadline() const { return next_check_at_; }
 
 private:
     /// Returns the longest duration of any lease granted so far (or `at_least`, if greater), plus a
     /// margin for clock drift.
-    Nanos a_whole_lease(Nanos at_least = {}) const;
+    Nanos max_lease_duration(Nanos at_least = {}) const;
 
     const Context& context_;
     const GroupState& group_;
@@ -104,9 +105,10 @@ private:
     std::map<std::uint64_t, Nanos> confirmed_;
     /// For each ended session, the time at which to propose EndLocks again.
     std::map<std::uint64_t, Nanos> ending_;
-    raft::Term term_ = 0;          ///< The term in which this member leads or last led.
-    Nanos leads_since_{};          ///< The start of that leadership (Moment::elapsed).
-    Nanos look_at_ = base::never;  ///< The time at which on_turn() must run next (CLOCK_MONOTONIC).
+    raft::Term term_ = 0;  ///< The term in which this member leads or last led.
+    Nanos leads_since_{};  ///< The start of that leadership (Moment::elapsed).
+    Nanos next_check_at_ =
+        base::never;  ///< The time at which on_turn() must run next (CLOCK_MONOTONIC).
 };
 
 }  // namespace quorate::group

@@ -83,7 +83,7 @@ void Inspections::take_up(const Waiting& next) {
             return answer(from.sender, question.reply_to, question.nonce, std::move(polls));
         }
         case wire::Inspect::Subject::registry:
-            if (const auto why = find_why_not()) {
+            if (const auto why = check_registry_available()) {
                 return answer(from.sender, question.reply_to, question.nonce,
                               RequestDone{0, why, 0, {}});
             }
@@ -103,7 +103,7 @@ void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t
 }
 
 /// Returns an error if this member has no registry to read or change, otherwise nullopt.
-std::optional<Error> Inspections::find_why_not() const {
+std::optional<Error> Inspections::check_registry_available() const {
     if (context_.is_leaderless()) {
         return Error{ErrorCode::not_coordinated, "a group of kind membership has no registry"};
     }
@@ -157,28 +157,28 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
 void Inspections::change(const wire::Header& from, const wire::Inspect& question) {
     if (looked_for_old_at_ + between_looks <= context_.now()) {
         looked_for_old_at_ = context_.now();
-        std::erase_if(visitors_, [&](const auto& visitor) {
+        std::erase_if(change_requests_, [&](const auto& visitor) {
             return visitor.second.since + longest_silence < context_.now();
         });
-        std::erase_if(latest_,
-                      [&](const auto& latest) { return !visitors_.contains(latest.second); });
+        std::erase_if(
+            latest_, [&](const auto& latest) { return !change_requests_.contains(latest.second); });
     }
     // A client that sends a new change has received the result of its previous change, so free that
     // result.
     const std::uint64_t former = std::exchange(latest_[from.sender], question.nonce);
-    const auto heard = visitors_.find(former);
-    if (former != question.nonce && heard != visitors_.end()) heard->second.outcome.reset();
-    if (question.nonce == 0 || visitors_.size() >= max_visitors) return;
-    const auto [at, fresh] = visitors_.try_emplace(
-        question.nonce, Visitor{from.sender, question.reply_to, context_.now(), {}});
-    Visitor& visitor = at->second;
+    const auto heard = change_requests_.find(former);
+    if (former != question.nonce && heard != change_requests_.end()) heard->second.outcome.reset();
+    if (question.nonce == 0 || change_requests_.size() >= max_visitors) return;
+    const auto [at, fresh] = change_requests_.try_emplace(
+        question.nonce, ChangeRequest{from.sender, question.reply_to, context_.now(), {}});
+    ChangeRequest& visitor = at->second;
     visitor.since = context_.now();
     if (!fresh) {
         // The request is a duplicate, or a retry after a lost response.
         if (visitor.outcome) answer(visitor.id, visitor.reply_to, question.nonce, *visitor.outcome);
         return;
     }
-    auto problem = find_why_not();
+    auto problem = check_registry_available();
     if (!problem) problem = proposer_.check_can_commit();
     if (!problem) {
         problem = proposer_.propose(consensus::ChangeRegistry{
@@ -188,8 +188,8 @@ void Inspections::change(const wire::Header& from, const wire::Inspect& question
 }
 
 void Inspections::changed(std::uint64_t visit, RequestDone done) {
-    const auto visitor = visitors_.find(visit);
-    if (visitor == visitors_.end()) return;
+    const auto visitor = change_requests_.find(visit);
+    if (visitor == change_requests_.end()) return;
     visitor->second.outcome = std::move(done);
     answer(visitor->second.id, visitor->second.reply_to, visit, *visitor->second.outcome);
 }

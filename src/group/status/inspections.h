@@ -50,7 +50,7 @@ public:
 private:
     /// A client's request to change the registry. It is kept for a while after the response, so
     /// that a duplicate is not applied twice.
-    struct Visitor {
+    struct ChangeRequest {
         MemberId id;
         std::string reply_to;
         Nanos since{};
@@ -69,7 +69,7 @@ private:
     };
 
     void take_up(const Waiting& next);
-    std::optional<Error> find_why_not() const;
+    std::optional<Error> check_registry_available() const;
     void answer(MemberId to, const std::string& reply_to, std::uint64_t nonce,
                 decltype(wire::Inspection::answer) answer);
     wire::RegistryPage read(MemberId asker, const wire::Inspect& question);
@@ -88,7 +88,7 @@ private:
     /// The time at which the rate limit allows the next response.
     Nanos free_at_ = base::long_ago;
     std::map<std::string, Nanos> askers_;
-    std::map<std::uint64_t, Visitor> visitors_;  ///< Recent change requests, by nonce.
+    std::map<std::uint64_t, ChangeRequest> change_requests_;  ///< Recent change requests, by nonce.
     /// The nonce of each client's latest change request.
     std::map<MemberId, std::uint64_t> latest_;
     Nanos looked_for_old_at_ = base::long_ago;

@@ -9,9 +9,9 @@ namespace {
 
 /// Computes the minimum number of live voters, and of tolerable failures, over all conditions that
 /// a quorum must meet.
-class Fewest {
+class QuorumMargin {
 public:
-    explicit Fewest(const std::function<bool(MemberId)>& alive) : alive_(alive) {}
+    explicit QuorumMargin(const std::function<bool(MemberId)>& alive) : alive_(alive) {}
 
     /// Applies the quorum conditions of raft/quorum.h to `configuration`. A voter may be in both
     /// halves of a joint configuration, so the half with the smaller margin decides.
@@ -53,18 +53,18 @@ private:
 
 Seats count_seats(const raft::Configuration& committed, const raft::Configuration& latest,
                   const std::function<bool(MemberId)>& alive) {
-    Fewest fewest(alive);
+    QuorumMargin fewest(alive);
     fewest.consider(committed);
     fewest.consider(latest);
     return {latest.seats, fewest.voters(), fewest.to_spare()};
 }
 
 void SeatWatch::look() {
-    if (!group_.raft || !context_.joined) told_.reset();
+    if (!group_.raft || !context_.joined) reported_.reset();
     if (!group_.raft) return;
     const Seats seats = count();
-    if (!context_.joined || told_ == seats) return;
-    told_ = seats;
+    if (!context_.joined || reported_ == seats) return;
+    reported_ = seats;
     context_.outbox.post(seats);
 }
 
@@ -75,7 +75,7 @@ void SeatWatch::on_configuration() {
 /// Returns the counts that the leader reported, but only after the leader has been heard
 /// continuously for election_max; until then returns zeros. A member that was paused or partitioned
 /// first reads old heartbeats, and its configuration may be out of date.
-raft::Backing SeatWatch::told_by_leader() {
+raft::Backing SeatWatch::reported_by_leader() {
     if (group_.leads() || !group_.raft->hears_leader(context_.time)) {
         hearing_since_ = base::never;
         return {};
@@ -112,7 +112,7 @@ Seats SeatWatch::count() {
     const bool judges = this->judges();
     Seats seats = count_seats(log.configuration_at(raft.commit_index()), log.configuration(),
                               [&](MemberId id) { return answers(id, judges); });
-    const raft::Backing told = told_by_leader();
+    const raft::Backing told = reported_by_leader();
     if (!judges) {
         if (told.voters > 0) seats.voters = std::min<std::uint32_t>(seats.voters, told.voters);
         seats.may_fail = std::min<std::uint32_t>(seats.may_fail, told.may_fail);

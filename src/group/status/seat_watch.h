@@ -36,12 +36,12 @@ public:
     void on_configuration();
     /// Returns the number of simultaneous voter failures that the group tolerates, as last reported
     /// to the component.
-    std::uint32_t may_fail() const { return told_ ? told_->may_fail : 0; }
+    std::uint32_t may_fail() const { return reported_ ? reported_->may_fail : 0; }
 
 private:
     Seats count();
     bool judges() const;
-    raft::Backing told_by_leader();
+    raft::Backing reported_by_leader();
     bool answers(MemberId id, bool judges) const;
 
     Context& context_;
@@ -52,7 +52,7 @@ private:
     /// The log index of the latest configuration when this member last counted as leader.
     raft::Index counted_by_ = 0;
     /// The last reported counts. Empty while this member has not joined.
-    std::optional<Seats> told_;
+    std::optional<Seats> reported_;
     /// The time since which the leader has been heard without interruption.
     Nanos hearing_since_ = base::never;
 };

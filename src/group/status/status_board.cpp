@@ -23,14 +23,14 @@ State state_of(const Context& context, const GroupState& group) {
                : State::learner;
 }
 
-GroupStatus StatusBoard::status() const {
+GroupStatus StatusPublisher::status() const {
     GroupStatus status;
     write(status);
     return status;
 }
 
 /// Overwrites `status` in place, so that its vectors and strings reuse their memory.
-void StatusBoard::write(GroupStatus& status) const {
+void StatusPublisher::write(GroupStatus& status) const {
     const Raft* raft = group_.raft.get();
     status.id = context_.self;
     status.endpoint = transport_.endpoint();
@@ -62,16 +62,16 @@ void StatusBoard::write(GroupStatus& status) const {
     }
 }
 
-void StatusBoard::withdraw_lease(Nanos until) {
+void StatusPublisher::withdraw_lease(Nanos until) {
     if (until < lease_) show_lease(until);
 }
 
-void StatusBoard::show_lease(Nanos until) {
+void StatusPublisher::show_lease(Nanos until) {
     mailbox_.publish_lease(lease_ = until);
     leadership_.shown(until);
 }
 
-void StatusBoard::publish() {
+void StatusPublisher::publish() {
     const Nanos lease = leadership_.lease_until();
     withdraw_lease(lease);
     const raft::Index commit = group_.raft ? group_.raft->commit_index() : 0;
@@ -90,13 +90,13 @@ void StatusBoard::publish() {
 /// Publishes the registry's tree, or an empty tree if this member is in no incarnation. A rejoining
 /// member replays old entries and publishes nothing meanwhile, because the component may already
 /// have read a newer tree.
-void StatusBoard::show_registry() {
+void StatusPublisher::show_registry() {
     if (group_.machine && !context_.joined) return;
-    const registry::Tree& tree = group_.machine ? group_.machine->registry().tree() : nothing_;
+    const registry::Tree& tree = group_.machine ? group_.machine->registry().tree() : empty_tree_;
     if (!(tree == registry_)) mailbox_.publish_registry(registry_ = tree);
 }
 
-void StatusBoard::notice_other_token() {
+void StatusPublisher::notice_other_token() {
     const Raft& raft = *group_.raft;
     const bool other = raft.role() != role_ || raft.term() != term_ || raft.leader() != leader_;
     if (other) withdraw_lease();
@@ -109,7 +109,7 @@ void StatusBoard::notice_other_token() {
     leader_ = raft.leader();
 }
 
-void StatusBoard::show() {
+void StatusPublisher::show() {
     context_.status_shown();
     mailbox_.publish_lateness(context_.lateness);
     std::swap(shown_, former_);

@@ -1,7 +1,7 @@
 // The `status` directory implements status reporting and diagnostics. Nothing in it affects the
 // member's behaviour, except that external clients can change the registry (inspections.h).
 //
-// StatusBoard publishes the state that the component can query at any time: GroupStatus
+// StatusPublisher publishes the state that the component can query at any time: GroupStatus
 // (quorate/events.h), the leader lease, the commit index and the registry's tree. write() fills in
 // the status, which is published whenever it changes.
 //
@@ -23,11 +23,11 @@ namespace quorate::group {
 /// Returns this member's current state in the group, such as leader, follower or standby.
 State state_of(const Context& context, const GroupState& group);
 
-class StatusBoard {
+class StatusPublisher {
 public:
-    StatusBoard(Context& context, const GroupState& group, const io::Transport& transport,
-                const QuorumWatch& watch, SeatWatch& seats, Leadership& leadership,
-                const DiskWatch& disk, io::Mailbox& mailbox)
+    StatusPublisher(Context& context, const GroupState& group, const io::Transport& transport,
+                    const QuorumWatch& watch, SeatWatch& seats, Leadership& leadership,
+                    const DiskWatch& disk, io::Mailbox& mailbox)
         : context_(context),
           group_(group),
           transport_(transport),
@@ -69,7 +69,7 @@ private:
     raft::Index configuration_ = 0;
     Nanos lease_ = base::long_ago;
     std::uint64_t commit_ = 0;
-    const registry::Tree nothing_;
+    const registry::Tree empty_tree_;
     registry::Tree registry_;
 };
 

@@ -35,7 +35,7 @@ bool ActionClocks::waits_for_group_time(const consensus::ActionTerms& terms) con
            !error_of(terms.clock);
 }
 
-std::string ActionClocks::why_not_for(const consensus::ActionTerms& terms) const {
+std::string ActionClocks::explain_unsuitable_clock(const consensus::ActionTerms& terms) const {
     const std::string clock(to_string(terms.clock));
     const ActionClock ours = context_.options.member.clock;
     if (terms.clock != ours) {
@@ -66,7 +66,7 @@ consensus::Stamp ActionClocks::stamp(ActionClock clock) const {
     return {reading - *error, reading + *error, strayed};
 }
 
-bool ActionClocks::belongs_into(const consensus::Command& command) {
+bool ActionClocks::needs_stamp(const consensus::Command& command) {
     const auto* open = std::get_if<consensus::OpenPoll>(&command);
     return (open != nullptr && open->action) ||
            std::holds_alternative<consensus::CancelAction>(command);

@@ -1,7 +1,7 @@
 // Reads the clocks that timed actions are scheduled on, and checks their error bounds against an
 // action's tolerance (docs/internals/protocol.md, Actions).
 //
-//   if (!clocks.good_enough_for(terms)) refuse(clocks.why_not_for(terms));
+//   if (!clocks.good_enough_for(terms)) refuse(clocks.explain_unsuitable_clock(terms));
 //   clocks.put_stamp_on(command, machine);      // on the leader
 #pragma once
 
@@ -28,12 +28,12 @@ public:
     /// to synchronise with the leader.
     bool waits_for_group_time(const consensus::ActionTerms& terms) const;
     /// Returns an error message that explains why good_enough_for() is false and how to fix it.
-    std::string why_not_for(const consensus::ActionTerms& terms) const;
+    std::string explain_unsuitable_clock(const consensus::ActionTerms& terms) const;
     /// Returns the current time as an interval: the clock's reading plus and minus its error bound.
     /// If the bound is unknown the interval is infinite, so no action counts as in time or as past.
     consensus::Stamp stamp(ActionClock clock) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.
-    static bool belongs_into(const consensus::Command& command);
+    static bool needs_stamp(const consensus::Command& command);
     /// Writes the leader's timestamp into `command`, replacing any value that the proposer set.
     void put_stamp_on(consensus::Command& command, const consensus::StateMachine& machine) const;
 

@@ -11,7 +11,7 @@ namespace quorate::group {
 void ArmedActions::arm(const consensus::Action& action) {
     if (!base::is_among(context_.self, action.electorate)) return;
     const consensus::ActionTerms& terms = action.terms;
-    recorder_.became_of(action, ActionFate::armed);
+    recorder_.record_outcome(action, ActionFate::armed);
     if (is_by_former_clock(action)) {
         return miss(
             action,
@@ -21,7 +21,8 @@ void ArmedActions::arm(const consensus::Action& action) {
         armed_.emplace(action.poll, Armed{action, true});
         return;
     }
-    if (!clocks_.good_enough_for(terms)) return miss(action, clocks_.why_not_for(terms));
+    if (!clocks_.good_enough_for(terms))
+        return miss(action, clocks_.explain_unsuitable_clock(terms));
     if (clocks_.read(terms.clock) >= terms.at || terms.at <= acted_before_) {
         return miss(action,
                     "the scheduled time had already passed when this member learned that the "
@@ -39,7 +40,7 @@ bool ArmedActions::is_by_former_clock(const consensus::Action& action) const {
 
 void ArmedActions::miss(const consensus::Action& action, const std::string& why,
                         std::optional<Nanos> lateness) {
-    recorder_.became_of(action, ActionFate::missed, lateness, why);
+    recorder_.record_outcome(action, ActionFate::missed, lateness, why);
     context_.log_info("missed an action: " + why);
     ++context_.measurements.values().actions.missed;
     context_.outbox.post(ActionMissed{action.poll, action.topic.str(), action.terms.at, why});
@@ -54,7 +55,7 @@ void ArmedActions::woke(const io::ActionWoke& woke) {
     switch (woke.found) {
         case Found::in_time:
             context_.measurements.values().actions.lateness.add(lateness);
-            recorder_.became_of(action, ActionFate::done, lateness);
+            recorder_.record_outcome(action, ActionFate::done, lateness);
             context_.outbox.post(
                 ActionDue{action.poll, action.topic.str(), action.terms.at, woke.actual});
             return;
@@ -73,14 +74,14 @@ void ArmedActions::woke(const io::ActionWoke& woke) {
     }
 }
 
-bool ArmedActions::is_taken_back(const Entry& armed) {
+bool ArmedActions::cancel_alarm(const Entry& armed) {
     return armed->second.waits_for_time || alarm_.cancel(armed->first);
 }
 
-void ArmedActions::call_off(PollId poll) {
-    recorder_.called_off(poll);
+void ArmedActions::cancel(PollId poll) {
+    recorder_.record_cancellation(poll);
     const auto armed = armed_.find(poll);
-    if (armed == armed_.end() || !is_taken_back(armed)) return;
+    if (armed == armed_.end() || !cancel_alarm(armed)) return;
     const consensus::Action action = std::move(armed->second.action);
     armed_.erase(armed);
     context_.outbox.post(ActionCancelled{action.poll, action.topic.str(), action.terms.at});
@@ -89,7 +90,7 @@ void ArmedActions::call_off(PollId poll) {
 void ArmedActions::disarm_all(const std::string& why) {
     for (auto next = armed_.begin(); next != armed_.end();) {
         const auto armed = next++;
-        if (!is_taken_back(armed)) continue;
+        if (!cancel_alarm(armed)) continue;
         miss(armed->second.action, why);
         armed_.erase(armed);
     }
@@ -104,7 +105,7 @@ void ArmedActions::follow(const GroupClock& clock) {
         const consensus::ActionTerms& terms = action.terms;
         if (terms.clock != ActionClock::group) continue;
         if (clock.known().strayed_since(terms.strayed) >= GroupClock::lost) {
-            if (!is_taken_back(armed)) continue;
+            if (!cancel_alarm(armed)) continue;
             miss(action,
                  "the group clock was reset after the action was agreed on, because the leader "
                  "could not continue the previous group time");
@@ -134,9 +135,9 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
         const consensus::Action& action = armed->second.action;
         const consensus::PollClosed* result = machine.find_result(id);
         if (result != nullptr && result->cancelled) {
-            call_off(id);
+            cancel(id);
         } else if (result == nullptr && !machine.actions().contains(id) &&
-                   clocks_.read(action.terms.clock) < action.terms.at && is_taken_back(armed)) {
+                   clocks_.read(action.terms.clock) < action.terms.at && cancel_alarm(armed)) {
             // The action is not due yet, but the snapshot contains neither it nor its result, so it
             // may have been cancelled.
             miss(
@@ -147,10 +148,10 @@ void ArmedActions::restored(const consensus::StateMachine& machine, const std::s
     }
 }
 
-void ArmedActions::tell_missed(const consensus::PollClosed& closed, const Payload& topic) {
+void ArmedActions::report_missed(const consensus::PollClosed& closed, const Payload& topic) {
     if (!closed.action || !base::is_among(context_.self, closed.voters)) return;
     if (closed.cancelled) {
-        recorder_.called_off(closed.poll);
+        recorder_.record_cancellation(closed.poll);
         context_.outbox.post(ActionCancelled{closed.poll, topic.str(), closed.action->at});
     } else {
         miss({closed.poll, topic, *closed.action, closed.voters},

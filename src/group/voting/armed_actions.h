@@ -3,7 +3,7 @@
 //
 //   armed.arm(action);
 //   armed.woke(found);            // when the alarm has fired
-//   armed.call_off(poll);
+//   armed.cancel(poll);
 //
 // If an action uses the group clock and this member has not synchronised with the leader yet, the
 // alarm is set as soon as it has.
@@ -39,7 +39,7 @@ public:
     void woke(const io::ActionWoke& woke);
     /// Cancels the alarm and posts ActionCancelled. Posts no event if the action is not armed here,
     /// or if its alarm has already fired, in which case woke() reports it.
-    void call_off(PollId poll);
+    void cancel(PollId poll);
     void disarm_all(const std::string& why);
     /// Call when the group time becomes known or its accumulated error changes. Arms the actions
     /// that were waiting for the group time. Reports an action as missed if the timeline on which
@@ -61,7 +61,7 @@ public:
     void restored(const consensus::StateMachine& machine, const std::set<PollId>& known);
     /// Reports an agreed action that this member learns of only from a snapshot, and that is
     /// already past (ActionMissed) or cancelled (ActionCancelled).
-    void tell_missed(const consensus::PollClosed& closed, const Payload& topic);
+    void report_missed(const consensus::PollClosed& closed, const Payload& topic);
 
 private:
     struct Armed {
@@ -75,7 +75,7 @@ private:
               std::optional<Nanos> lateness = {});
     /// Cancels the action's alarm. Returns false if the alarm has already fired; woke() reports it
     /// then.
-    bool is_taken_back(const Entry& armed);
+    bool cancel_alarm(const Entry& armed);
 
     Context& context_;
     const ActionClocks& clocks_;

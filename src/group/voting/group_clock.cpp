@@ -18,7 +18,7 @@ void GroupClock::enter(IncarnationId incarnation, const Moment& now) {
     time_.slept = now.elapsed - now.raw;
     awake_since_ = now.raw;  // ignore measurements of a previous run, which may predate a suspend
     leads_ = false;
-    told_strayed_ = {};
+    reported_strayed_ = {};
     answers_.clear();
 }
 
@@ -34,7 +34,7 @@ void GroupClock::notice_sleep(const Moment& now) {
         // The group time now has an unbounded error, so mark the old timeline as lost and make the
         // followers measure again.
         time_.offset += longer;
-        time_.strayed = told_strayed_ = time_.strayed + lost;
+        time_.strayed = reported_strayed_ = time_.strayed + lost;
         answers_.clear();
     } else {
         time_.error = base::never;
@@ -56,10 +56,10 @@ void GroupClock::lead(const Moment& now, raft::Term term) {
     // This member may have heard from later leaders whose clocks it never measured. Other members
     // may follow those clocks, so count the error that those leaders added twice: once away from
     // this member's timeline, and once back.
-    const Nanos not_measured = std::max(told_strayed_ - time_.strayed, Nanos{0});
+    const Nanos not_measured = std::max(reported_strayed_ - time_.strayed, Nanos{0});
     time_.strayed += 2 * not_measured + error.value_or(lost) + Nanos{1};
     if (time_.strayed > most_strayed) time_.strayed = lost;
-    told_strayed_ = time_.strayed;
+    reported_strayed_ = time_.strayed;
     time_.error = {};
     time_.since = now.raw;
     time_.drift_ppm = 0;
@@ -97,7 +97,7 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
 void GroupClock::learn(raft::Term term, const wire::Tick& tick, const Moment& now) {
     notice_sleep(now);
     if (leads_ || tick.strayed <= Nanos{0} || tick.strayed > most_strayed) return;
-    told_strayed_ = tick.strayed;
+    reported_strayed_ = tick.strayed;
     // A reply sent before this host was suspended gives no bound on the current offset.
     const bool answered =
         tick.heard != Nanos{0} && tick.asked >= awake_since_ && tick.asked <= now.raw;

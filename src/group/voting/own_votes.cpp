@@ -7,8 +7,8 @@
 namespace quorate::group {
 
 void OwnVotes::cast(const io::SendVote& vote, Nanos deadline) {
-    const Nanos patience = std::min<Nanos>(context_.timing().election_max, request_timeout);
-    cast_until(vote, std::min(deadline, context_.now() + patience));
+    const Nanos timeout = std::min<Nanos>(context_.timing().election_max, request_timeout);
+    cast_until(vote, std::min(deadline, context_.now() + timeout));
 }
 
 void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
@@ -45,7 +45,7 @@ void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
     }
     if (vote.yes && poll->action && !clocks_.good_enough_for(*poll->action)) {
         context_.failed(vote.request, ErrorCode::clock_unsynchronised,
-                        clocks_.why_not_for(*poll->action));
+                        clocks_.explain_unsuitable_clock(*poll->action));
         refuse_for_the_clock(*poll);
         return;
     }
@@ -60,7 +60,7 @@ void OwnVotes::answer_repeated(const io::SendVote& command, const Vote& vote) {
         const consensus::Poll* poll = machine_.find_poll(command.poll);
         context_.failed(command.request, ErrorCode::clock_unsynchronised,
                         poll != nullptr && poll->action
-                            ? clocks_.why_not_for(*poll->action)
+                            ? clocks_.explain_unsuitable_clock(*poll->action)
                             : "this member already voted no automatically, because its clock did "
                               "not meet the action's requirements");
     } else if (vote.yes == command.yes) {
@@ -95,7 +95,7 @@ void OwnVotes::ask_for_missed(const std::set<PollId>& told) {
 
 /// Votes no on the component's behalf, because this member's clock is unsuitable for the action.
 void OwnVotes::refuse_for_the_clock(const consensus::Poll& poll) {
-    context_.log_info("voted no on an action: " + clocks_.why_not_for(*poll.action));
+    context_.log_info("voted no on an action: " + clocks_.explain_unsuitable_clock(*poll.action));
     votes_[poll.id] = Vote{false, false, context_.now(), true};
     send_uncounted();
 }
@@ -161,7 +161,7 @@ void OwnVotes::restored() {
 }
 
 void OwnVotes::tell(const consensus::PollClosed& result) {
-    if (!is_told(result.poll, base::is_among(context_.self, result.voters))) return;
+    if (!should_report(result.poll, base::is_among(context_.self, result.voters))) return;
     // A result from a snapshot has no topic. The state machine that the snapshot is about to
     // replace may still hold the poll as open, so take the topic from there.
     const consensus::Poll* open = machine_.find_poll(result.poll);
@@ -175,8 +175,8 @@ void OwnVotes::tell(const consensus::PollClosed& result) {
                                     (open != nullptr ? open->topic : result.topic).str()});
 }
 
-void OwnVotes::tell_lost(const consensus::Poll& poll) {
-    if (!is_told(poll.id, poll.electorate.contains(context_.self))) return;
+void OwnVotes::report_lost(const consensus::Poll& poll) {
+    if (!should_report(poll.id, poll.electorate.contains(context_.self))) return;
     const auto electorate = static_cast<std::uint32_t>(poll.electorate.size());
     context_.outbox.post(VoteResult{poll.id,
                                     Outcome::lost,

@@ -10,7 +10,7 @@
 //   own_votes.on_heartbeat();         // resends votes that are not counted yet
 //   own_votes.closed(result);
 //
-// Each incarnation has its own instance. PollKeeper implements the leader's side.
+// Each incarnation has its own instance. PollManager implements the leader's side.
 #pragma once
 
 #include <functional>
@@ -71,13 +71,13 @@ public:
     // ---- reporting results to the component ----
     void tell(const consensus::PollClosed& result);
     /// Reports `poll` with Outcome::lost, because its real result will never be known here.
-    void tell_lost(const consensus::Poll& poll);
+    void report_lost(const consensus::Poll& poll);
 
 private:
     void send_uncounted();
     /// Returns true if the component should receive the poll's result: it has joined the group, was
     /// in the electorate, or has a callback for the result.
-    bool is_told(PollId poll, bool had_vote) const {
+    bool should_report(PollId poll, bool had_vote) const {
         return context_.joined || had_vote || context_.outbox.expects_result(poll);
     }
 

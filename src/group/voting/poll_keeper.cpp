@@ -6,18 +6,18 @@
 
 namespace quorate::group {
 
-PollKeeper::PollKeeper(const Context& context, const ActionClocks& clocks,
-                       const consensus::StateMachine& machine, Append append)
+PollManager::PollManager(const Context& context, const ActionClocks& clocks,
+                         const consensus::StateMachine& machine, Append append)
     : context_(context), clocks_(clocks), machine_(machine), append_(std::move(append)) {
     restored();
 }
 
-void PollKeeper::end_to_lead() {
+void PollManager::end_to_lead() {
     polls_to_open_ = 0;
     collected_.clear();
 }
 
-void PollKeeper::collect(const consensus::CastVote& vote) {
+void PollManager::collect(const consensus::CastVote& vote) {
     const consensus::Poll* poll = machine_.find_poll(vote.poll);
     if (poll == nullptr) {
         // Drop a vote for a closed poll; the voter learns the result from its own log. Append a
@@ -38,17 +38,17 @@ void PollKeeper::collect(const consensus::CastVote& vote) {
     if (with_it.certain()) append_votes(vote.poll);
 }
 
-void PollKeeper::append_votes(PollId poll) {
+void PollManager::append_votes(PollId poll) {
     const auto collected = collected_.extract(poll);
     if (collected.empty()) return;
     for (const consensus::CastVote& vote : collected.mapped().votes) append_(vote);
 }
 
-void PollKeeper::append_votes() {
+void PollManager::append_votes() {
     while (!collected_.empty()) append_votes(collected_.begin()->first);
 }
 
-void PollKeeper::on_turn() {
+void PollManager::on_turn() {
     const Nanos now = context_.now();
     for (auto next = collected_.begin(); next != collected_.end();) {
         const auto collected = next++;
@@ -70,11 +70,11 @@ void PollKeeper::on_turn() {
     }
 }
 
-bool PollKeeper::is_full() const {
+bool PollManager::is_full() const {
     return machine_.open_polls().size() + polls_to_open_ >= context_.options.member.open_polls;
 }
 
-Nanos PollKeeper::next_deadline(bool leads) const {
+Nanos PollManager::next_deadline(bool leads) const {
     Nanos next = base::never;
     for (const auto& [poll, collected] : collected_) next = std::min(next, collected.until);
     if (!leads) return next;
@@ -83,22 +83,22 @@ Nanos PollKeeper::next_deadline(bool leads) const {
     return next;
 }
 
-void PollKeeper::opened(const consensus::Poll& poll) {
+void PollManager::opened(const consensus::Poll& poll) {
     deadlines_[poll.id] = context_.now() + poll.timeout;
 }
 
-void PollKeeper::applied_question() {
+void PollManager::applied_open_poll() {
     if (polls_to_open_ > 0) --polls_to_open_;
 }
 
-void PollKeeper::closed(PollId poll) {
+void PollManager::closed(PollId poll) {
     deadlines_.erase(poll);
     agreed_actions_.erase(poll);
     collected_.erase(poll);
 }
 
 /// Rebuilds the timers from the state machine. Polls that were already known keep their deadlines.
-void PollKeeper::restored() {
+void PollManager::restored() {
     base::RecyclingMap<PollId, Nanos> deadlines;
     agreed_actions_.clear();
     for (const auto& [id, poll] : machine_.open_polls()) {

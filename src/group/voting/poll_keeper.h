@@ -18,13 +18,13 @@
 
 namespace quorate::group {
 
-class PollKeeper {
+class PollManager {
 public:
     /// Appends a command to the log. The append may be rejected, or the entry may be lost later.
     using Append = std::function<void(const consensus::Command&)>;
 
-    PollKeeper(const Context& context, const ActionClocks& clocks,
-               const consensus::StateMachine& machine, Append append);
+    PollManager(const Context& context, const ActionClocks& clocks,
+                const consensus::StateMachine& machine, Append append);
 
     // ---- while this member leads ----
     /// `polls_to_open` is the number of OpenPoll entries from earlier leaders that this member has
@@ -49,7 +49,7 @@ public:
     // ---- effects of applied entries ----
     void opened(const consensus::Poll& poll);
     /// Call for each applied OpenPoll entry, whether it opened a poll or was rejected.
-    void applied_question();
+    void applied_open_poll();
     void agreed(PollId poll) { agreed_actions_[poll] = context_.now(); }
     void closed(PollId poll);
     void restored();

@@ -172,8 +172,8 @@ void PollRecorder::will_give_up() {
     }
 }
 
-void PollRecorder::became_of(const consensus::Action& action, ActionFate fate,
-                             std::optional<Nanos> lateness, const std::string& reason) {
+void PollRecorder::record_outcome(const consensus::Action& action, ActionFate fate,
+                                  std::optional<Nanos> lateness, const std::string& reason) {
     Kept* kept = find(action.poll);
     if (kept == nullptr) {
         // This member did not see the poll, or its record has been overwritten.
@@ -187,7 +187,7 @@ void PollRecorder::became_of(const consensus::Action& action, ActionFate fate,
     kept->record.reason = reason;
 }
 
-void PollRecorder::called_off(PollId poll) {
+void PollRecorder::record_cancellation(PollId poll) {
     Kept* kept = find(poll);
     if (kept == nullptr) return;
     ActionFate& fate = kept->record.fate;

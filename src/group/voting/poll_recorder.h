@@ -43,10 +43,10 @@ public:
     void will_give_up();
 
     /// Records the local outcome of an action. `reason` is used only with ActionFate::missed.
-    void became_of(const consensus::Action& action, ActionFate fate,
-                   std::optional<Nanos> lateness = {}, const std::string& reason = {});
+    void record_outcome(const consensus::Action& action, ActionFate fate,
+                        std::optional<Nanos> lateness = {}, const std::string& reason = {});
     /// Records the action as cancelled, unless this member has already run or missed it.
-    void called_off(PollId poll);
+    void record_cancellation(PollId poll);
 
     /// Returns the records, oldest first.
     std::vector<PollRecord> records() const;

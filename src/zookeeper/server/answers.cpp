@@ -80,11 +80,11 @@ void Server::answer_known(Client& client, const Request& request) {
 /// complete.
 bool Server::find_ephemerals(Client& client, Request& request) {
     constexpr std::size_t nodes_a_turn = 10'000;
-    const registry::PageWanted some{.path = "/",
-                                    .levels = registry::max_depth,
-                                    .after = request.looked_until,
-                                    .most_nodes = nodes_a_turn,
-                                    .most_bytes = static_cast<std::size_t>(-1)};
+    const registry::PageRequest some{.path = "/",
+                                     .levels = registry::max_depth,
+                                     .after = request.looked_until,
+                                     .most_nodes = nodes_a_turn,
+                                     .most_bytes = static_cast<std::size_t>(-1)};
     const std::string_view wanted = RecordReader(request.body).buffer();
     std::string last;
     const bool has_more = registry::read_page(

@@ -215,10 +215,10 @@ std::string Words::sessions() const {
         "Sessions on this server (" + std::to_string(server_.by_session_.size()) + "):\n";
     for (const auto& [session, id] : server_.by_session_) text += hexadecimal(session) + '\n';
     std::map<SessionId, std::vector<std::string>> owned;
-    const registry::PageWanted all{.path = "/",
-                                   .levels = registry::max_depth,
-                                   .most_nodes = static_cast<std::size_t>(-1),
-                                   .most_bytes = static_cast<std::size_t>(-1)};
+    const registry::PageRequest all{.path = "/",
+                                    .levels = registry::max_depth,
+                                    .most_nodes = static_cast<std::size_t>(-1),
+                                    .most_bytes = static_cast<std::size_t>(-1)};
     registry::read_page(server_.store_.tree(), all,
                         [&](const std::string& path, const registry::Node& node) {
                             if (node.session != 0) owned[node.session].push_back(path);

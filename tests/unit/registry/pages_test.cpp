@@ -24,7 +24,7 @@ Tree tree_of(const std::vector<std::string>& paths) {
 std::vector<std::string> read(const Tree& tree, std::string_view path, std::uint32_t levels,
                               std::size_t most_nodes = 100, std::size_t most_bytes = 1000) {
     std::vector<std::string> all;
-    PageWanted wanted{path, levels, {}, most_nodes, most_bytes};
+    PageRequest wanted{path, levels, {}, most_nodes, most_bytes};
     std::string last;
     while (read_page(tree, wanted,
                      [&](const std::string& found, const Node&) { all.push_back(found); })) {
@@ -67,7 +67,7 @@ TEST(Pages, TogetherAreTheWholeHoweverSmallTheyAre) {
 TEST(Pages, GoOnBehindOneThatIsGone) {
     const Tree tree = tree_of({"/a", "/c"});
     std::vector<std::string> found;
-    const PageWanted wanted{"/", 2, "/b/x", 10, 10};
+    const PageRequest wanted{"/", 2, "/b/x", 10, 10};
     EXPECT_FALSE(read_page(tree, wanted,
                            [&](const std::string& path, const Node&) { found.push_back(path); }));
     EXPECT_EQ(found, std::vector<std::string>{"/c"});

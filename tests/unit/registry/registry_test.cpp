@@ -33,7 +33,7 @@ struct Plant {
     }
 
     Registry registry;
-    Asker asker{.session = 7, .identities = {}, .at = 0, .now_ms = 0};
+    RequestContext asker{.session = 7, .identities = {}, .at = 0, .now_ms = 0};
     std::uint64_t at = 0;
 };
 
@@ -244,7 +244,7 @@ TEST(Registry, LetsGoByTimeWhatIsStillTheSame) {
     plant.ask({Create{.path = "/jobs", .lifetime = Lifetime::container},
                Create{.path = "/note", .lifetime = Lifetime::expiring, .expires_after_ms = 5},
                Create{.path = "/kept"}, Create{.path = "/jobs/one"}});
-    EXPECT_EQ(plant.registry.mortal().size(), 2u);
+    EXPECT_EQ(plant.registry.expirable().size(), 2u);
     const auto expire = [&](const std::string& path) {
         const Node* node = plant.registry.tree().find(path);
         plant.registry.expire(path, node->changed_at, node->children_at, 90);
@@ -259,7 +259,7 @@ TEST(Registry, LetsGoByTimeWhatIsStillTheSame) {
     plant.registry.expire("/note", before.changed_at, before.children_at, 91);
     EXPECT_NE(plant.registry.tree().find("/note"), nullptr) << "it was changed meanwhile";
     EXPECT_TRUE(expire("/note"));
-    EXPECT_TRUE(plant.registry.mortal().empty());
+    EXPECT_TRUE(plant.registry.expirable().empty());
 }
 
 TEST(Registry, LetsDoWhatAnAccessListPermits) {

@@ -103,22 +103,22 @@ struct Serving : AmongOthers {
     std::vector<consensus::Command> proposed;
     bool refuses = false;
     TellingMailbox told;
-    ClientKeeper keeper{context, known,
-                        [this](const consensus::Command& command) { proposed.push_back(command); }};
-    ClientDesk desk{context,
-                    known,
-                    post,
-                    told,
-                    [this](std::uint64_t number, const consensus::Command& command) {
-                        return propose(number, command);
-                    },
-                    [this](const wire::KeepClients& ask) {
-                        if (const auto kept = keeper.asked(ask, known.term())) desk.kept(*kept);
-                    }};
+    ClientSessionManager keeper{
+        context, known, [this](const consensus::Command& command) { proposed.push_back(command); }};
+    ClientProxy desk{context,
+                     known,
+                     post,
+                     told,
+                     [this](std::uint64_t number, const consensus::Command& command) {
+                         return propose(number, command);
+                     },
+                     [this](const wire::KeepClients& ask) {
+                         if (const auto kept = keeper.asked(ask, known.term())) desk.kept(*kept);
+                     }};
     Forwarder forwarder{known, post, [this](std::uint64_t number) { desk.refused(number); }};
 };
 
-TEST(ClientDesk, TellsOfAChangeWithTheTreeThatHasIt) {
+TEST(ClientProxy, TellsOfAChangeWithTheTreeThatHasIt) {
     Serving here;
     const auto client = here.open();
     here.ask(Serving::create(client, 1, "/a"));
@@ -136,7 +136,7 @@ TEST(ClientDesk, TellsOfAChangeWithTheTreeThatHasIt) {
     EXPECT_NE(here.told.trees.back().find("/a"), nullptr);
 }
 
-TEST(ClientDesk, ProposesAgainWhatWasRefusedAndAllBehindIt) {
+TEST(ClientProxy, ProposesAgainWhatWasRefusedAndAllBehindIt) {
     Serving here;
     const auto client = here.open();
     here.refuses = true;
@@ -151,7 +151,7 @@ TEST(ClientDesk, ProposesAgainWhatWasRefusedAndAllBehindIt) {
     EXPECT_NE(here.known.machine->registry().tree().find("/b"), nullptr);
 }
 
-TEST(ClientDesk, HandsInAgainWhatTheLeaderHasRefusedOrNeverHad) {
+TEST(ClientProxy, HandsInAgainWhatTheLeaderHasRefusedOrNeverHad) {
     Serving here;
     const auto client = here.open();
     here.follow(2);
@@ -174,7 +174,7 @@ TEST(ClientDesk, HandsInAgainWhatTheLeaderHasRefusedOrNeverHad) {
     EXPECT_FALSE(here.desk.refused(1)) << "the component's";
 }
 
-TEST(ClientDesk, GoesOnOnceThereIsRoomOnTheWayToTheLeader) {
+TEST(ClientProxy, GoesOnOnceThereIsRoomOnTheWayToTheLeader) {
     Serving here;
     const auto client = here.open();
     here.follow(2);
@@ -189,7 +189,7 @@ TEST(ClientDesk, GoesOnOnceThereIsRoomOnTheWayToTheLeader) {
     EXPECT_EQ(frames[0].body.each.size(), 2u);
 }
 
-TEST(ClientDesk, HandsInAgainWhatWasLostThoughItsClientAsksForMore) {
+TEST(ClientProxy, HandsInAgainWhatWasLostThoughItsClientAsksForMore) {
     Serving here;
     const auto client = here.open();
     here.follow(2);
@@ -219,7 +219,7 @@ registry::Outcome outcome_in_its_turn(Serving& here, consensus::ChangeRegistry c
     return changed[0].outcome;
 }
 
-TEST(ClientDesk, RefusesInItsTurnWhatTheLogCanNotTake) {
+TEST(ClientProxy, RefusesInItsTurnWhatTheLogCanNotTake) {
     using registry::Create;
     Serving here;
     const auto is_refused = [&](std::vector<registry::Part> parts,
@@ -244,7 +244,7 @@ TEST(ClientDesk, RefusesInItsTurnWhatTheLogCanNotTake) {
     EXPECT_TRUE(is_refused(std::vector<registry::Part>(4, longest)));
 }
 
-TEST(ClientDesk, ProposesNothingThatAnOlderMemberCanNotRead) {
+TEST(ClientProxy, ProposesNothingThatAnOlderMemberCanNotRead) {
     Serving here;
     const consensus::ChangeRegistry change{
         .from = {}, .parts = {registry::Check{"/"}, registry::SetStat{"/", 50}}};
@@ -259,7 +259,7 @@ TEST(ClientDesk, ProposesNothingThatAnOlderMemberCanNotRead) {
     EXPECT_EQ(outcome.failed, 1u);
 }
 
-TEST(ClientDesk, TellsWhoseLinkALateCopyOfARequestHasEnded) {
+TEST(ClientProxy, TellsWhoseLinkALateCopyOfARequestHasEnded) {
     Serving here;
     const auto client = here.open();
     const consensus::OpenClient first{{}, ++here.request, client.session, {'p'}, 10'000};
@@ -278,7 +278,7 @@ TEST(ClientDesk, TellsWhoseLinkALateCopyOfARequestHasEnded) {
     EXPECT_FALSE(here.told.news.back().gone[0].is_over);
 }
 
-TEST(ClientDesk, TellsWhoHasGoneOnElsewhere) {
+TEST(ClientProxy, TellsWhoHasGoneOnElsewhere) {
     Serving here;
     const auto client = here.open();
     here.apply(consensus::OpenClient{member(2), 1, client.session, {'p'}, 10'000});
@@ -288,7 +288,7 @@ TEST(ClientDesk, TellsWhoHasGoneOnElsewhere) {
     EXPECT_FALSE(here.told.news.back().gone[0].is_over);
 }
 
-TEST(ClientDesk, ShowsChangesThatAreNotListed) {
+TEST(ClientProxy, ShowsChangesThatAreNotListed) {
     Serving here;
     const auto client = here.open();
     here.ask(Serving::create(client, 1, "/a"));
@@ -304,7 +304,7 @@ TEST(ClientDesk, ShowsChangesThatAreNotListed) {
     EXPECT_TRUE(here.told.trees.back().find("/a")->access);
 }
 
-TEST(ClientKeeper, EndsASessionOfWhichNobodyHears) {
+TEST(ClientSessionManager, EndsASessionOfWhichNobodyHears) {
     Serving here;
     const auto client = here.open();
     const auto other = here.open();
@@ -328,7 +328,7 @@ TEST(ClientKeeper, EndsASessionOfWhichNobodyHears) {
     EXPECT_TRUE(here.told.news.back().gone[0].is_over);
 }
 
-TEST(ClientKeeper, EndsNoneEarlyByAClockThatIsAsFastAsItMayBe) {
+TEST(ClientSessionManager, EndsNoneEarlyByAClockThatIsAsFastAsItMayBe) {
     Serving here;
     here.context.options.member.clock_drift = 0.2;
     here.open();
@@ -344,7 +344,7 @@ TEST(ClientKeeper, EndsNoneEarlyByAClockThatIsAsFastAsItMayBe) {
     EXPECT_EQ(here.proposed.size(), 1u);
 }
 
-TEST(ClientKeeper, CountsAnewWhereItWasStoppedItself) {
+TEST(ClientSessionManager, CountsAnewWhereItWasStoppedItself) {
     Serving here;
     here.open();
     here.keeper.on_turn();
@@ -357,7 +357,7 @@ TEST(ClientKeeper, CountsAnewWhereItWasStoppedItself) {
     EXPECT_EQ(here.proposed.size(), 1u);
 }
 
-TEST(ClientKeeper, ConfirmsUnderItsLeaseAlone) {
+TEST(ClientSessionManager, ConfirmsUnderItsLeaseAlone) {
     Serving here;
     const auto client = here.open();
     const wire::KeepClients ask{here.context.time.elapsed, {client.session, 7}};

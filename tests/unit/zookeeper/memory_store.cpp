@@ -41,8 +41,8 @@ void MemoryStore::remove_what_is_over() {
         began_ms + std::chrono::duration_cast<std::chrono::milliseconds>(now_).count();
     const bool has_time_for_containers = now_ - containers_at_ >= containers_every;
     if (has_time_for_containers) containers_at_ = now_;
-    const auto mortal = registry_.mortal();
-    for (const std::string& path : mortal) {
+    const auto expirable = registry_.expirable();
+    for (const std::string& path : expirable) {
         const registry::Node& node = *registry_.tree().find(path);
         if (!node.children.empty()) continue;
         const bool is_over =

@@ -25,7 +25,7 @@ struct Appending : AmongOthers {
     }
     raft::Index length() const { return known.raft->log().last_index(); }
 
-    std::optional<PollKeeper> polls;
+    std::optional<PollManager> polls;
     std::optional<Appender> appender;
 };
 

@@ -25,7 +25,7 @@ struct LongCommands : AmongOthers, ::testing::Test {
         proposer.entered(*appender, forwarder);
     }
 
-    std::optional<PollKeeper> polls;
+    std::optional<PollManager> polls;
     std::optional<Appender> appender;
     Forwarder forwarder{known, post, [](RequestId) {}};
     Proposer proposer{context, known, watch};
@@ -56,7 +56,7 @@ TEST_F(LongCommands, ARetryIsForwardedFromItsStagedCopy) {
 
 TEST_F(LongCommands, ClientRequestsStopAtTheBudgetButNeverStarve) {
     std::size_t proposed = 0;
-    ClientDesk desk(
+    ClientProxy desk(
         context, known, post, mailbox,
         [&](std::uint64_t, consensus::Command&) {
             ++proposed;

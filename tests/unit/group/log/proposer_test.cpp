@@ -41,7 +41,7 @@ struct Member : AmongOthers {
         return answers[0].error->code;
     }
 
-    std::optional<PollKeeper> polls;
+    std::optional<PollManager> polls;
     std::optional<Appender> appender;
     Forwarder forwarder{known, post, [this](RequestId request) { proposer.stuck(request); }};
     Proposer proposer{context, known, watch};

@@ -31,14 +31,14 @@ struct Reader : AmongOthers {
     using Topics = std::vector<std::string>;
     RequestId request = 0;
     Messages messages{context, known, peers, post, [](MemberId, const wire::AppMessage&) {}};
-    NewsDesk news{context, messages};
+    PubSub news{context, messages};
 };
 
 std::string about(const std::string& topic) {
     return topic + '\0' + "12 m/s";
 }
 
-TEST(NewsDesk, TellsWhatBeginsWithATopicThatIsWanted) {
+TEST(PubSub, TellsWhatBeginsWithATopicThatIsWanted) {
     Reader here;
     EXPECT_EQ(here.hear(about("weather/wind")), Reader::Topics{});
     EXPECT_FALSE(here.subscribe("weather/"));
@@ -50,14 +50,14 @@ TEST(NewsDesk, TellsWhatBeginsWithATopicThatIsWanted) {
     EXPECT_EQ(here.hear(about("sport")), Reader::Topics{"sport"}) << "all of them";
 }
 
-TEST(NewsDesk, CountsWhatHasNoTopicAsGarbage) {
+TEST(PubSub, CountsWhatHasNoTopicAsGarbage) {
     Reader here;
     EXPECT_FALSE(here.subscribe(""));
     EXPECT_EQ(here.hear("no end of a topic"), Reader::Topics{});
     EXPECT_EQ(here.context.drops.garbage, 1u);
 }
 
-TEST(NewsDesk, KeepsSoManyTopicsAndNoMore) {
+TEST(PubSub, KeepsSoManyTopicsAndNoMore) {
     Reader here;
     for (int i = 0; i < 1024; ++i) ASSERT_FALSE(here.subscribe("topic/" + std::to_string(i)));
     EXPECT_EQ(here.subscribe("one more"), ErrorCode::too_large);

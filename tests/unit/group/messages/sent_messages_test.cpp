@@ -17,7 +17,7 @@ protected:
     std::string told(Nanos from, Nanos end) {
         std::string all;
         for (Nanos now = from; now < end; now += 10ms) {
-            sent.tell_due(now, [&](MemberId to, std::uint64_t count) {
+            sent.send_due_counts(now, [&](MemberId to, std::uint64_t count) {
                 EXPECT_EQ(to, receiver);
                 all += std::to_string(count) + " ";
             });

@@ -102,9 +102,9 @@ struct Keeper : Plant {
     std::vector<consensus::Command> proposed;
     ShowingMailbox shown;
     SessionLease own{context, known, shown, [](const wire::KeepSession&) {}};
-    SessionKeeper keeper{context, known, post, own, [this](const consensus::Command& command) {
-                             proposed.push_back(command);
-                         }};
+    MemberSessionManager keeper{
+        context, known, post, own,
+        [this](const consensus::Command& command) { proposed.push_back(command); }};
 
     /// What that member is answered.
     std::optional<wire::SessionKept> ask(std::uint64_t who, raft::Term applied) {
@@ -116,7 +116,7 @@ struct Keeper : Plant {
     std::optional<wire::SessionKept> ask(std::uint64_t who) { return ask(who, known.term()); }
 };
 
-TEST(SessionKeeper, ConfirmsUnderItsOwnLease) {
+TEST(MemberSessionManager, ConfirmsUnderItsOwnLease) {
     Keeper here;
     EXPECT_FALSE(here.ask(2)) << "somebody may hold a lock of the incarnation before this one";
     here.pass(1s);
@@ -139,7 +139,7 @@ TEST(SessionKeeper, ConfirmsUnderItsOwnLease) {
     EXPECT_FALSE(here.ask(2));
 }
 
-TEST(SessionKeeper, EndsTheLocksOfALostMemberWhenItKnows) {
+TEST(MemberSessionManager, EndsTheLocksOfALostMemberWhenItKnows) {
     Keeper here;
     here.take_lock(2);
     here.keeper.on_turn();

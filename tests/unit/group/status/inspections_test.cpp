@@ -38,7 +38,7 @@ struct Asked : AmongOthers {
 
     std::uint64_t index = 0;
     ElectionRecorder elections{{[](MemberId) { return std::string(); }, [] { return Nanos(0); }}};
-    std::optional<PollKeeper> polls;
+    std::optional<PollManager> polls;
     std::optional<Appender> appender;
     Forwarder forwarder{known, post, [](std::uint64_t) {}};
     Proposer proposer{context, known, watch};

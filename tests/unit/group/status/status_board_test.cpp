@@ -40,10 +40,10 @@ struct ShownBoard : AmongOthers {
     SeatWatch seats{context, known, peers, detection, watch};
     Leadership leadership{context, known, shown};
     DiskWatch disk{context};
-    StatusBoard board{context, known, transport, watch, seats, leadership, disk, shown};
+    StatusPublisher board{context, known, transport, watch, seats, leadership, disk, shown};
 };
 
-TEST(StatusBoard, ShowsALeaseBehindTheStatusThatHasItsToken) {
+TEST(StatusPublisher, ShowsALeaseBehindTheStatusThatHasItsToken) {
     ShownBoard here;
     here.board.publish();
     EXPECT_EQ(here.shown.status.state, State::outside);
@@ -56,7 +56,7 @@ TEST(StatusBoard, ShowsALeaseBehindTheStatusThatHasItsToken) {
     EXPECT_EQ(here.shown.status.term, here.known.term());
 }
 
-TEST(StatusBoard, WithdrawsALeaseAtOnce) {
+TEST(StatusPublisher, WithdrawsALeaseAtOnce) {
     ShownBoard here;
     here.enter();
     here.watch.entered();
@@ -68,7 +68,7 @@ TEST(StatusBoard, WithdrawsALeaseAtOnce) {
     EXPECT_EQ(here.shown.lease, base::long_ago);
 }
 
-TEST(StatusBoard, ShowsTheRegistryWhenItHasChangedAlone) {
+TEST(StatusPublisher, ShowsTheRegistryWhenItHasChangedAlone) {
     ShownBoard here;
     here.enter();
     here.watch.entered();
@@ -84,7 +84,7 @@ TEST(StatusBoard, ShowsTheRegistryWhenItHasChangedAlone) {
     EXPECT_NE(here.shown.tree.find("/limit"), nullptr);
 }
 
-TEST(StatusBoard, ShowsNoRegistryToWhoIsNotInYet) {
+TEST(StatusPublisher, ShowsNoRegistryToWhoIsNotInYet) {
     ShownBoard here;
     here.enter();
     here.watch.entered();

@@ -96,13 +96,13 @@ TEST(ArmedActions, AreNoneOfThoseWhoHadNoVote) {
 TEST(ArmedActions, AreCalledOffUnlessTheyHaveWokenUp) {
     Acting here;
     here.armed.arm(here.action());
-    here.armed.call_off(poll(1));
+    here.armed.cancel(poll(1));
     EXPECT_EQ(here.told<ActionCancelled>().size(), 1u);
     EXPECT_TRUE(here.alarm.set_to.empty());
 
     here.armed.arm(here.action());
     here.alarm.set_to.clear();  // it has just woken up
-    here.armed.call_off(poll(1));
+    here.armed.cancel(poll(1));
     here.armed.disarm_all("the group is left");
     EXPECT_TRUE(here.mailbox.events.empty());
     here.armed.woke({0, poll(1), 10s, io::ActionWoke::Found::in_time});
@@ -144,7 +144,7 @@ TEST(ArmedActions, ByTheGroupsClockAreMissedWhenNobodyHoldsItsTimeline) {
 TEST(ArmedActions, ThatWaitForTheTimeCanBeCalledOff) {
     Acting here;
     here.armed.arm(here.by(ActionClock::group));
-    here.armed.call_off(poll(1));
+    here.armed.cancel(poll(1));
     EXPECT_EQ(here.told<ActionCancelled>().size(), 1u);
     here.armed.arm(here.by(ActionClock::group));
     here.armed.disarm_all("the group is left");

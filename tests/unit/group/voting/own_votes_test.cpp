@@ -109,7 +109,7 @@ TEST(OwnVotes, SaysNoItselfWhereItsClockIsNotGoodEnough) {
     here.own_votes.cast({5, poll(1), true});
     EXPECT_EQ(code_of(here.told<RequestDone>()), ErrorCode::clock_unsynchronised);
     here.clock.error.reset();
-    const std::string why = here.clocks.why_not_for(*here.open_poll().action);
+    const std::string why = here.clocks.explain_unsuitable_clock(*here.open_poll().action);
     EXPECT_NE(why.find("MemberOptions::clock_error"), std::string::npos) << why;
 }
 

@@ -25,11 +25,11 @@ struct Keeping : OneMember {
         return found;
     }
     std::vector<consensus::Command> log;
-    PollKeeper keeper{context, clocks, group.machine,
-                      [this](const consensus::Command& command) { log.push_back(command); }};
+    PollManager keeper{context, clocks, group.machine,
+                       [this](const consensus::Command& command) { log.push_back(command); }};
 };
 
-TEST(PollKeeper, LetsVotesWaitForTheOneThatDecides) {
+TEST(PollManager, LetsVotesWaitForTheOneThatDecides) {
     Keeping leader(5);
     leader.group.ask(Voting::majority);
     leader.keeper.opened(leader.open_poll());
@@ -41,7 +41,7 @@ TEST(PollKeeper, LetsVotesWaitForTheOneThatDecides) {
     EXPECT_EQ(leader.appended<consensus::CastVote>().size(), 3u);
 }
 
-TEST(PollKeeper, LetsNoVoteWaitForLong) {
+TEST(PollManager, LetsNoVoteWaitForLong) {
     Keeping leader(5);
     leader.group.ask(Voting::majority);
     leader.keeper.opened(leader.open_poll());
@@ -53,7 +53,7 @@ TEST(PollKeeper, LetsNoVoteWaitForLong) {
     EXPECT_EQ(leader.appended<consensus::CastVote>().size(), 1u);
 }
 
-TEST(PollKeeper, EndsAPollThatRunsOutOfTimeAndTriesAgainInCaseItGetsLost) {
+TEST(PollManager, EndsAPollThatRunsOutOfTimeAndTriesAgainInCaseItGetsLost) {
     Keeping leader(3);
     leader.group.ask(Voting::majority);  // for a second
     leader.keeper.opened(leader.open_poll());
@@ -72,7 +72,7 @@ TEST(PollKeeper, EndsAPollThatRunsOutOfTimeAndTriesAgainInCaseItGetsLost) {
     EXPECT_EQ(leader.keeper.next_deadline(true), base::never);
 }
 
-TEST(PollKeeper, SaysWhenAnActionWasAgreedOn) {
+TEST(PollManager, SaysWhenAnActionWasAgreedOn) {
     Keeping leader(1);
     leader.pass(5s);
     leader.ask_for_action(60s);
@@ -85,22 +85,22 @@ TEST(PollKeeper, SaysWhenAnActionWasAgreedOn) {
     EXPECT_EQ(closings[0].stamp.latest, 5s + 10us);
 }
 
-TEST(PollKeeper, GoesOnWithWhatAFormerLeaderLeft) {
+TEST(PollManager, GoesOnWithWhatAFormerLeaderLeft) {
     OneMember member_1(3);
     member_1.group.ask(Voting::majority);
-    const PollKeeper later(member_1.context, member_1.clocks, member_1.group.machine,
-                           [](const consensus::Command&) {});
+    const PollManager later(member_1.context, member_1.clocks, member_1.group.machine,
+                            [](const consensus::Command&) {});
     EXPECT_EQ(later.next_deadline(true), member_1.context.now() + 1s);
 }
 
-TEST(PollKeeper, CountsWhatIsOnItsWayIntoTheLog) {
+TEST(PollManager, CountsWhatIsOnItsWayIntoTheLog) {
     Keeping leader(3);
     leader.context.options.member.open_polls = 2;
     leader.keeper.begin_to_lead(1);
     EXPECT_FALSE(leader.keeper.is_full());
     leader.keeper.will_open();
     EXPECT_TRUE(leader.keeper.is_full());
-    leader.keeper.applied_question();  // and refused
+    leader.keeper.applied_open_poll();  // and refused
     EXPECT_FALSE(leader.keeper.is_full());
 }
 
