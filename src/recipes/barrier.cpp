@@ -48,7 +48,7 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
     /// has changed.
     void watch() {
         view = registry.watch(path, [weak = weak_from_this()](const Change&) {
-            if (const auto state = weak.lock()) state->look();
+            if (const auto state = weak.lock()) state->recheck();
         });
     }
     /// Drops this participant's node if the session is lost after the round has started. Otherwise
@@ -66,17 +66,17 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
         const auto told = [weak = weak_from_this()](const PartDone& done) {
             const auto state = weak.lock();
             if (!state) return;
-            done.error ? state->refuse(*done.error) : state->look();
+            done.error ? state->refuse(*done.error) : state->recheck();
         };
         presence = registry.announce(path + "/", "", {.sequential = true}, told);
     }
 
-    void look() {
+    void recheck() {
         // The node is looked up twice, because a handler in between may await() and invalidate it.
-        if (waits == Waits::for_all) look_for_all(registry.find(path));
-        if (waits == Waits::for_nobody) look_for_nobody(registry.find(path));
+        if (waits == Waits::for_all) check_all_entered(registry.find(path));
+        if (waits == Waits::for_nobody) check_all_left(registry.find(path));
     }
-    void look_for_all(const Node& node) {
+    void check_all_entered(const Node& node) {
         if (!presence || !presence->exists()) return;
         const Node list = node.child(together);
         std::set<std::string> before = names_in(list.data());
@@ -94,9 +94,9 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
             there += name + " ";
             ++count;
         }
-        if (count >= participants) write_down(there, list);
+        if (count >= participants) store_participants(there, list);
     }
-    void look_for_nobody(const Node& node) {
+    void check_all_left(const Node& node) {
         for (const std::string& each : others) {
             if (node.child(each)) return;
         }
@@ -104,27 +104,27 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
         if (const auto handler = all_gone) handler();
     }
     /// Writes the round's participants by compare-and-set. Of concurrent writers, the first wins.
-    void write_down(const std::string& names, const Node& list) {
+    void store_participants(const std::string& names, const Node& list) {
         if (std::exchange(writes, true)) return;
         const auto write = [&where = registry, at = path + "/" + together, names,
                             exists = list.exists(), version = list.version()](Completion done) {
             return exists ? where.set(at, names, version, std::move(done))
                           : where.create(at, names, {}, std::move(done));
         };
-        recipes::ask_until_known(registry, write, recipes::Patience::lasting,
-                                 [weak = weak_from_this()](const RequestDone& done) {
-                                     if (const auto state = weak.lock()) state->written(done);
-                                 });
+        recipes::retry_until_known(registry, write, recipes::RetryLimit::lasting,
+                                   [weak = weak_from_this()](const RequestDone& done) {
+                                       if (const auto state = weak.lock()) state->written(done);
+                                   });
     }
     void written(const RequestDone& done) {
         writes = false;
         // Whichever participant won, the stored list is authoritative, so read it again.
-        if (!done.error) return look();
+        if (!done.error) return recheck();
         const ErrorCode code = done.error->code;
         const bool overtaken = code == ErrorCode::bad_version || code == ErrorCode::node_exists ||
                                code == ErrorCode::no_node || code == ErrorCode::rolled_back ||
                                code == ErrorCode::unknown_outcome;
-        if (overtaken) return look();
+        if (overtaken) return recheck();
         // `left` and `lost` are not reported: this member enters again when it rejoins the group.
         if (code != ErrorCode::left && code != ErrorCode::lost) refuse(*done.error);
     }

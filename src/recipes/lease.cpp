@@ -51,24 +51,24 @@ public:
         // The local replica may be stale and still show an expired lease. A check through the log
         // brings it up to date first.
         ask(Transaction{}.check(path_), [](Taking& self, const RequestDone& done) {
-            const bool is_new = recipes::was_overtaken(done);  // the parent node does not exist yet
-            done.error && !is_new ? self.end(*done.error) : self.look();
+            const bool is_new = recipes::lost_race(done);  // the parent node does not exist yet
+            done.error && !is_new ? self.end(*done.error) : self.recheck();
         });
     }
 
 private:
     using Then = void (*)(Taking& self, const RequestDone& done);
     void ask(Transaction parts, Then then) {
-        recipes::ask_until_known(
+        recipes::retry_until_known(
             registry_,
             [&registry = registry_, parts = std::move(parts)](Completion done) {
                 return registry.commit(parts, std::move(done));
             },
-            recipes::Patience::brief,
+            recipes::RetryLimit::brief,
             [self = shared_from_this(), then](const RequestDone& done) { then(*self, done); });
     }
 
-    void look() {
+    void recheck() {
         const Node leases = registry_.find(path_);
         const bool renews = leases.child(options_.holder).exists();
         const std::size_t others = leases.children().size() - (renews ? 1 : 0);
@@ -83,7 +83,7 @@ private:
         parts.create(own_path(), "", {.expires_after = length_for_leader(options_.length)});
         asked_at_ = time_since_start();
         ask(std::move(parts), [](Taking& self, const RequestDone& done) {
-            if (recipes::was_overtaken(done)) return self.look();
+            if (recipes::lost_race(done)) return self.recheck();
             done.error ? self.end(*done.error) : self.grant();
         });
     }

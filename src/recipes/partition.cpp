@@ -83,16 +83,16 @@ Partition::Partition(Registry& registry, const std::string& path, std::vector<st
         state_->things.push_back({std::move(name), std::move(lock)});
     }
     const std::string members = path + "/members";
-    const auto look = [&registry, members, weak = state_->weak_from_this()] {
+    const auto recheck = [&registry, members, weak = state_->weak_from_this()] {
         if (const auto state = weak.lock()) state->share_out(registry.find(members));
     };
     // This member's position is known only once its node exists, so reassign the items then.
-    const auto told = [look, weak = state_->weak_from_this()](const PartDone& done) {
-        if (!done.error) return look();
+    const auto told = [recheck, weak = state_->weak_from_this()](const PartDone& done) {
+        if (!done.error) return recheck();
         if (const auto state = weak.lock()) state->refuse(*done.error);
     };
     state_->presence = registry.announce(members + "/", "", {.sequential = true}, told);
-    state_->members = registry.watch(members, [look](const Change&) { look(); });
+    state_->members = registry.watch(members, [recheck](const Change&) { recheck(); });
 }
 Partition::Partition(Partition&&) noexcept = default;
 Partition& Partition::operator=(Partition&&) noexcept = default;

@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint32_t usual_priority = 100;
 constexpr std::uint32_t last_priority = 999;
 
-bool nobody_knows(const RequestDone& done) {
+bool is_outcome_unknown(const RequestDone& done) {
     return done.error && done.error->code == ErrorCode::unknown_outcome;
 }
 
@@ -38,14 +38,14 @@ std::string new_mark_on(const std::string& node) {
 /// is also called if the marker may never have been created, because a leftover marker would block
 /// the item. The removal is requested after the creation, so the marker cannot appear afterwards.
 void give_back(Registry& registry, const std::string& held_mark) {
-    recipes::ask_until_known(
+    recipes::retry_until_known(
         registry,
         [&registry, held_mark](Completion done) {
             return registry.remove(held_mark, any_version, std::move(done));
         },
-        recipes::Patience::lasting,
+        recipes::RetryLimit::lasting,
         [&registry, held_mark](const RequestDone& done) {
-            if (nobody_knows(done)) give_back(registry, held_mark);
+            if (is_outcome_unknown(done)) give_back(registry, held_mark);
         });
 }
 
@@ -81,13 +81,13 @@ void Queue::Held::finish(const Completion& done) {
         return;
     }
     const std::unique_ptr<Work> work = std::move(work_);
-    recipes::ask_until_known(
+    recipes::retry_until_known(
         work->registry,
         [&where = work->registry, parts = Transaction{}.remove(work->held_mark).remove(work->node)](
             Completion told) { return where.commit(parts, std::move(told)); },
-        recipes::Patience::lasting,
+        recipes::RetryLimit::lasting,
         [&where = work->registry, held_mark = work->held_mark, done](const RequestDone& told) {
-            if (nobody_knows(told)) give_back(where, held_mark);
+            if (is_outcome_unknown(told)) give_back(where, held_mark);
             if (done) done(told);
         });
 }
@@ -115,27 +115,27 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     void add(Taker taker) {
         waiting.push_back(std::move(taker));
         watch();
-        look();
+        recheck();
     }
     /// Starts checking for available items whenever the queue or this member's session changes.
     void watch() {
         if (std::exchange(watches, true)) return;
-        find_why_never();
-        const auto look = [weak = weak_from_this()] {
-            if (const auto state = weak.lock()) state->look();
+        report_permanent_error();
+        const auto recheck = [weak = weak_from_this()] {
+            if (const auto state = weak.lock()) state->recheck();
         };
-        view = registry.watch_tree(path, [look](const Change&) { look(); });
-        session = registry.watch_session([look](Session) { look(); });
+        view = registry.watch_tree(path, [recheck](const Change&) { recheck(); });
+        session = registry.watch_session([recheck](Session) { recheck(); });
     }
     /// Reports permanent errors: the path is invalid, or this member holds no registry. A watch
     /// would just stay silent in those cases, so this sends a check request.
-    void find_why_never() {
-        recipes::ask_until_known(
+    void report_permanent_error() {
+        recipes::retry_until_known(
             registry,
             [&where = registry, at = path](Completion done) {
                 return where.commit(Transaction{}.check(at), std::move(done));
             },
-            recipes::Patience::lasting,
+            recipes::RetryLimit::lasting,
             [weak = weak_from_this()](const RequestDone& done) {
                 const auto state = weak.lock();
                 if (!state || !done.error) return;
@@ -145,7 +145,7 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
                 if (never) state->refuse(*done.error);
             });
     }
-    void look() {
+    void recheck() {
         if (asks || waiting.empty()) return;
         for (const Node& each : registry.find(path).children()) {
             if (!each.children().empty()) continue;  // another consumer holds this item
@@ -156,12 +156,12 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     /// Tries to claim an item by removing its node. Only one consumer's removal can succeed.
     void take(const Node& first) {
         const std::string node = path + "/" + std::string(first.name());
-        recipes::ask_until_known(
+        recipes::retry_until_known(
             registry,
             [&where = registry, node](Completion done) {
                 return where.remove(node, any_version, std::move(done));
             },
-            recipes::Patience::lasting,
+            recipes::RetryLimit::lasting,
             [&where = registry, weak = weak_from_this(), node,
              data = std::string(first.data())](const RequestDone& done) {
                 const auto state = weak.lock();
@@ -172,18 +172,18 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
                 const std::optional<Taker> taker = state->asked(done);
                 if (!taker) return;
                 taker->take(data);
-                state->look();
+                state->recheck();
             });
     }
     /// Recreates a removed item at its old position. Used if the Queue was destroyed before the
     /// item could be delivered.
     static void put_back(Registry& where, const std::string& node, const std::string& data) {
-        recipes::ask_until_known(where,
-                                 [&where, node, data](Completion done) {
-                                     return where.create(node, data, {.make_parents = true},
-                                                         std::move(done));
-                                 },
-                                 recipes::Patience::lasting, {});
+        recipes::retry_until_known(where,
+                                   [&where, node, data](Completion done) {
+                                       return where.create(node, data, {.make_parents = true},
+                                                           std::move(done));
+                                   },
+                                   recipes::RetryLimit::lasting, {});
     }
     /// Tries to claim an item by creating a marker under its node.
     void hold(const Node& first) {
@@ -191,7 +191,7 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
         const std::string held_mark = new_mark_on(node);
         const std::string data(first.data());
         // The set() increments the node's version, so only the first of several consumers succeeds.
-        recipes::ask_until_known(
+        recipes::retry_until_known(
             registry,
             [&where = registry, node, held_mark, data, version = first.version()](Completion done) {
                 return where.commit(Transaction{}
@@ -199,10 +199,10 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
                                         .create(held_mark, "", {.ephemeral = true}),
                                     std::move(done));
             },
-            recipes::Patience::lasting,
+            recipes::RetryLimit::lasting,
             [&where = registry, weak = weak_from_this(), node, held_mark,
              data](const RequestDone& done) {
-                if (nobody_knows(done)) give_back(where, held_mark);
+                if (is_outcome_unknown(done)) give_back(where, held_mark);
                 const auto state = weak.lock();
                 const std::optional<Taker> taker = state ? state->asked(done) : std::nullopt;
                 if (done.error) return;
@@ -211,7 +211,7 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
                     std::unique_ptr<Held::Work>(new Held::Work{where, node, held_mark, data}));
                 if (!taker) return;
                 taker->hold(std::move(held));
-                state->look();
+                state->recheck();
             });
     }
     /// Handles the outcome of a claim. Returns the taker that receives the item, or nullopt if the
@@ -226,10 +226,10 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
         }
         // If another consumer won or the outcome is unknown, scan the queue again.
         const ErrorCode code = done.error->code;
-        const bool open = recipes::was_overtaken(done) || code == ErrorCode::not_empty ||
+        const bool open = recipes::lost_race(done) || code == ErrorCode::not_empty ||
                           code == ErrorCode::unknown_outcome;
         if (open) {
-            look();
+            recheck();
         } else if (code != ErrorCode::left && code != ErrorCode::lost) {
             refuse(*done.error);
         }  // otherwise this member is out of the group, and the session watch retries on rejoin

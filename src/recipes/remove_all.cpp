@@ -36,17 +36,17 @@ public:
         Transaction parts;
         for (std::string& each : paths) parts.remove(std::move(each));
         if (paths.empty()) parts.check(path_);  // fails with no_node if the node is missing
-        recipes::ask_until_known(
+        recipes::retry_until_known(
             registry_,
             [&registry = registry_, parts](Completion done) {
                 return registry.commit(parts, std::move(done));
             },
-            recipes::Patience::brief,
-            [self = shared_from_this()](const RequestDone& done) { self->heard(done); });
+            recipes::RetryLimit::brief,
+            [self = shared_from_this()](const RequestDone& done) { self->on_outcome(done); });
     }
 
 private:
-    void heard(const RequestDone& done) {
+    void on_outcome(const RequestDone& done) {
         const Node rest = registry_.find(path_);
         const bool is_gone = path_ == "/" ? rest.children().empty() : !rest;
         if (!done.error) {

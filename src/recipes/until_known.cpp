@@ -11,55 +11,55 @@ namespace {
 constexpr Duration brief = std::chrono::seconds(15);
 
 /// Returns true if the request failed with a transient error, so that a retry may succeed.
-bool is_for_now(const RequestDone& done) {
+bool is_transient(const RequestDone& done) {
     if (!done.error) return false;
     const ErrorCode code = done.error->code;
     return code == ErrorCode::no_leader || code == ErrorCode::no_quorum ||
            code == ErrorCode::would_block || code == ErrorCode::unknown_outcome;
 }
 
-/// The state of one ask_until_known() call. The callbacks of its pending request or session watch
+/// The state of one retry_until_known() call. The callbacks of its pending request or session watch
 /// keep it alive.
-class Asking : public std::enable_shared_from_this<Asking> {
+class RetriedRequest : public std::enable_shared_from_this<RetriedRequest> {
 public:
-    Asking(Registry& registry, std::function<Request(Completion)> ask, Patience patience,
-           Completion done)
-        : registry_(registry), ask_(std::move(ask)), patience_(patience), done_(std::move(done)) {}
+    RetriedRequest(Registry& registry, std::function<Request(Completion)> ask, RetryLimit limit,
+                   Completion done)
+        : registry_(registry), ask_(std::move(ask)), limit_(limit), done_(std::move(done)) {}
 
     void ask() {
         const auto then = [self = shared_from_this()](const RequestDone& done) {
-            self->heard(done);
+            self->on_outcome(done);
         };
         const Request asked = open_ == 0 ? ask_(then) : registry_.retry(open_, then);
         if (!asked) then(RequestDone{0, asked.error(), 0, {}});
     }
 
 private:
-    void heard(const RequestDone& done) {
+    void on_outcome(const RequestDone& done) {
         if (done.error && done.error->code == ErrorCode::too_late && open_ != 0 && !unknown_) {
             // The request was rejected before it could be applied, so there is no record to retry.
             // Submit it as a new request.
             open_ = 0;
             return ask();
         }
-        if (!is_for_now(done)) return end(done);
+        if (!is_transient(done)) return end(done);
         if (open_ == 0) open_ = done.request;
         unknown_ |= done.error->code == ErrorCode::unknown_outcome;
         wait(done);
     }
     /// Schedules a retry for when the transient error in `done` has cleared, or gives up if
-    /// `patience_` is exhausted.
+    /// `limit_` is exhausted.
     void wait(const RequestDone& done) {
         const ErrorCode code = done.error->code;
         const bool is_late = std::chrono::steady_clock::now() >= begun_ + brief;
         const bool ends = is_late || code == ErrorCode::no_quorum;
-        if (ends && patience_ == Patience::brief) return end(done);
+        if (ends && limit_ == RetryLimit::brief) return end(done);
         if (code == ErrorCode::no_quorum || code == ErrorCode::would_block) {
             return wait_for_session();
         }
         // Changes are queued until there is a leader, so this check completes after the election.
         const auto then = [self = shared_from_this()](const RequestDone& led) {
-            is_for_now(led) ? self->wait(led) : self->ask();
+            is_transient(led) ? self->wait(led) : self->ask();
         };
         const Request asked = registry_.commit(Transaction{}.check("/"), then);
         if (!asked) then(RequestDone{0, asked.error(), 0, {}});
@@ -75,7 +75,7 @@ private:
     }
     void end(const RequestDone& done) {
         RequestDone told = done;
-        const bool over = is_for_now(done) || (done.error && done.error->code == ErrorCode::left);
+        const bool over = is_transient(done) || (done.error && done.error->code == ErrorCode::left);
         const bool forgotten = done.error && done.error->code == ErrorCode::too_late;
         if (forgotten || (over && unknown_)) {
             told.error =
@@ -87,7 +87,7 @@ private:
 
     Registry& registry_;
     const std::function<Request(Completion)> ask_;
-    const Patience patience_;
+    const RetryLimit limit_;
     const Completion done_;
     const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
     RequestId open_ = 0;    ///< the request id to retry; 0 before the first failure
@@ -97,16 +97,16 @@ private:
 
 }  // namespace
 
-bool was_overtaken(const RequestDone& done) {
+bool lost_race(const RequestDone& done) {
     if (!done.error) return false;
     const ErrorCode code = done.error->code;
     return code == ErrorCode::bad_version || code == ErrorCode::node_exists ||
            code == ErrorCode::no_node || code == ErrorCode::rolled_back;
 }
 
-void ask_until_known(Registry& registry, std::function<Request(Completion)> ask, Patience patience,
-                     Completion done) {
-    std::make_shared<Asking>(registry, std::move(ask), patience, std::move(done))->ask();
+void retry_until_known(Registry& registry, std::function<Request(Completion)> ask, RetryLimit limit,
+                       Completion done) {
+    std::make_shared<RetriedRequest>(registry, std::move(ask), limit, std::move(done))->ask();
 }
 
 }  // namespace quorate::recipes

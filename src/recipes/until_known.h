@@ -1,8 +1,8 @@
 // Submits a registry change and retries it until its outcome is known.
 //
-//   ask_until_known(
+//   retry_until_known(
 //       registry, [&](Completion done) { return registry.remove(path, version, done); },
-//       Patience::lasting, [](const RequestDone& done) { … });
+//       RetryLimit::lasting, [](const RequestDone& done) { … });
 //
 // If the leader changes while a request is in flight, its outcome may be unknown. The request is
 // then retried with the same request id once there is a new leader, so it is applied at most once.
@@ -14,8 +14,8 @@
 
 namespace quorate::recipes {
 
-/// How long ask_until_known() keeps retrying.
-enum class Patience {
+/// How long retry_until_known() keeps retrying.
+enum class RetryLimit {
     brief,    ///< until the quorum is lost, or for 15 s without a stable leader
     lasting,  ///< for as long as the group exists
 };
@@ -23,11 +23,11 @@ enum class Patience {
 /// Submits a request by calling `ask`, and retries it after transient errors. Calls `done` once,
 /// with unknown_outcome if the outcome cannot be determined. If the request is rejected immediately
 /// and is not retried, `done` runs before this function returns.
-void ask_until_known(Registry& registry, std::function<Request(Completion)> ask, Patience patience,
-                     Completion done);
+void retry_until_known(Registry& registry, std::function<Request(Completion)> ask, RetryLimit limit,
+                       Completion done);
 
 /// Returns true if the request lost a race with another change, so the caller should read the
 /// registry again.
-bool was_overtaken(const RequestDone& done);
+bool lost_race(const RequestDone& done);
 
 }  // namespace quorate::recipes

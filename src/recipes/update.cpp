@@ -35,13 +35,13 @@ void update(Registry& registry, const std::string& path, const Edit& edit, const
         return exists ? registry.set(path, data, version, std::move(then))
                       : registry.create(path, data, {.make_parents = true}, std::move(then));
     };
-    recipes::ask_until_known(registry, write, recipes::Patience::brief,
-                             [&registry, path, edit, done](const RequestDone& outcome) {
-                                 if (recipes::was_overtaken(outcome)) {
-                                     return update(registry, path, edit, done);
-                                 }
-                                 if (done) done(outcome);
-                             });
+    recipes::retry_until_known(registry, write, recipes::RetryLimit::brief,
+                               [&registry, path, edit, done](const RequestDone& outcome) {
+                                   if (recipes::lost_race(outcome)) {
+                                       return update(registry, path, edit, done);
+                                   }
+                                   if (done) done(outcome);
+                               });
 }
 
 void add(Registry& registry, const std::string& path, std::int64_t amount,

@@ -60,7 +60,7 @@ std::string name_of_contender(MemberId member, bool shared) {
 }
 
 /// Returns true if `other` is ahead of `own` in the queue and conflicts with it.
-bool stands_before(const registry::ChildEntry& other, const registry::Node& own, bool shared) {
+bool is_blocking(const registry::ChildEntry& other, const registry::Node& own, bool shared) {
     if (other.node->created_at >= own.created_at) return false;
     const Queues how = how_it_queues(registry::view(other.name), other.node->session != 0);
     return how == Queues::alone || (how == Queues::shared && !shared);
@@ -80,21 +80,21 @@ public:
                                .lifetime = registry::Lifetime::lock,
                                .numbered = true,
                                .make_parents = true},
-                              [this](const PartDone& told) { tell_refusal(told); })) {}
+                              [this](const PartDone& told) { report_refusal(told); })) {}
 
-    void begin() { node_->carry(weak_from_this()); }
+    void begin() { node_->set_dependent(weak_from_this()); }
     void acquire() {
         wanted_ = true;
         node_->want();
-        if (backend_->usable()) backend_->look(weak_from_this());
+        if (backend_->usable()) backend_->recheck(weak_from_this());
     }
     void release() {
         wanted_ = false;
         session_.store(0);
-        told_ = 0;
+        reported_token_ = 0;
         node_->drop();
     }
-    std::size_t look() override;
+    std::size_t recheck() override;
     /// Returns the path that this contender waits on. Its own node is watched by `node_`.
     std::string_view watched() const override { return waits_for_; }
 
@@ -131,7 +131,7 @@ private:
     bool is_first(const registry::Node& own);
     /// Passes an error from `node_` to the `refused` handler. `node_` calls this only while the
     /// lock is wanted, so never after the Lock is destroyed.
-    void tell_refusal(const PartDone& told) const {
+    void report_refusal(const PartDone& told) const {
         const auto handler = refused;  // copied, because it may be replaced while it runs
         if (told.error && handler) handler(*told.error);
     }
@@ -146,7 +146,8 @@ private:
     /// The node's session while it is first in line, else 0
     std::atomic<std::uint64_t> session_{0};
     std::uint64_t token_ = 0;
-    std::uint64_t told_ = 0;  ///< the token last reported to `granted`; 0 after a loss or release
+    std::uint64_t reported_token_ =
+        0;  ///< the token last reported to `granted`; 0 after a loss or release
 };
 
 bool Lock::Impl::is_first(const registry::Node& own) {
@@ -154,14 +155,14 @@ bool Lock::Impl::is_first(const registry::Node& own) {
     // Fast path: if the known blocker is still there, the rest of the queue need not be scanned.
     const registry::ChildEntry* blocker =
         blocker_.empty() ? nullptr : queue->children.entry(blocker_);
-    if (blocker != nullptr && has_one_blocker() && stands_before(*blocker, own, options_.shared)) {
+    if (blocker != nullptr && has_one_blocker() && is_blocking(*blocker, own, options_.shared)) {
         return false;
     }
     blocker_.clear();
     std::uint32_t before = 0;
     std::uint64_t latest = 0;
     for (const registry::ChildEntry& other : queue->children) {
-        if (!stands_before(other, own, options_.shared)) continue;
+        if (!is_blocking(other, own, options_.shared)) continue;
         ++before;
         if (other.node->created_at < latest) continue;
         latest = other.node->created_at;
@@ -170,7 +171,7 @@ bool Lock::Impl::is_first(const registry::Node& own) {
     return options_.shared ? before == 0 : before < options_.holders;
 }
 
-std::size_t Lock::Impl::look() {
+std::size_t Lock::Impl::recheck() {
     const registry::Node* own = wanted_ ? node_->find() : nullptr;
     const bool first = own != nullptr && is_first(*own);
     waits_for_.clear();
@@ -182,16 +183,16 @@ std::size_t Lock::Impl::look() {
     if (first && now == 0) {
         backend_->look_later(weak_from_this(), backend_->monotonic() + until_confirmed);
     }
-    if (now == told_) return 0;
+    if (now == reported_token_) return 0;
     std::size_t told = 0;
-    if (std::exchange(told_, 0) != 0 && lost) {
+    if (std::exchange(reported_token_, 0) != 0 && lost) {
         ++told;
         const auto handler = lost;  // copied, because it may be replaced while it runs
         handler();
     }
     // The `lost` handler may have released the lock, so check the token again.
     if (now == 0 || token() != now) return told;
-    told_ = now;
+    reported_token_ = now;
     if (granted) {
         ++told;
         const auto handler = granted;
@@ -203,7 +204,7 @@ std::size_t Lock::Impl::look() {
 Lock::Lock(Registry& registry, std::string path, LockOptions options)
     : impl_(std::make_shared<Impl>(registry.impl_, std::move(path), options)) {
     impl_->begin();
-    registry.impl_.look_with(impl_);
+    registry.impl_.add_listener(impl_);
 }
 Lock::Lock(Lock&&) noexcept = default;
 Lock& Lock::operator=(Lock&& other) noexcept {

@@ -16,14 +16,14 @@ namespace {
 constexpr base::Nanos pause = std::chrono::milliseconds(50);
 
 /// Returns true if the error is transient, so that the same request may succeed later.
-bool is_for_now(ErrorCode code) {
+bool is_transient(ErrorCode code) {
     return code == ErrorCode::no_leader || code == ErrorCode::no_quorum ||
            code == ErrorCode::would_block || code == ErrorCode::unknown_outcome;
 }
 
 /// Returns true if the error clears by itself, or when this member starts its next session.
-bool is_passing(ErrorCode code) {
-    return is_for_now(code) || code == ErrorCode::too_late || code == ErrorCode::left ||
+bool is_recoverable(ErrorCode code) {
+    return is_transient(code) || code == ErrorCode::too_late || code == ErrorCode::left ||
            code == ErrorCode::lost || code == ErrorCode::session_lost ||
            code == ErrorCode::node_exists || code == ErrorCode::rolled_back;
 }
@@ -32,7 +32,7 @@ bool is_passing(ErrorCode code) {
 
 void PersistentNode::want() {
     wanted_ = true;
-    begin_anew();
+    restart();
 }
 
 void PersistentNode::drop() {
@@ -43,33 +43,33 @@ void PersistentNode::drop() {
 void PersistentNode::set(std::string data) {
     how_.data = Payload(std::move(data));
     to_write_ = stage_ != Stage::absent;
-    begin_anew();
+    restart();
 }
 
 /// Clears a permanent error, so that the node is tried again and a new failure is reported. The
 /// attempt is deferred to the next dispatch, because user handlers may only run there.
-void PersistentNode::begin_anew() {
-    if (std::exchange(hopeless_, false)) reason_.reset();
-    if (backend_->usable()) backend_->look(weak_from_this());
+void PersistentNode::restart() {
+    if (std::exchange(failed_permanently_, false)) reason_.reset();
+    if (backend_->usable()) backend_->recheck(weak_from_this());
 }
 
 void PersistentNode::follow() {
     if (!backend_->usable()) return;
-    if (wanted_ && !hopeless_) {
+    if (wanted_ && !failed_permanently_) {
         if (const auto why = backend_->never()) return refuse(*why);
     }
     if (stage_ == Stage::there) {
         const registry::Node* node = backend_->tree().find(path_);
         if (node == nullptr || node->created_at != created_at_) stage_ = Stage::absent;
     }
-    if (asks_ || backend_->session().session() == 0) return;
+    if (in_flight_ || backend_->session().session() == 0) return;
     if (backend_->monotonic() < again_at_) {
         return backend_->look_later(weak_from_this(), again_at_);
     }
-    open_ != 0 ? ask_again() : look_after();
+    open_ != 0 ? retry_request() : reconcile();
 }
 
-void PersistentNode::look_after() {
+void PersistentNode::reconcile() {
     if (stage_ == Stage::there) {
         const registry::Node* node = backend_->tree().find(path_);
         const bool own = node->session == backend_->session().session();
@@ -77,17 +77,17 @@ void PersistentNode::look_after() {
         // Any other node of an old session must not be removed: the path may already belong to
         // another component in a tree that has not been published yet.
         const bool may_remove = own || how_.lifetime == registry::Lifetime::lock;
-        if (may_remove && (!wanted_ || leaves_ || !own)) return remove();
+        if (may_remove && (!wanted_ || removal_requested_ || !own)) return remove();
         if (own && to_write_) write();
         if (!own && !wanted_) stage_ = Stage::absent;
         return;
     }
     if (may_be_there_ && adopt()) return;
-    if (wanted_ && !hopeless_ && can_be_made()) make();
+    if (wanted_ && !failed_permanently_ && can_be_made()) make();
 }
 
 const registry::Node* PersistentNode::find() const {
-    if (!backend_->usable() || stage_ != Stage::there || leaves_) return nullptr;
+    if (!backend_->usable() || stage_ != Stage::there || removal_requested_) return nullptr;
     const registry::Node* node = backend_->tree().find(path_);
     const bool own = node != nullptr && node->created_at == created_at_ &&
                      node->session == backend_->session().session();
@@ -118,7 +118,7 @@ bool PersistentNode::adopt() {
         PartDone found;
         found.path = std::string(registry::parent_of(how_.path)) + "/" + std::string(candidate);
         found.created_at = entry.node->created_at;
-        is_there(std::move(found));
+        mark_created(std::move(found));
         return true;
     }
     return false;
@@ -138,7 +138,7 @@ void PersistentNode::make() {
     const Request asked =
         backend_->ask(std::move(parts),
                       [self = shared_from_this()](const RequestDone& done) { self->made(done); });
-    asks_ = asked.ok();
+    in_flight_ = asked.ok();
     if (asked) return;
     stage_ = Stage::absent;
     refuse(asked.error());
@@ -148,7 +148,7 @@ void PersistentNode::make() {
 void PersistentNode::made(const RequestDone& done) {
     if (is_open(done)) return;
     if (!done.error && !done.parts.empty()) {
-        is_there(done.parts.back());
+        mark_created(done.parts.back());
         return follow();
     }
     if (done.parts.size() > 1 && done.parts.front().error &&
@@ -164,23 +164,23 @@ void PersistentNode::made(const RequestDone& done) {
     try_later();
 }
 
-void PersistentNode::is_there(PartDone node) {
+void PersistentNode::mark_created(PartDone node) {
     reason_.reset();
     stage_ = Stage::there;
-    leaves_ = false;
+    removal_requested_ = false;
     path_ = node.path;
     created_at_ = node.created_at;
-    backend_->look(carried_);
-    if (told_ && wanted_) told_(node);
+    backend_->recheck(dependent_);
+    if (callback_ && wanted_) callback_(node);
 }
 
 void PersistentNode::remove() {
     stage_ = Stage::being_removed;
-    leaves_ = true;
+    removal_requested_ = true;
     const Request asked = backend_->ask(
         {registry::Remove{path_}},
         [self = shared_from_this()](const RequestDone& done) { self->removed(done); });
-    asks_ = asked.ok();
+    in_flight_ = asked.ok();
     if (asked) return;
     stage_ = Stage::there;
     try_later();
@@ -197,31 +197,31 @@ void PersistentNode::write() {
     to_write_ = false;
     const Request asked = backend_->ask(
         {registry::Set{path_, how_.data}}, [self = shared_from_this()](const RequestDone& done) {
-            self->asks_ = false;
-            done.error ? self->stays_as_it_is(*done.error) : self->follow();
+            self->in_flight_ = false;
+            done.error ? self->write_failed(*done.error) : self->follow();
         });
-    asks_ = asked.ok();
-    if (!asked) stays_as_it_is(asked.error());
+    in_flight_ = asked.ok();
+    if (!asked) write_failed(asked.error());
 }
 
-void PersistentNode::stays_as_it_is(const Error& why) {
-    if (is_passing(why.code)) {
+void PersistentNode::write_failed(const Error& why) {
+    if (is_recoverable(why.code)) {
         to_write_ = true;
         return try_later();
     }
-    backend_->look(weak_from_this());  // the node may have been dropped in the meantime
+    backend_->recheck(weak_from_this());  // the node may have been dropped in the meantime
     // no_node is not reported, because a missing node is recreated with the new data.
-    if (wanted_ && why.code != ErrorCode::no_node) tell(why);
+    if (wanted_ && why.code != ErrorCode::no_node) report_error(why);
 }
 
 bool PersistentNode::is_open(const RequestDone& done) {
-    asks_ = false;
+    in_flight_ = false;
     // no_leader is not final either: the member that refused the request may have been sent a
     // second copy, and may be the leader when that copy arrives.
     const bool unknown = done.error && (done.error->code == ErrorCode::unknown_outcome ||
                                         done.error->code == ErrorCode::no_leader);
     if (unknown && open_ == 0) open_ = done.request;
-    if (open_ != 0 && done.error && is_for_now(done.error->code)) {
+    if (open_ != 0 && done.error && is_transient(done.error->code)) {
         try_later();
         return true;
     }
@@ -229,12 +229,12 @@ bool PersistentNode::is_open(const RequestDone& done) {
     return false;
 }
 
-void PersistentNode::ask_again() {
+void PersistentNode::retry_request() {
     const Request asked =
         backend_->retry(open_, [self = shared_from_this()](const RequestDone& done) {
             self->stage_ == Stage::being_made ? self->made(done) : self->removed(done);
         });
-    asks_ = asked.ok();
+    in_flight_ = asked.ok();
     if (!asked) try_later();
 }
 
@@ -246,17 +246,17 @@ void PersistentNode::try_later() {
 /// Records a failure to create the node. Reports permanent errors and node_exists, but never the
 /// same code twice in a row.
 void PersistentNode::refuse(const Error& why) {
-    hopeless_ = !is_passing(why.code);
+    failed_permanently_ = !is_recoverable(why.code);
     if (!wanted_ || reason_ == why.code) return;
     reason_ = why.code;
-    if (hopeless_ || why.code == ErrorCode::node_exists) tell(why);
+    if (failed_permanently_ || why.code == ErrorCode::node_exists) report_error(why);
 }
 
-void PersistentNode::tell(const Error& why) const {
-    if (!told_) return;
+void PersistentNode::report_error(const Error& why) const {
+    if (!callback_) return;
     PartDone refused;
     refused.error = why;
-    told_(refused);
+    callback_(refused);
 }
 
 }  // namespace quorate::group

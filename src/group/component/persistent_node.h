@@ -36,10 +36,11 @@ class PersistentNode final : public TreeListener,
 public:
     /// A callback that receives the node's path once it exists, or the error that prevented its
     /// creation or a change of its data. A repeated creation error is reported once.
-    using Told = std::function<void(const PartDone&)>;
+    using StatusCallback = std::function<void(const PartDone&)>;
 
-    PersistentNode(std::shared_ptr<const RegistryBackend> backend, registry::Create how, Told told)
-        : backend_(std::move(backend)), how_(std::move(how)), told_(std::move(told)) {}
+    PersistentNode(std::shared_ptr<const RegistryBackend> backend, registry::Create how,
+                   StatusCallback told)
+        : backend_(std::move(backend)), how_(std::move(how)), callback_(std::move(told)) {}
 
     void want();
     void drop();
@@ -55,22 +56,22 @@ public:
     /// Returns the path whose changes matter: this node's own, even while another component holds
     /// it.
     std::string_view watched() const override { return how_.numbered ? path_ : how_.path; }
-    std::size_t look() override {
+    std::size_t recheck() override {
         follow();
         return 0;
     }
     /// Registers a dependent listener, such as a Lock, to be run once the node exists.
-    void carry(std::weak_ptr<TreeListener> listener) { carried_ = std::move(listener); }
+    void set_dependent(std::weak_ptr<TreeListener> listener) { dependent_ = std::move(listener); }
     /// Returns true if no work remains: the node is not wanted and certainly does not exist.
     bool is_over() const {
-        return !wanted_ && stage_ == Stage::absent && !may_be_there_ && !asks_ && open_ == 0;
+        return !wanted_ && stage_ == Stage::absent && !may_be_there_ && !in_flight_ && open_ == 0;
     }
 
 private:
     enum class Stage : std::uint8_t { absent, being_made, there, being_removed };
 
-    void begin_anew();
-    void look_after();
+    void restart();
+    void reconcile();
     bool can_be_made();
     void make();
     void made(const RequestDone& done);
@@ -78,32 +79,32 @@ private:
     void remove();
     void removed(const RequestDone& done);
     void write();
-    void stays_as_it_is(const Error& why);
-    void is_there(PartDone node);
+    void write_failed(const Error& why);
+    void mark_created(PartDone node);
     void refuse(const Error& why);
-    void tell(const Error& why) const;
-    void ask_again();
+    void report_error(const Error& why) const;
+    void retry_request();
     /// Returns true, and schedules a retry, if `done` leaves the request's outcome undetermined.
     bool is_open(const RequestDone& done);
     void try_later();
 
     const std::shared_ptr<const RegistryBackend> backend_;
     registry::Create how_;
-    const Told told_;
+    const StatusCallback callback_;
     Stage stage_ = Stage::absent;
     bool wanted_ = false;
-    bool hopeless_ = false;  ///< true if creation failed with a permanent error
+    bool failed_permanently_ = false;  ///< true if creation failed with a permanent error
     /// True if the node may exist though its creation was not confirmed
     bool may_be_there_ = false;
     bool to_write_ = false;            ///< true if new data has yet to be written to the node
-    bool leaves_ = false;              ///< true once removal was requested, whatever the outcome
-    bool asks_ = false;                ///< true while a request is in flight
+    bool removal_requested_ = false;   ///< true once removal was requested, whatever the outcome
+    bool in_flight_ = false;           ///< true while a request is in flight
     RequestId open_ = 0;               ///< the request with an unknown outcome; 0 if none
     base::Nanos again_at_{};           ///< the earliest time for the next request (CLOCK_MONOTONIC)
     std::optional<ErrorCode> reason_;  ///< the last creation error, to suppress repeats
     std::string path_;
     std::uint64_t created_at_ = 0;
-    std::weak_ptr<TreeListener> carried_;
+    std::weak_ptr<TreeListener> dependent_;
 };
 
 }  // namespace quorate::group

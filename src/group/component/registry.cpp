@@ -281,10 +281,10 @@ View Registry::Impl::watch(std::string path, bool whole_tree,
                            std::function<void(const Change&)> changed) {
     auto watching = std::make_shared<View::Watching>(
         View::Watching{std::move(path), std::move(changed), {}, 0, whole_tree});
-    if (views_.size() >= most_views_) forget_ended();
+    if (views_.size() >= prune_threshold_) forget_ended();
     views_.push_back(watching);
     fresh_ = true;
-    is_wanted();
+    request_notifications();
     return View(std::move(watching));
 }
 
@@ -292,18 +292,18 @@ void Registry::Impl::forget_ended() {
     // Erasing during a notification round would invalidate the index next_.
     if (next_ != 0) return;
     std::erase_if(views_, [](const auto& view) { return view.expired(); });
-    most_views_ = std::max<std::size_t>(16, 2 * views_.size());
+    prune_threshold_ = std::max<std::size_t>(16, 2 * views_.size());
 }
 
 /// Asks the worker to wake the component on changes, and triggers a dispatch now.
-void Registry::Impl::is_wanted() {
+void Registry::Impl::request_notifications() {
     published_.set_watched(true);
     backend_->wake();
 }
 
 /// Publishes the watched paths to the worker, which wakes the component only for changes at or
 /// below them. Returns false if the paths are unchanged.
-bool Registry::Impl::say_what_is_watched() {
+bool Registry::Impl::publish_watched_paths() {
     // The worker compares every watched path after each tree change. Beyond this many paths, it is
     // cheaper to watch "/" and wake the component for every change.
     constexpr std::size_t most = 64;
@@ -328,9 +328,11 @@ bool Registry::Impl::say_what_is_watched() {
                                     [](const auto& view) { return view.expired(); });
     if (nobody) published_.set_watched(false);
     if (watched_.size() > most) watched_.assign(1, "/");
-    if (std::equal(said_.begin(), said_.end(), watched_.begin(), watched_.end())) return false;
-    said_.assign(watched_.begin(), watched_.end());
-    published_.watch(said_);
+    if (std::equal(published_paths_.begin(), published_paths_.end(), watched_.begin(),
+                   watched_.end()))
+        return false;
+    published_paths_.assign(watched_.begin(), watched_.end());
+    published_.watch(published_paths_);
     return true;
 }
 
@@ -339,7 +341,7 @@ bool Registry::Impl::say_what_is_watched() {
 bool Registry::Impl::session_has_changed() {
     const std::uint64_t number = backend_->usable() ? published_.session().session() : 0;
     const std::pair now(number, backend_->elapsed() < published_.session().until(number));
-    return std::exchange(looked_at_session_, now) != now;
+    return std::exchange(checked_session_, now) != now;
 }
 
 void Registry::Impl::follow() {
@@ -348,27 +350,27 @@ void Registry::Impl::follow() {
 
 std::size_t Registry::Impl::tell() {
     published_.take_news();
-    struct LookAgain {  // schedules another dispatch, also if a handler throws
+    struct WakeOnExit {  // schedules another dispatch, also if a handler throws
         const group::RegistryBackend& backend;
         bool wanted = true;
-        ~LookAgain() {
+        ~WakeOnExit() {
             if (wanted) backend.wake();
         }
-    } look_again{*backend_};
+    } wake_on_exit{*backend_};
     const bool resumes = next_ != 0;
     follow();
     const std::uint64_t read = trees_read_;
-    std::size_t told = tell_session();
-    const bool changed = session_has_changed() || looked_at_ != trees_read_;
-    told += changed ? let_all_look() : let_due_look();
+    std::size_t told = notify_session();
+    const bool changed = session_has_changed() || checked_tree_ != trees_read_;
+    told += changed ? run_all_listeners() : run_due_listeners();
     std::erase_if(kept_, [](const auto& node) { return node->is_over() && node.use_count() == 1; });
     std::erase_if(listeners_, [](const auto& listener) { return listener.expired(); });
-    told += tell_views();
-    const bool others = published_.is_watched() && say_what_is_watched();
+    told += notify_views();
+    const bool others = published_.is_watched() && publish_watched_paths();
     follow();  // a handler may have awaited a request, whose change must now be visible
     // The worker checked any newer tree against the old set of watched paths, and may not have
     // woken the component for it. Dispatch again in that case.
-    look_again.wanted = (others || resumes) && trees_read_ != read;
+    wake_on_exit.wanted = (others || resumes) && trees_read_ != read;
     return told;
 }
 
@@ -382,11 +384,11 @@ Session Registry::Impl::session() const {
 View Registry::Impl::watch_session(std::function<void(Session)> handler) {
     auto watching = std::make_shared<View::Watching>(View::Watching{{}, {}, std::move(handler), 0});
     session_views_.push_back(watching);
-    is_wanted();
+    request_notifications();
     return View(std::move(watching));
 }
 
-std::size_t Registry::Impl::tell_session() {
+std::size_t Registry::Impl::notify_session() {
     std::erase_if(session_views_, [](const auto& view) { return view.expired(); });
     if (session_views_.empty()) return 0;
     const Session now = session();
@@ -395,17 +397,17 @@ std::size_t Registry::Impl::tell_session() {
     // If the session was replaced between two dispatches, report `lost` first: the old session's
     // ephemeral nodes and locks are gone.
     const bool another = former != 0 && number != 0 && number != former;
-    const std::size_t told = another ? tell_session(Session::lost) : 0;
-    return told + tell_session(now);
+    const std::size_t told = another ? notify_session(Session::lost) : 0;
+    return told + notify_session(now);
 }
 
-std::size_t Registry::Impl::tell_session(Session now) {
+std::size_t Registry::Impl::notify_session(Session now) {
     std::size_t told = 0;
     // Views that a handler adds are notified in the next dispatch.
     const std::size_t count = session_views_.size();
     for (std::size_t i = 0; i < count; ++i) {
         const auto view = session_views_[i].lock();  // the handler may destroy its own view
-        if (!view || std::exchange(view->told_session, now) == now) continue;
+        if (!view || std::exchange(view->notified_session, now) == now) continue;
         ++told;
         view->session(now);
     }
@@ -413,26 +415,26 @@ std::size_t Registry::Impl::tell_session(Session now) {
 }
 
 std::size_t Registry::Impl::tell_due() {
-    return session_has_changed() ? let_all_look() : let_due_look();
+    return session_has_changed() ? run_all_listeners() : run_due_listeners();
 }
 
-std::size_t Registry::Impl::let_all_look() {
+std::size_t Registry::Impl::run_all_listeners() {
     const std::uint64_t read = trees_read_;  // a handler may await() and advance the tree
-    looked_at_ = not_by_all;                 // stays set if a handler throws
+    checked_tree_ = not_by_all;              // stays set if a handler throws
     backend_->due.clear();
     backend_->later.clear();
     backend_->later_at = base::never;
     // Iterate by index, because a handler may append to these vectors.
-    for (std::size_t i = 0; i < kept_.size(); ++i) std::shared_ptr(kept_[i])->look();
+    for (std::size_t i = 0; i < kept_.size(); ++i) std::shared_ptr(kept_[i])->recheck();
     std::size_t told = 0;
     for (std::size_t i = 0; i < listeners_.size(); ++i) {
-        if (const auto listener = listeners_[i].lock()) told += listener->look();
+        if (const auto listener = listeners_[i].lock()) told += listener->recheck();
     }
-    looked_at_ = read;
+    checked_tree_ = read;
     return told;
 }
 
-std::size_t Registry::Impl::let_due_look() {
+std::size_t Registry::Impl::run_due_listeners() {
     group::RegistryBackend::Listeners due = std::exchange(backend_->due, {});
     if (backend_->monotonic() >= backend_->later_at) {
         backend_->later_at = base::never;
@@ -441,29 +443,29 @@ std::size_t Registry::Impl::let_due_look() {
         published_.look_later();
     }
     if (due.empty()) return 0;
-    const std::uint64_t before = std::exchange(looked_at_, not_by_all);
+    const std::uint64_t before = std::exchange(checked_tree_, not_by_all);
     std::size_t told = 0;
     for (const auto& each : due) {
-        if (const auto listener = each.lock()) told += listener->look();
+        if (const auto listener = each.lock()) told += listener->recheck();
     }
-    looked_at_ = before;
+    checked_tree_ = before;
     return told;
 }
 
-std::shared_ptr<group::PersistentNode> Registry::Impl::keep(registry::Create how,
-                                                            group::PersistentNode::Told told) {
+std::shared_ptr<group::PersistentNode> Registry::Impl::keep(
+    registry::Create how, group::PersistentNode::StatusCallback told) {
     kept_.push_back(
         std::make_shared<group::PersistentNode>(backend_, std::move(how), std::move(told)));
-    is_wanted();
+    request_notifications();
     return kept_.back();
 }
 
-void Registry::Impl::look_with(std::weak_ptr<group::TreeListener> listener) {
+void Registry::Impl::add_listener(std::weak_ptr<group::TreeListener> listener) {
     listeners_.push_back(std::move(listener));
-    is_wanted();
+    request_notifications();
 }
 
-std::size_t Registry::Impl::tell_views() {
+std::size_t Registry::Impl::notify_views() {
     group::LatestValue<registry::Tree>& shown = published_.registry();
     if (next_ == 0 && !fresh_ && shown.told() == shown.now()) return 0;
     std::size_t told = 0;
@@ -474,14 +476,14 @@ std::size_t Registry::Impl::tell_views() {
     next_ = 0;
     ++round_;
     fresh_ = false;
-    shown.has_told();
-    if (views_.size() >= most_views_) forget_ended();
+    shown.mark_notified();
+    if (views_.size() >= prune_threshold_) forget_ended();
     return told;
 }
 
 bool Registry::Impl::tell(View::Watching& view) const {
     const group::LatestValue<registry::Tree>& shown = published_.registry();
-    const bool known = std::exchange(view.told_in, round_) != 0;
+    const bool known = std::exchange(view.notified_round, round_) != 0;
     const registry::Node* was = known ? shown.told().find(view.path) : nullptr;
     const registry::Node* now = shown.now().find(view.path);
     if (known && was == now) return false;

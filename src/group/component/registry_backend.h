@@ -25,9 +25,9 @@ class TreeListener {
 public:
     virtual ~TreeListener() = default;
     /// Rechecks the registry. Returns the number of user handlers that ran.
-    virtual std::size_t look() = 0;
-    /// Returns the path whose changes matter to this listener, as of the last look(), or an empty
-    /// string if there is none.
+    virtual std::size_t recheck() = 0;
+    /// Returns the path whose changes matter to this listener, as of the last recheck(), or an
+    /// empty string if there is none.
     virtual std::string_view watched() const = 0;
 };
 
@@ -51,7 +51,7 @@ struct RegistryBackend {
     mutable base::Nanos later_at = base::never;
 
     /// Schedules `listener` to run in the next dispatch.
-    void look(std::weak_ptr<TreeListener> listener) const {
+    void recheck(std::weak_ptr<TreeListener> listener) const {
         due.push_back(std::move(listener));
         wake();
     }

@@ -30,9 +30,9 @@ struct QUORATE_HIDDEN View::Watching {
     std::function<void(const Change&)> changed;
     /// Set only for session watches, which ignore `path`
     std::function<void(Session)> session = {};
-    std::uint64_t told_in = 0;  ///< the last round that checked this view; 0 if none
+    std::uint64_t notified_round = 0;  ///< the last round that checked this view; 0 if none
     bool whole_tree = false;
-    Session told_session = Session::lost;
+    Session notified_session = Session::lost;
 };
 
 /// Converts the public arguments of create() to the registry's internal operation.
@@ -65,9 +65,9 @@ public:
     /// Creates a PersistentNode, and keeps it alive until it is no longer in use and its node is
     /// removed.
     std::shared_ptr<group::PersistentNode> keep(registry::Create how,
-                                                group::PersistentNode::Told told);
+                                                group::PersistentNode::StatusCallback told);
     /// Registers `listener` to run whenever the tree or the session changes.
-    void look_with(std::weak_ptr<group::TreeListener> listener);
+    void add_listener(std::weak_ptr<group::TreeListener> listener);
 
     /// Returns the identities to attach to the component's requests. They are guarded by a mutex,
     /// because any thread may make requests.
@@ -96,16 +96,16 @@ public:
     std::size_t tell_due();
 
 private:
-    std::size_t tell_session();
-    std::size_t tell_session(Session now);
-    std::size_t tell_views();
+    std::size_t notify_session();
+    std::size_t notify_session(Session now);
+    std::size_t notify_views();
     bool session_has_changed();
-    std::size_t let_all_look();
-    std::size_t let_due_look();
+    std::size_t run_all_listeners();
+    std::size_t run_due_listeners();
     bool tell(View::Watching& view) const;
     void forget_ended();
-    void is_wanted();
-    bool say_what_is_watched();
+    void request_notifications();
+    bool publish_watched_paths();
 
     const std::shared_ptr<group::RegistryBackend> backend_;
     group::Published& published_ = backend_->published;
@@ -118,16 +118,16 @@ private:
     std::vector<std::shared_ptr<group::PersistentNode>> kept_;
     std::vector<std::weak_ptr<group::TreeListener>> listeners_;
     std::vector<std::weak_ptr<View::Watching>> views_;
-    std::size_t most_views_ = 16;  ///< the size of views_ at which expired views are erased
-    std::uint64_t round_ = 1;      ///< the number of the current round of view notifications
+    std::size_t prune_threshold_ = 16;  ///< the size of views_ at which expired views are erased
+    std::uint64_t round_ = 1;           ///< the number of the current round of view notifications
     std::size_t next_ = 0;  ///< the next view to notify; nonzero between rounds if a handler threw
     bool fresh_ = false;    ///< true if a view has not had its first notification
     std::uint64_t trees_read_ = 0;
-    std::uint64_t looked_at_ = 0;  ///< the value of trees_read_ when all listeners last ran
+    std::uint64_t checked_tree_ = 0;  ///< the value of trees_read_ when all listeners last ran
     /// The session id, and whether the session was confirmed, when all listeners last ran.
-    std::pair<std::uint64_t, bool> looked_at_session_{};
+    std::pair<std::uint64_t, bool> checked_session_{};
     std::vector<std::string_view> watched_;  ///< a reused buffer for collecting the watched paths
-    std::vector<std::string> said_;          ///< the watched paths last published to the worker
+    std::vector<std::string> published_paths_;  ///< the watched paths last published to the worker
 };
 
 /// Exposes Registry::Impl to code that has a registry without a Group: the ZooKeeper ensemble

@@ -61,11 +61,11 @@ public:
     std::uint64_t changed_at() const { return shown_.now().changed_at; }
 
 private:
-    struct Told {
+    struct PublishedTree {
         registry::Tree tree;
         std::uint64_t changed_at = 0;
     };
-    LatestValue<Told> shown_;
+    LatestValue<PublishedTree> shown_;
     std::atomic<std::size_t> changes_{0};  ///< registry changes sent but not yet consumed
     /// Received updates, possibly ahead of tree(); component only
     std::deque<io::ClientNews> news_;

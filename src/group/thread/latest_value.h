@@ -6,7 +6,7 @@
 //
 //   if (latest.follow()) …                    // component: switches to the latest version
 //   latest.now().find("/config");             // unchanged until the next follow()
-//   compare(latest.told(), latest.now()); latest.has_told();
+//   compare(latest.told(), latest.now()); latest.mark_notified();
 //
 // Only one thread may write, and only one may read.
 #pragma once
@@ -46,10 +46,10 @@ public:
         return true;
     }
     const Value& now() const { return values_[now_.load()]; }
-    /// Returns the value that now() had at the last has_told(), which is the last value reported to
-    /// the component's views.
+    /// Returns the value that now() had at the last mark_notified(), which is the last value
+    /// reported to the component's views.
     const Value& told() const { return values_[told_.load()]; }
-    void has_told() { told_.store(now_.load()); }
+    void mark_notified() { told_.store(now_.load()); }
 
 private:
     std::array<Value, 4> values_;  ///< up to three slots are in use while show() fills another

@@ -25,8 +25,8 @@ public:
     /// batching gains nothing.
     void told(std::size_t outcomes, base::Nanos now, base::Nanos sync) {
         if (outcomes < 2 || sync < shortest_sync) return;
-        if (resting_ > 0) {
-            --resting_;
+        if (backoff_left_ > 0) {
+            --backoff_left_;
             return;
         }
         if (until_ == base::never) until_ = now + std::min(sync, longest);
@@ -42,7 +42,7 @@ public:
         if (waiting < enough_ && now < until_) return true;
         // Back off if at most half of the expected commands came. If none came, the delay cost
         // nothing.
-        if (waiting > 0 && 2 * waiting <= enough_) resting_ = tellings_without;
+        if (waiting > 0 && 2 * waiting <= enough_) backoff_left_ = backoff_rounds;
         end();
         return false;
     }
@@ -54,11 +54,11 @@ public:
 private:
     static constexpr base::Nanos shortest_sync = std::chrono::microseconds(50);
     static constexpr base::Nanos longest = std::chrono::microseconds(500);
-    static constexpr int tellings_without = 50;
+    static constexpr int backoff_rounds = 50;
 
     std::size_t enough_ = 0;
     base::Nanos until_ = base::never;
-    int resting_ = 0;
+    int backoff_left_ = 0;
 };
 
 }  // namespace quorate::group
