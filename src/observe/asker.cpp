@@ -24,7 +24,7 @@ constexpr Nanos probe_after = std::chrono::milliseconds(20);
 /// The delay before offering a reverse connection, in case a local firewall blocks the response.
 constexpr Nanos offer_way_back_after = std::chrono::milliseconds(50);
 /// The polling interval when there are several transports, since wait() can block on only one.
-constexpr Nanos between_looks = std::chrono::milliseconds(5);
+constexpr Nanos transport_poll_interval = std::chrono::milliseconds(5);
 /// How long the destructor waits for queued queries to be sent.
 constexpr std::chrono::milliseconds no_linger{0};
 
@@ -37,7 +37,7 @@ std::optional<std::string> own_host_towards(const base::HostPort& where) {
 }
 
 /// Returns the nonce of the companion query, which names no group (see send_what_is_due()).
-std::uint64_t nonce_beside(std::uint64_t nonce) {
+std::uint64_t companion_nonce(std::uint64_t nonce) {
     return ~nonce;
 }
 
@@ -50,15 +50,17 @@ std::uint64_t random_number() {
     return static_cast<std::uint64_t>(io::read_monotonic().count());
 }
 
-Asker::Asker(InspectorOptions options)
+QueryClient::QueryClient(InspectorOptions options)
     : options_(std::move(options)), self_{random_number(), random_number()} {}
 
-Asker::~Asker() {
+QueryClient::~QueryClient() {
     for (const auto& [listen, transport] : transports_) transport->close_all(no_linger);
 }
 
-Result<net::TcpTransport*> Asker::reach(const std::string& endpoint) {
-    if (const auto known = ways_.find(endpoint); known != ways_.end()) return known->second;
+Result<net::TcpTransport*> QueryClient::reach(const std::string& endpoint) {
+    if (const auto known = transport_by_endpoint_.find(endpoint);
+        known != transport_by_endpoint_.end())
+        return known->second;
     net::TcpOptions network;
     network.listen = options_.listen;
     network.security = options_.security;
@@ -76,10 +78,10 @@ Result<net::TcpTransport*> Asker::reach(const std::string& endpoint) {
         if (!opened) return opened.error();
         transports_[network.listen] = std::move(*opened);
     }
-    return ways_[endpoint] = transports_[network.listen].get();
+    return transport_by_endpoint_[endpoint] = transports_[network.listen].get();
 }
 
-Result<> Asker::begin(const std::string& endpoint, wire::Inspect question) {
+Result<> QueryClient::begin(const std::string& endpoint, wire::Inspect question) {
     const auto transport = reach(endpoint);
     if (!transport) return transport.error();
     question.nonce = random_number();
@@ -95,7 +97,8 @@ Result<> Asker::begin(const std::string& endpoint, wire::Inspect question) {
     return Done{};
 }
 
-void Asker::send(const Question& question, const std::string& group, const wire::Inspect& asked) {
+void QueryClient::send(const Question& question, const std::string& group,
+                       const wire::Inspect& asked) {
     wire::Frame frame;
     frame.header.group = group;
     frame.header.sender = self_;
@@ -103,7 +106,7 @@ void Asker::send(const Question& question, const std::string& group, const wire:
     (void)question.transport->send(question.endpoint, wire::encode(frame));
 }
 
-void Asker::send_what_is_due(Question& question, Nanos now) {
+void QueryClient::send_what_is_due(Question& question, Nanos now) {
     if (now >= question.probe_at) {
         question.transport->probe(question.endpoint);
         question.probe_at = base::never;
@@ -121,10 +124,10 @@ void Asker::send_what_is_due(Question& question, Nanos now) {
     const bool is_expected = answering_.erase(question.endpoint) > 0;
     if (options_.group.empty() || is_expected) return;
     send(question, {},
-         {.nonce = nonce_beside(question.asked.nonce), .reply_to = question.asked.reply_to});
+         {.nonce = companion_nonce(question.asked.nonce), .reply_to = question.asked.reply_to});
 }
 
-void Asker::sleep(Nanos longest, std::span<const int> others) {
+void QueryClient::sleep(Nanos longest, std::span<const int> others) {
     if (transports_.empty()) {
         std::vector<pollfd> watched;
         for (const int descriptor : others) watched.push_back({descriptor, POLLIN, 0});
@@ -132,13 +135,13 @@ void Asker::sleep(Nanos longest, std::span<const int> others) {
             std::min<Nanos>(longest, std::chrono::seconds(1)));
         poll(watched.data(), watched.size(), static_cast<int>(pause.count()));
     }
-    if (transports_.size() > 1) longest = std::min(longest, between_looks);
+    if (transports_.size() > 1) longest = std::min(longest, transport_poll_interval);
     for (const auto& [listen, transport] : transports_) {
         transport->wait(std::exchange(longest, Nanos{0}), others);
     }
 }
 
-std::vector<Asker::Outcome> Asker::wait(Nanos until, std::span<const int> others) {
+std::vector<QueryClient::Outcome> QueryClient::wait(Nanos until, std::span<const int> others) {
     Nanos now = io::read_monotonic();
     for (Question& question : questions_) {
         send_what_is_due(question, now);
@@ -162,7 +165,7 @@ std::vector<Asker::Outcome> Asker::wait(Nanos until, std::span<const int> others
     return outcomes;
 }
 
-void Asker::take(const io::TransportEvent& event) {
+void QueryClient::take(const io::TransportEvent& event) {
     if (const auto* arrived = std::get_if<io::FrameArrived>(&event)) {
         return take_frame(arrived->bytes);
     }
@@ -171,16 +174,16 @@ void Asker::take(const io::TransportEvent& event) {
             question.refused |= probed->endpoint == question.endpoint &&
                                 probed->answer == io::ProbeAnswered::Answer::refused;
         } else if (const auto* refusal = std::get_if<io::RefusedByPeer>(&event)) {
-            if (refusal->endpoint == question.endpoint) question.of_keys = refusal->reason;
+            if (refusal->endpoint == question.endpoint) question.key_error = refusal->reason;
         } else if (const auto* notice = std::get_if<io::SecurityNotice>(&event)) {
             // Ignore notices about anything else, such as unknown peers or invalid key files.
             const bool of_it = notice->sentence.find(question.endpoint) != std::string::npos;
-            if (of_it) question.of_keys = notice->sentence;
+            if (of_it) question.key_error = notice->sentence;
         }
     }
 }
 
-void Asker::take_frame(const Payload& bytes) {
+void QueryClient::take_frame(const Payload& bytes) {
     auto decoded = wire::decode(bytes, {});
     if (const auto* error = std::get_if<wire::DecodeError>(&decoded)) {
         for (Question& question : questions_) {
@@ -197,13 +200,13 @@ void Asker::take_frame(const Payload& bytes) {
             question.answer = Answer{std::move(frame.header), std::move(*said)};
             return;
         }
-        if (said->nonce == nonce_beside(question.asked.nonce) && group != options_.group) {
+        if (said->nonce == companion_nonce(question.asked.nonce) && group != options_.group) {
             question.other_group = group;
         }
     }
 }
 
-Result<Asker::Answer> Asker::end(Question& question) {
+Result<QueryClient::Answer> QueryClient::end(Question& question) {
     if (question.answer) {
         answering_.insert(question.endpoint);
         return std::move(*question.answer);
@@ -214,7 +217,7 @@ Result<Asker::Answer> Asker::end(Question& question) {
     return no_answer(question);
 }
 
-Error Asker::no_answer(const Question& question) const {
+Error QueryClient::no_answer(const Question& question) const {
     const std::string& where = question.endpoint;
     if (question.refused) {
         return {ErrorCode::no_answer,
@@ -231,7 +234,7 @@ Error Asker::no_answer(const Question& question) const {
                                           " uses a different protocol version: query it with the "
                                           "same version of quorate that it runs"};
     }
-    if (!question.of_keys.empty()) return {ErrorCode::no_answer, question.of_keys};
+    if (!question.key_error.empty()) return {ErrorCode::no_answer, question.key_error};
     const Security& security = options_.security;
     if (question.transport->no_key_fits(where)) {
         return {ErrorCode::no_answer,
@@ -246,7 +249,7 @@ Error Asker::no_answer(const Question& question) const {
             (security.enabled() ? ", and that it has the same token (Security::token)" : "")};
 }
 
-Result<Asker::Answer> Asker::ask(const std::string& endpoint, wire::Inspect question) {
+Result<QueryClient::Answer> QueryClient::ask(const std::string& endpoint, wire::Inspect question) {
     questions_.clear();
     if (auto begun = begin(endpoint, std::move(question)); !begun) return begun.error();
     for (;;) {
@@ -255,12 +258,12 @@ Result<Asker::Answer> Asker::ask(const std::string& endpoint, wire::Inspect ques
     }
 }
 
-void Asker::stay_with(const std::string& endpoint) {
+void QueryClient::keep_only(const std::string& endpoint) {
     questions_.clear();
     for (const auto& [listen, transport] : transports_) {
         transport->close_others([&](const std::string& each) { return each == endpoint; });
     }
-    std::erase_if(ways_, [&](const auto& way) { return way.first != endpoint; });
+    std::erase_if(transport_by_endpoint_, [&](const auto& way) { return way.first != endpoint; });
     std::erase_if(answering_, [&](const std::string& each) { return each != endpoint; });
 }
 

@@ -1,10 +1,10 @@
 // Sends Inspect queries to running members, several at a time. Each query is retried until it gets
 // a response or fails with an error that explains why.
 //
-//   Asker asker(options);
+//   QueryClient asker(options);
 //   asker.begin("tcp://10.0.0.7:5601", {.subject = wire::Inspect::Subject::status});
 //   while (asker.under_way() > 0) {
-//       for (const Asker::Outcome& outcome : asker.wait(base::never)) use(outcome);
+//       for (const QueryClient::Outcome& outcome : asker.wait(base::never)) use(outcome);
 //   }
 //
 // Not thread-safe. begin() may block on DNS; wait() and ask() block.
@@ -27,11 +27,11 @@ namespace quorate::observe {
 /// Returns a random number for use as a query's nonce or as part of the client's id.
 std::uint64_t random_number();
 
-class Asker {
+class QueryClient {
 public:
     /// Uses only `listen`, `timeout`, `security` and `group` of the options.
-    explicit Asker(InspectorOptions options);
-    ~Asker();
+    explicit QueryClient(InspectorOptions options);
+    ~QueryClient();
 
     struct Answer {
         wire::Header from;
@@ -57,7 +57,7 @@ public:
     /// Abandons all pending queries, sends `question`, and blocks until it has an outcome.
     Result<Answer> ask(const std::string& endpoint, wire::Inspect question);
     /// Abandons all pending queries, and closes all links except the one to `endpoint`.
-    void stay_with(const std::string& endpoint);
+    void keep_only(const std::string& endpoint);
 
 private:
     struct Question {
@@ -72,7 +72,8 @@ private:
         bool refused = false;          ///< the endpoint refused a connection
         bool other_version = false;    ///< a frame of another protocol version has arrived
         std::string other_group = {};  ///< the group that responded instead of the requested one
-        std::string of_keys = {};  ///< the error message for a key mismatch; empty if none is known
+        std::string key_error =
+            {};  ///< the error message for a key mismatch; empty if none is known
     };
 
     void send_what_is_due(Question& question, base::Nanos now);
@@ -88,8 +89,9 @@ private:
     /// The transports, keyed by listen address. Members on different networks respond to different
     /// addresses.
     std::map<std::string, std::unique_ptr<net::TcpTransport>> transports_;
-    std::map<std::string, net::TcpTransport*> ways_;  ///< keyed by the member's endpoint
-    std::set<std::string> answering_;                 ///< endpoints that answered their last query
+    std::map<std::string, net::TcpTransport*>
+        transport_by_endpoint_;        ///< keyed by the member's endpoint
+    std::set<std::string> answering_;  ///< endpoints that answered their last query
     std::list<Question> questions_;
 };
 

@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t most_sightings = 65536;
 
 /// One member, and the state of its group as last reported.
-struct Sighting {
+struct DiscoveredMember {
     MemberInfo member;
     IncarnationId incarnation;
     bool leaderless = false;
@@ -25,7 +25,7 @@ struct Sighting {
     base::Nanos at{};
 };
 
-class Sightings {
+class DiscoveredMembers {
 public:
     void add(const wire::Announcement& heard) {
         const wire::Introduction& self = heard.said.self;
@@ -38,12 +38,12 @@ public:
               standing.leader});
     }
 
-    void add(const observe::Asker::Answer& answer) {
+    void add(const observe::QueryClient::Answer& answer) {
         const auto* status = std::get_if<GroupStatus>(&answer.said.answer);
         if (status == nullptr) return;
         const std::string group(answer.from.group);
         const bool leaderless = status->state != State::outside && !status->incarnation;
-        Sighting seen{
+        DiscoveredMember seen{
             {.id = answer.from.sender, .name = answer.said.name, .endpoint = status->endpoint},
             status->incarnation,
             leaderless,
@@ -63,21 +63,21 @@ public:
     std::vector<FoundGroup> groups(const std::string& wanted) const;
 
 private:
-    void note(const std::string& group, Sighting seen) {
+    void note(const std::string& group, DiscoveredMember seen) {
         if (all_.size() >= most_sightings) return;
         seen.at = io::read_monotonic();
-        Sighting& known = all_[{group, seen.member.id}];
+        DiscoveredMember& known = all_[{group, seen.member.id}];
         // Members of older versions do not report their peers' endpoints, so keep the known
         // endpoint.
         if (seen.member.endpoint.empty()) seen.member.endpoint = known.member.endpoint;
         known = std::move(seen);
     }
 
-    std::map<std::pair<std::string, MemberId>, Sighting> all_;
+    std::map<std::pair<std::string, MemberId>, DiscoveredMember> all_;
 };
 
-std::vector<FoundGroup> Sightings::groups(const std::string& wanted) const {
-    std::vector<std::pair<std::string, const Sighting*>> newest_first;
+std::vector<FoundGroup> DiscoveredMembers::groups(const std::string& wanted) const {
+    std::vector<std::pair<std::string, const DiscoveredMember*>> newest_first;
     for (const auto& [key, seen] : all_) {
         if (wanted.empty() || key.first == wanted) newest_first.emplace_back(key.first, &seen);
     }
@@ -118,7 +118,7 @@ Result<std::vector<FoundGroup>> find_groups(const InspectorOptions& options) {
     std::optional<Error> failure;
     if (!listener.problem().empty()) failure = Error{ErrorCode::no_answer, listener.problem()};
 
-    observe::Asker asker(options);
+    observe::QueryClient asker(options);
     std::set<std::string> seeds(options.seeds.begin(), options.seeds.end());
     if (!options.endpoint.empty()) seeds.insert(options.endpoint);
     for (const std::string& seed : seeds) {
@@ -128,7 +128,7 @@ Result<std::vector<FoundGroup>> find_groups(const InspectorOptions& options) {
         failure = begun.error();
     }
 
-    Sightings sightings;
+    DiscoveredMembers sightings;
     while (asker.under_way() > 0 || io::read_monotonic() < end) {
         const base::Nanos until = asker.under_way() > 0 ? base::never : end;
         for (const auto& outcome : asker.wait(until, listener.descriptors())) {

@@ -24,14 +24,14 @@ public:
 
     /// Makes sure that there is somebody to ask. After an error nothing was asked.
     Result<> get_ready();
-    Result<observe::Asker::Answer> ask(wire::Inspect question);
+    Result<observe::QueryClient::Answer> ask(wire::Inspect question);
 
 private:
     Result<> find_member();
 
     const InspectorOptions options_;
     const io::ForkWatch fork_;
-    observe::Asker asker_;
+    observe::QueryClient asker_;
     std::string endpoint_;
     bool is_lost_ = false;             ///< the member that was found has stopped answering
     std::vector<std::string> others_;  ///< where the members were, by the last status
@@ -54,7 +54,7 @@ Result<> Inspector::Impl::get_ready() {
     return is_lost_ ? find_member() : Result<>(Done{});
 }
 
-Result<observe::Asker::Answer> Inspector::Impl::ask(wire::Inspect question) {
+Result<observe::QueryClient::Answer> Inspector::Impl::ask(wire::Inspect question) {
     if (auto ready = get_ready(); !ready) return ready.error();
     auto answer = asker_.ask(endpoint_, std::move(question));
     is_lost_ = !answer && options_.endpoint.empty();

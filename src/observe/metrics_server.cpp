@@ -145,7 +145,7 @@ private:
 
 /// What prometheus-cpp throws says nothing of the reason: the same is tried again.
 Error find_why_not(const base::HostPort& where) {
-    const net::Given given{where.text(), "MetricsServer::start"};
+    const net::ConfiguredAddress given{where.text(), "MetricsServer::start"};
     const auto listening = net::listen_on(where, given);
     if (!listening) return listening.error();
     return net::cannot_bind(given,

@@ -22,7 +22,7 @@ constexpr base::Nanos one_round = std::chrono::milliseconds(1200);
 
 /// Returns true if the member has the group's full state: it has joined, is not a witness, and has
 /// a quorum unless the group is leaderless.
-bool is_well_informed(const GroupStatus& status) {
+bool has_full_state(const GroupStatus& status) {
     if (status.state == State::outside || status.state == State::witness) return false;
     const bool leaderless = !status.incarnation;
     return status.quorum || leaderless;
@@ -30,7 +30,7 @@ bool is_well_informed(const GroupStatus& status) {
 
 class Search {
 public:
-    Search(const InspectorOptions& options, Asker& asker)
+    Search(const InspectorOptions& options, QueryClient& asker)
         : options_(options), asker_(asker), listener_(options.beacon, options.beacon_interface) {}
 
     void consider(const std::string& endpoint, std::optional<base::PublicKey> key = {});
@@ -46,12 +46,12 @@ private:
     Result<> ask(const Candidate& candidate);
     /// Handles a finished query. Returns true if the member has the full state, which ends the
     /// search.
-    bool take(const Asker::Outcome& outcome);
+    bool take(const QueryClient::Outcome& outcome);
     void failed(const std::string& endpoint, const Error& error);
-    Error nobody() const;
+    Error not_found_error() const;
 
     const InspectorOptions& options_;
-    Asker& asker_;
+    QueryClient& asker_;
     BeaconListener listener_;
     /// Queued or queried endpoints; failed ones are removed so that they can be retried
     std::set<std::string> considered_;
@@ -97,14 +97,14 @@ Result<> Search::ask(const Candidate& candidate) {
     return asker_.begin(candidate.endpoint, {.reply_to = {}});
 }
 
-bool Search::take(const Asker::Outcome& outcome) {
+bool Search::take(const QueryClient::Outcome& outcome) {
     if (!outcome.answer) {
         failed(outcome.endpoint, outcome.answer.error());
         return false;
     }
     const auto* status = std::get_if<GroupStatus>(&outcome.answer->said.answer);
     if (status == nullptr) return false;
-    if (is_well_informed(*status)) return true;
+    if (has_full_state(*status)) return true;
     if (second_best_.empty() || status->state != State::outside) second_best_ = outcome.endpoint;
     for (const MemberInfo& member : status->members) consider(member.endpoint);
     return false;
@@ -139,15 +139,15 @@ Result<std::string> Search::run() {
         const base::Nanos until = !second_best_.empty() ? start + one_round
                                   : is_idle             ? listen_until
                                                         : base::never;
-        for (const Asker::Outcome& outcome : asker_.wait(until, listener_.descriptors())) {
+        for (const QueryClient::Outcome& outcome : asker_.wait(until, listener_.descriptors())) {
             if (take(outcome)) return outcome.endpoint;
         }
     }
     if (!second_best_.empty()) return second_best_;
-    return nobody();
+    return not_found_error();
 }
 
-Error Search::nobody() const {
+Error Search::not_found_error() const {
     if (!heard_.empty() && failure_) {
         return {ErrorCode::no_answer,
                 options_.group + " is running, but no member responds: " + failure_->message};
@@ -203,13 +203,13 @@ std::optional<Error> find_problem_in(const InspectorOptions& options) {
     return problem;
 }
 
-Result<std::string> find_member(const InspectorOptions& options, Asker& asker,
+Result<std::string> find_member(const InspectorOptions& options, QueryClient& asker,
                                 const std::vector<std::string>& known) {
     Search search(options, asker);
     for (const std::string& seed : options.seeds) search.consider(seed);
     for (const std::string& endpoint : known) search.consider(endpoint);
     Result<std::string> found = search.run();
-    asker.stay_with(found ? *found : std::string());
+    asker.keep_only(found ? *found : std::string());
     return found;
 }
 

@@ -17,8 +17,8 @@ std::optional<Error> find_problem_in(const InspectorOptions& options);
 /// Returns the endpoint of the first member that has a quorum and a copy of the registry, or
 /// failing that, of any member that responds. `known` lists recent endpoints of members, which are
 /// tried too. Blocks for at most the search time plus one timeout. Fails with no_answer, or as
-/// Asker::reach() does.
-Result<std::string> find_member(const InspectorOptions& options, Asker& asker,
+/// QueryClient::reach() does.
+Result<std::string> find_member(const InspectorOptions& options, QueryClient& asker,
                                 const std::vector<std::string>& known);
 
 }  // namespace quorate::observe

@@ -175,7 +175,8 @@ void answer_dialler(Input& input) {
         require(dialler.take(input.bytes(), answer) == Step::broken, "nothing forged is taken");
         return;
     }
-    const std::string_view half = how % 8 == 2 ? input.bytes() : text_of(liar.key().own_half());
+    const std::string_view half =
+        how % 8 == 2 ? input.bytes() : text_of(liar.key().ephemeral_public_key());
     const Step welcomed = dialler.take(liar.welcome(half, input.bytes()), answer);
     require(welcomed == Step::incomplete, "a welcome is answered");
     const auto told = liar.take_initiate(answer);

@@ -63,16 +63,16 @@ std::string CurveWords::hello() {
     key_.count();
     std::string command = "\5HELLO\1\0"s;
     command.resize(hello_key_at, '\0');
-    command += text_of(key_.own_half());
+    command += text_of(key_.ephemeral_public_key());
     command += first_number;
     return command + box(std::string(64, '\0'), std::string("CurveZMQHELLO---") += first_number,
-                         other_, key_.secret_half());
+                         other_, key_.ephemeral_secret_key());
 }
 
 bool CurveWords::take_welcome(std::string_view command) {
     if (command.size() != 168) return false;
     const auto text = unbox(command.substr(24), std::string("WELCOME-") += command.substr(8, 16),
-                            other_, key_.secret_half());
+                            other_, key_.ephemeral_secret_key());
     if (!text) return false;
     their_half_ = key_at(*text, 0);
     key_.agree(their_half_);
@@ -83,7 +83,7 @@ bool CurveWords::take_welcome(std::string_view command) {
 std::string CurveWords::identity(std::string_view properties) const {
     std::string text(text_of(own_.open));
     text += undrawn;
-    text += box(std::string(text_of(key_.own_half())) += text_of(other_),
+    text += box(std::string(text_of(key_.ephemeral_public_key())) += text_of(other_),
                 std::string("VOUCH---") += undrawn, their_half_, own_.secret);
     return text += properties;
 }

@@ -38,7 +38,7 @@ public:
                     "a socket takes what is read at once");
             bytes.remove_prefix(part.size());
             do {
-                net::IncomingStream::Allowance allowance{at_once_, 1 << 20, longest, dropped};
+                net::IncomingStream::ReadBudget allowance{at_once_, 1 << 20, longest, dropped};
                 ended = !stream_->read(scratch, allowance, events);
             } while (!ended && (stream_->has_more() || socket_is_readable()));
         }

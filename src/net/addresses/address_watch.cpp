@@ -17,17 +17,17 @@ namespace {
 constexpr int changes_settle_ms = 20;
 /// The polling interval when change notifications are unavailable or the last refresh must be
 /// repeated.
-constexpr int look_anyway_after_ms = 1000;
+constexpr int address_poll_interval_ms = 1000;
 }  // namespace
 
-AddressWatch::AddressWatch(Fd bell) : bell_(std::move(bell)) {
+AddressWatch::AddressWatch(Fd wakeup) : wakeup_(std::move(wakeup)) {
     const io::BlockedSignals while_starting;
     thread_ = std::thread([this] { run(); });
 }
 
 AddressWatch::~AddressWatch() {
     ends_ = true;
-    ring();
+    wake();
     thread_.join();
 }
 
@@ -35,30 +35,30 @@ void AddressWatch::add(const std::shared_ptr<OwnEndpoint>& endpoint) {
     const std::lock_guard lock(mutex_);
     std::erase_if(all_, [](const auto& each) { return each.expired(); });
     all_.push_back(endpoint);
-    ring();  // the addresses may have changed since the endpoint was chosen
+    wake();  // the addresses may have changed since the endpoint was chosen
 }
 
-void AddressWatch::ring() {
-    eventfd_write(bell_.get(), 1);
+void AddressWatch::wake() {
+    eventfd_write(wakeup_.get(), 1);
 }
 
 void AddressWatch::run() {
     pthread_setname_np(pthread_self(), "q:addresses");
-    std::array<pollfd, 2> fds{{{bell_.get(), POLLIN, 0}, {changes_.fd(), POLLIN, 0}}};
+    std::array<pollfd, 2> fds{{{wakeup_.get(), POLLIN, 0}, {changes_.fd(), POLLIN, 0}}};
     bool knows = true;
     while (!ends_) {
-        poll(fds.data(), fds.size(), knows && changes_.fd() >= 0 ? -1 : look_anyway_after_ms);
+        poll(fds.data(), fds.size(), knows && changes_.fd() >= 0 ? -1 : address_poll_interval_ms);
         poll(fds.data(), 1, changes_settle_ms);
         eventfd_t rung = 0;
-        eventfd_read(bell_.get(), &rung);
+        eventfd_read(wakeup_.get(), &rung);
         changes_.take();
-        if (!ends_) knows = look();
+        if (!ends_) knows = refresh();
     }
 }
 
 /// Refreshes all endpoints. Returns false if the refresh must be repeated soon, because the kernel
 /// could not be queried or an address is waiting to replace its base (floating_addresses.h).
-bool AddressWatch::look() {
+bool AddressWatch::refresh() {
     const std::vector<Interface> present = interfaces();
     if (present.empty()) return false;
     std::vector<std::weak_ptr<OwnEndpoint>> all;
@@ -68,7 +68,7 @@ bool AddressWatch::look() {
     }
     bool settled = true;
     for (const auto& each : all) {
-        if (const auto endpoint = each.lock()) settled &= endpoint->look(present);
+        if (const auto endpoint = each.lock()) settled &= endpoint->refresh(present);
     }
     return settled;
 }
@@ -78,10 +78,10 @@ Result<std::shared_ptr<AddressWatch>> SharedAddressWatch::watch(
     const std::string user = "monitoring this host's addresses";
     std::shared_ptr<AddressWatch> watch = watch_.lock();
     if (!watch) {
-        Fd bell([] { return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); });
-        if (!bell) return io::no_descriptors(user);
+        Fd wakeup([] { return eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC); });
+        if (!wakeup) return io::no_descriptors(user);
         try {
-            watch_ = watch = std::make_shared<AddressWatch>(std::move(bell));
+            watch_ = watch = std::make_shared<AddressWatch>(std::move(wakeup));
         } catch (const std::system_error& error) {
             return io::no_threads(user, error.code().message());
         }

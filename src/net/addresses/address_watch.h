@@ -20,8 +20,8 @@ namespace quorate::net {
 
 class AddressWatch {
 public:
-    /// `bell` must be an eventfd. Throws std::system_error if the thread cannot be started.
-    explicit AddressWatch(Fd bell);
+    /// `wakeup` must be an eventfd. Throws std::system_error if the thread cannot be started.
+    explicit AddressWatch(Fd wakeup);
     ~AddressWatch();
     AddressWatch(const AddressWatch&) = delete;
     AddressWatch& operator=(const AddressWatch&) = delete;
@@ -30,11 +30,11 @@ public:
     void add(const std::shared_ptr<OwnEndpoint>& endpoint);
 
 private:
-    void ring();
+    void wake();
     void run();
-    bool look();
+    bool refresh();
 
-    Fd bell_;  ///< wakes the thread when an endpoint is added or the thread must exit
+    Fd wakeup_;  ///< wakes the thread when an endpoint is added or the thread must exit
     std::atomic<bool> ends_{false};
     NetworkChanges changes_;
     io::Mutex mutex_;

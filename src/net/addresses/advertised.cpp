@@ -16,7 +16,7 @@ bool is_of_a_network(const SocketAddress& address) {
 
 /// Returns the source address of the route to the first of `places` that is reached over a network,
 /// or nullopt if there is no such route.
-std::optional<std::string> find_on_the_way(const Surroundings& surroundings, bool v6) {
+std::optional<std::string> find_on_the_way(const PeerLocationHints& surroundings, bool v6) {
     for (const std::string& place : surroundings.places) {
         const auto where = base::parse_host_port(place);
         const auto there = where ? numeric_address(*where) : std::nullopt;
@@ -29,7 +29,7 @@ std::optional<std::string> find_on_the_way(const Surroundings& surroundings, boo
 
 }  // namespace
 
-SelectedAddress choose_own_address(const Surroundings& surroundings, bool v6) {
+SelectedAddress choose_own_address(const PeerLocationHints& surroundings, bool v6) {
     const auto all = interfaces();
     const auto find = [&](const std::string& interface, bool six) -> std::optional<std::string> {
         for (const Interface& each : all) {
@@ -61,8 +61,8 @@ FloatingAddresses present_floating_addresses() {
     return floating;
 }
 
-Surroundings surroundings_of(const MemberOptions& member) {
-    Surroundings surroundings{member.beacon_interface, {}};
+PeerLocationHints surroundings_of(const MemberOptions& member) {
+    PeerLocationHints surroundings{member.beacon_interface, {}};
     for (const std::string& seed : member.seeds) {
         if (const auto where = base::parse_endpoint(seed)) {
             surroundings.places.push_back(where->text());
@@ -73,7 +73,7 @@ Surroundings surroundings_of(const MemberOptions& member) {
 }
 
 Result<std::string> choose_advertised(const std::string& bound, const std::string& advertise,
-                                      const Surroundings& surroundings) {
+                                      const PeerLocationHints& surroundings) {
     if (!advertise.empty() && !base::is_dialable(advertise)) {
         return Error{ErrorCode::bad_argument,
                      "invalid MemberOptions::advertise \"" + advertise +

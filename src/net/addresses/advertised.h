@@ -12,12 +12,12 @@ namespace quorate::net {
 
 /// Hints about where a member's peers are. On a host with several addresses, the member advertises
 /// the address that faces the peers.
-struct Surroundings {
+struct PeerLocationHints {
     std::string interface = {};  ///< the beacon's interface; empty if not configured
     /// The seeds and then the beacon, as HOST:PORT. Host names are not resolved.
     std::vector<std::string> places = {};
 };
-Surroundings surroundings_of(const MemberOptions& member);
+PeerLocationHints surroundings_of(const MemberOptions& member);
 
 struct SelectedAddress {
     std::string host;  ///< a numeric IP address
@@ -25,7 +25,7 @@ struct SelectedAddress {
 };
 /// Returns the address that interfaces and routes select for a wildcard. The result may be a
 /// floating address. `v6` is true if the wildcard accepts IPv6 as well as IPv4.
-SelectedAddress choose_own_address(const Surroundings& surroundings, bool v6);
+SelectedAddress choose_own_address(const PeerLocationHints& surroundings, bool v6);
 
 /// Classifies the host's current addresses as own or floating, without knowledge of earlier
 /// changes.
@@ -36,6 +36,6 @@ FloatingAddresses present_floating_addresses();
 /// and strips the interface from a link-local address, since interface names differ between hosts.
 /// Fails with bad_argument if `advertise` is not an endpoint that can be dialled.
 Result<std::string> choose_advertised(const std::string& bound, const std::string& advertise,
-                                      const Surroundings& surroundings);
+                                      const PeerLocationHints& surroundings);
 
 }  // namespace quorate::net

@@ -35,19 +35,19 @@ std::optional<SocketAddress> address_of_host(const HostPort& where) {
 
 }  // namespace
 
-Error cannot_bind(const Given& given, const char* why) {
+Error cannot_bind(const ConfiguredAddress& given, const char* why) {
     return {ErrorCode::cannot_bind, "cannot listen on " + given.address + ": " + why +
                                         "; choose another address or port with " + given.option};
 }
 
-Error cannot_bind(const Given& given, int error) {
+Error cannot_bind(const ConfiguredAddress& given, int error) {
     if (error == EMFILE || error == ENFILE) {
         return io::no_descriptors("listening on " + given.address);
     }
     return cannot_bind(given, std::strerror(error));
 }
 
-Result<SocketAddress> find_own_address(const HostPort& where, const Given& given) {
+Result<SocketAddress> find_own_address(const HostPort& where, const ConfiguredAddress& given) {
     if (auto address = address_of_host(where)) return *address;
     return cannot_bind(given, "no such host or interface");
 }
@@ -61,7 +61,7 @@ Result<Fd> listen_on(const std::string& listen) {
     return listen_on(*where, {listen});
 }
 
-Result<Fd> listen_on(const HostPort& where, const Given& given) {
+Result<Fd> listen_on(const HostPort& where, const ConfiguredAddress& given) {
     const auto address = find_own_address(where, given);
     if (!address) return address.error();
     Fd socket(

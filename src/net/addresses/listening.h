@@ -10,23 +10,23 @@
 namespace quorate::net {
 
 /// An address as the user wrote it, and the option that set it. Used in error messages.
-struct Given {
+struct ConfiguredAddress {
     std::string address;
     const char* option = "MemberOptions::listen";
 };
 /// Returns a cannot_bind error for `given`, with a reason or an errno value. If errno shows that
 /// file descriptors have run out, the code is not_permitted instead.
-Error cannot_bind(const Given& given, const char* why);
-Error cannot_bind(const Given& given, int error);
+Error cannot_bind(const ConfiguredAddress& given, const char* why);
+Error cannot_bind(const ConfiguredAddress& given, int error);
 
 /// Resolves `where` to an address to bind. The host may be a numeric address, a host name (the
 /// lookup blocks), an interface name, or * for all IPv4 addresses. Fails with cannot_bind.
-Result<SocketAddress> find_own_address(const HostPort& where, const Given& given);
+Result<SocketAddress> find_own_address(const HostPort& where, const ConfiguredAddress& given);
 
 /// Returns a non-blocking socket that listens on tcp://HOST:PORT, with HOST as in
 /// find_own_address(). Fails with bad_argument if `listen` is malformed, otherwise as cannot_bind()
 /// describes.
 Result<Fd> listen_on(const std::string& listen);
-Result<Fd> listen_on(const HostPort& where, const Given& given);
+Result<Fd> listen_on(const HostPort& where, const ConfiguredAddress& given);
 
 }  // namespace quorate::net

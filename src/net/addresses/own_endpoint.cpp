@@ -19,7 +19,8 @@ SocketAddress address_in(const std::string& endpoint) {
 
 }  // namespace
 
-OwnEndpoint::OwnEndpoint(const std::string& wildcard, Surroundings surroundings, std::string chosen)
+OwnEndpoint::OwnEndpoint(const std::string& wildcard, PeerLocationHints surroundings,
+                         std::string chosen)
     : v6_(base::parse_endpoint(wildcard).value_or(HostPort{}).ipv6()),
       port_(address_in(chosen).port()),
       surroundings_(std::move(surroundings)),
@@ -27,7 +28,7 @@ OwnEndpoint::OwnEndpoint(const std::string& wildcard, Surroundings surroundings,
       endpoint_(std::move(chosen)),
       address_(address_in(endpoint_)) {}
 
-bool OwnEndpoint::look(const std::vector<Interface>& all) {
+bool OwnEndpoint::refresh(const std::vector<Interface>& all) {
     const SelectedAddress selected = choose_own_address(surroundings_, v6_);
     const auto routed = numeric_address({selected.host, port_});
     auto present = assigned_addresses();
@@ -93,7 +94,7 @@ std::optional<OwnEndpoint::Change> OwnEndpoint::follow(base::Nanos now,
     }
     if (now < decide_at_) return std::nullopt;
     decide_at_ = base::never;
-    if (seen_.addresses.empty()) return std::nullopt;  // look() has not run yet
+    if (seen_.addresses.empty()) return std::nullopt;  // refresh() has not run yet
     const bool was_in_gap = std::exchange(in_gap_, !has(address_));
     const std::string choice = choose();
     bool moves = !choice.empty() && choice != endpoint_;

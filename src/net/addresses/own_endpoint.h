@@ -12,7 +12,7 @@
 // If neither a seed nor a route shows which of several networks the peers are on, the beacon runs
 // on all of them, and the member chooses the network on which it hears the group.
 //
-//   own.look(interfaces());                                     // on the AddressWatch's thread
+//   own.refresh(interfaces());                                     // on the AddressWatch's thread
 //   if (const auto change = own.follow(now, is_reached_at)) …   // in each worker iteration
 #pragma once
 
@@ -33,12 +33,12 @@ namespace quorate::net {
 class OwnEndpoint {
 public:
     /// `wildcard` is the bound endpoint. `chosen` is the endpoint that is advertised at first.
-    OwnEndpoint(const std::string& wildcard, Surroundings surroundings, std::string chosen);
+    OwnEndpoint(const std::string& wildcard, PeerLocationHints surroundings, std::string chosen);
 
     /// Queries the kernel and stores the result for follow(). `all` lists the host's current
     /// interfaces. Returns false if the caller must call again soon, even if nothing changes.
     /// Allocates; only one thread may call it.
-    bool look(const std::vector<Interface>& all);
+    bool refresh(const std::vector<Interface>& all);
 
     // ---- called on the worker thread ----
     const std::string& get() const { return endpoint_; }
@@ -69,12 +69,12 @@ private:
 
     const bool v6_;
     const std::uint16_t port_;
-    const Surroundings surroundings_;
-    FloatingAddresses floating_;  ///< only look() uses it
-    /// A past choice was on the configured interface; only look() uses it
+    const PeerLocationHints surroundings_;
+    FloatingAddresses floating_;  ///< only refresh() uses it
+    /// A past choice was on the configured interface; only refresh() uses it
     bool was_on_named_ = false;
     io::Mutex mutex_;
-    Seen news_;  ///< the latest result of look(); guarded by mutex_
+    Seen news_;  ///< the latest result of refresh(); guarded by mutex_
     std::atomic<bool> has_news_{false};
     Seen seen_;
     std::string heard_at_;

@@ -186,21 +186,23 @@ bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings) {
 }
 
 /// Whether a member would tell its address on the network where it hears others (own_endpoint.h).
-bool goes_by_hearing(const MemberOptions& member, const Hearing& hearing) {
+bool goes_by_hearing(const MemberOptions& member, const BeaconCheck& beacon_check) {
     const auto told =
         base::parse_endpoint(member.advertise.empty() ? member.listen : member.advertise);
-    return hearing.spans_networks() && member.seeds.empty() && told && is_wildcard(told->host);
+    return beacon_check.spans_networks() && member.seeds.empty() && told && is_wildcard(told->host);
 }
 
 /// Has both tell the member's endpoint, and says whether others can make use of it.
-Finding tell_endpoint(const MemberOptions& member, const TcpTransport& transport, Hearing& hearing,
-                      TcpTrials& trials) {
+Finding tell_endpoint(const MemberOptions& member, const TcpTransport& transport,
+                      BeaconCheck& beacon_check, TcpChecks& checks) {
     std::string endpoint = transport.endpoint();
-    const bool heard = goes_by_hearing(member, hearing) && !hearing.heard_at().empty();
+    const bool heard = goes_by_hearing(member, beacon_check) && !beacon_check.heard_at().empty();
     if (heard)
-        endpoint = HostPort{hearing.heard_at(), base::parse_endpoint(endpoint)->port}.endpoint();
-    trials.tell(endpoint);
-    if (heard || !goes_by_hearing(member, hearing)) hearing.tell(endpoint, transport.key());
+        endpoint =
+            HostPort{beacon_check.heard_at(), base::parse_endpoint(endpoint)->port}.endpoint();
+    checks.advertise(endpoint);
+    if (heard || !goes_by_hearing(member, beacon_check))
+        beacon_check.advertise(endpoint, transport.key());
     if (!heard) return judge_advertised(member, endpoint);
     return {
         "advertise", Verdict::ok,
@@ -209,26 +211,27 @@ Finding tell_endpoint(const MemberOptions& member, const TcpTransport& transport
 }
 
 /// `found_network`: called once, if the beacon spans networks and another host is heard on one.
-void meet_others(const ExaminationOptions& options, Hearing& hearing, TcpTrials& trials,
+void meet_others(const ExaminationOptions& options, BeaconCheck& beacon_check, TcpChecks& checks,
                  const std::function<void()>& found_network) {
     const std::size_t expected = options.expect_others;
     const bool beacon = !options.member.beacon.empty();
     const base::Nanos start = io::read_monotonic();
-    for (const std::string& seed : options.member.seeds) trials.add_seed(seed, start);
+    for (const std::string& seed : options.member.seeds) checks.add_seed(seed, start);
     base::Nanos hear_until = start;
-    if (beacon ? hearing.problem().empty() : expected > 0) {
+    if (beacon ? beacon_check.problem().empty() : expected > 0) {
         hear_until += expected > 0 ? listen_for_expected : listen_for;
     }
     for (base::Nanos now = start; now < start + longest_examination; now = io::read_monotonic()) {
         const bool hears = now < hear_until;
-        const bool knew_network = !hearing.heard_at().empty();
+        const bool knew_network = !beacon_check.heard_at().empty();
         // Another examination counts on this one, however late it comes.
-        for (const Heard& who : hearing.go_on(now)) trials.hear(who, hears || who.examination, now);
-        if (!knew_network && !hearing.heard_at().empty()) found_network();
-        if (!hears && trials.are_over(now)) return;
-        trials.go_on(hears && expected > 0);
-        const bool enough = beacon ? hearing.heard_itself() && hearing.count() >= expected
-                                   : trials.met() >= expected;
+        for (const HeardPeer& who : beacon_check.advance(now))
+            checks.hear(who, hears || who.examination, now);
+        if (!knew_network && !beacon_check.heard_at().empty()) found_network();
+        if (!hears && checks.are_over(now)) return;
+        checks.advance(hears && expected > 0);
+        const bool enough = beacon ? beacon_check.heard_itself() && beacon_check.count() >= expected
+                                   : checks.met() >= expected;
         if (expected > 0 && enough) hear_until = std::min(hear_until, now + go_on_for);
     }
 }
@@ -241,15 +244,15 @@ std::vector<Finding> examine_network(const ExaminationOptions& options) {
     std::unique_ptr<TcpTransport> transport;
     if (examine_keys(member, findings)) transport = examine_listening(member, findings);
     const MemberId id = draw_id();
-    Hearing hearing(beacon_place(member), id);
-    TcpTrials trials(transport.get(), id);
-    if (transport) findings.push_back(tell_endpoint(member, *transport, hearing, trials));
-    meet_others(options, hearing, trials, [&] {
-        if (transport) findings.back() = tell_endpoint(member, *transport, hearing, trials);
+    BeaconCheck beacon_check(beacon_place(member), id);
+    TcpChecks checks(transport.get(), id);
+    if (transport) findings.push_back(tell_endpoint(member, *transport, beacon_check, checks));
+    meet_others(options, beacon_check, checks, [&] {
+        if (transport) findings.back() = tell_endpoint(member, *transport, beacon_check, checks);
     });
     if (transport) transport->close_all(std::chrono::milliseconds(0));
-    judge_beacon(hearing, options, findings);
-    judge_trials(trials, options, findings);
+    judge_beacon(beacon_check, options, findings);
+    judge_trials(checks, options, findings);
     return findings;
 }
 

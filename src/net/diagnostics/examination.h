@@ -8,8 +8,8 @@
 
 namespace quorate::net {
 
-class Hearing;
-class TcpTrials;
+class BeaconCheck;
+class TcpChecks;
 
 /// Looks at the keys and the address to listen on. Then it hears the beacon for a while, and
 /// meanwhile tries TCP with whom it hears, and with the seeds.
@@ -19,11 +19,11 @@ std::vector<Finding> examine_network(const ExaminationOptions& options);
 
 /// Whether the beacon opens on its interface, what is sent on it is heard by a second socket, and
 /// who else is heard.
-void judge_beacon(const Hearing& hearing, const ExaminationOptions& options,
+void judge_beacon(const BeaconCheck& beacon_check, const ExaminationOptions& options,
                   std::vector<Finding>& findings);
 
 /// Whether TCP gets out and in, also with long packets.
-void judge_trials(const TcpTrials& trials, const ExaminationOptions& options,
+void judge_trials(const TcpChecks& checks, const ExaminationOptions& options,
                   std::vector<Finding>& findings);
 
 /// `host`: in digits, or an interface's name.

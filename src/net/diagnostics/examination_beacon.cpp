@@ -59,10 +59,11 @@ void examine_interface(const MemberOptions& member, const Path& path,
     findings.push_back({"beacon_interface", Verdict::ok, so + "is up", "", ""});
 }
 
-Finding judge_others(const Hearing& hearing, std::size_t expected) {
-    const std::size_t count = hearing.count();
+Finding judge_others(const BeaconCheck& beacon_check, std::size_t expected) {
+    const std::size_t count = beacon_check.count();
     std::string names;
-    for (const std::string& name : hearing.others()) names += (names.empty() ? ": " : ", ") + name;
+    for (const std::string& name : beacon_check.others())
+        names += (names.empty() ? ": " : ", ") + name;
     const std::string heard = count == 0 ? "no peers were heard on the beacon"
                                          : std::to_string(count) +
                                                (count == 1 ? " peer was heard on the beacon"
@@ -80,7 +81,7 @@ Finding judge_others(const Hearing& hearing, std::size_t expected) {
 
 }  // namespace
 
-void judge_beacon(const Hearing& hearing, const ExaminationOptions& options,
+void judge_beacon(const BeaconCheck& beacon_check, const ExaminationOptions& options,
                   std::vector<Finding>& findings) {
     const MemberOptions& member = options.member;
     const std::size_t expect_others = options.expect_others;
@@ -96,20 +97,20 @@ void judge_beacon(const Hearing& hearing, const ExaminationOptions& options,
     }
     const auto digits = numeric_address(base::parse_host_port(member.beacon).value_or(HostPort{}));
     const bool multicast = digits && is_multicast(*digits);
-    const std::string interface = hearing.interface();
+    const std::string interface = beacon_check.interface();
     const std::string place = member.beacon + (interface.empty() ? "" : " on " + interface);
-    if (hearing.lacks_network()) {
+    if (beacon_check.lacks_network()) {
         findings.push_back(
-            {"beacon", Verdict::failed, hearing.problem(),
+            {"beacon", Verdict::failed, beacon_check.problem(),
              "Members on other hosts cannot discover this member.",
              "Plug in the cable and give the interface an IP address (`ip address` lists the "
              "interfaces). A running member starts using the interface automatically."});
-    } else if (!hearing.problem().empty()) {
-        findings.push_back({"beacon", Verdict::failed, hearing.problem(),
+    } else if (!beacon_check.problem().empty()) {
+        findings.push_back({"beacon", Verdict::failed, beacon_check.problem(),
                             "Members without seeds cannot discover each other.",
                             "Correct MemberOptions::beacon or MemberOptions::beacon_interface (`ip "
                             "address` lists the interfaces), or give every member a seed."});
-    } else if (!hearing.heard_itself()) {
+    } else if (!beacon_check.heard_itself()) {
         findings.push_back(
             {"beacon", Verdict::failed,
              "a test datagram sent to " + place + " was not received, even on this host",
@@ -123,10 +124,10 @@ void judge_beacon(const Hearing& hearing, const ExaminationOptions& options,
                             "a test datagram sent to " + place + " was received on this host", "",
                             ""});
     }
-    examine_interface(member, {multicast, listening_host(member.listen), hearing.count() > 0},
+    examine_interface(member, {multicast, listening_host(member.listen), beacon_check.count() > 0},
                       findings);
-    if (hearing.heard_itself() || expect_others > 0) {
-        findings.push_back(judge_others(hearing, expect_others));
+    if (beacon_check.heard_itself() || expect_others > 0) {
+        findings.push_back(judge_others(beacon_check, expect_others));
     }
 }
 

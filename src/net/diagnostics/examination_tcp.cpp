@@ -14,35 +14,36 @@ namespace quorate::net {
 
 namespace {
 
-using Called = TrialCall::Answer;
-using Trials = std::vector<const Trial*>;
+using Called = TestConnection::Answer;
+using EndpointChecks = std::vector<const EndpointCheck*>;
 
-Called answer_to(const Trial& trial) {
-    return trial.call ? trial.call->answer() : Called::none_yet;
+Called answer_to(const EndpointCheck& check) {
+    return check.call ? check.call->answer() : Called::none_yet;
 }
 
 HostPort place_of(const std::string& endpoint) {
     return base::parse_endpoint(endpoint).value_or(HostPort{});
 }
 
-Trials those(const Trials& trials, const std::function<bool(const Trial&)>& fits) {
-    Trials found;
-    for (const Trial* each : trials) {
+EndpointChecks those(const EndpointChecks& checks,
+                     const std::function<bool(const EndpointCheck&)>& fits) {
+    EndpointChecks found;
+    for (const EndpointCheck* each : checks) {
         if (fits(*each)) found.push_back(each);
     }
     return found;
 }
 
-std::string names_of(const Trials& trials) {
+std::string names_of(const EndpointChecks& checks) {
     constexpr std::size_t most_named = 8;
     std::string names;
-    for (std::size_t i = 0; i < std::min(trials.size(), most_named); ++i) {
-        const Heard& who = trials[i]->who;
+    for (std::size_t i = 0; i < std::min(checks.size(), most_named); ++i) {
+        const HeardPeer& who = checks[i]->who;
         names += (i == 0 ? "" : ", ") + who.endpoint;
         if (!who.name.empty()) names += " (" + who.name + ")";
     }
-    if (trials.size() <= most_named) return names;
-    return names + " and " + std::to_string(trials.size() - most_named) + " more";
+    if (checks.size() <= most_named) return names;
+    return names + " and " + std::to_string(checks.size() - most_named) + " more";
 }
 
 std::string rule_for(std::uint16_t port) {
@@ -50,9 +51,9 @@ std::string rule_for(std::uint16_t port) {
            " accept` (nftables on Debian)";
 }
 
-std::string open_it_there(const Trials& trials) {
+std::string remote_firewall_advice(const EndpointChecks& checks) {
     return "On the remote host, allow inbound TCP to that port, " +
-           rule_for(place_of(trials.front()->who.endpoint).port) +
+           rule_for(place_of(checks.front()->who.endpoint).port) +
            ". If the port is already open, check this host's outbound rules and any firewall "
            "between the hosts.";
 }
@@ -61,10 +62,10 @@ constexpr const char* both_ways =
     " Members connect to each other in both directions, so these hosts cannot be in the same "
     "group.";
 
-Finding judge_seed(const Trial& trial) {
-    const std::string& seed = trial.who.endpoint;
-    const Called answer = answer_to(trial);
-    if (trial.itself) return {"seed", Verdict::ok, seed + " is this member itself", "", ""};
+Finding judge_seed(const EndpointCheck& check) {
+    const std::string& seed = check.who.endpoint;
+    const Called answer = answer_to(check);
+    if (check.itself) return {"seed", Verdict::ok, seed + " is this member itself", "", ""};
     if (answer == Called::greeted || answer == Called::no_greeting) {
         return {"seed", Verdict::ok, seed + " accepts connections", "", ""};
     }
@@ -75,22 +76,22 @@ Finding judge_seed(const Trial& trial) {
                 "a firewall is rejecting TCP connections to that port."};
     }
     const std::string how = answer == Called::unreachable
-                                ? ": " + std::generic_category().message(trial.call->error())
+                                ? ": " + std::generic_category().message(check.call->error())
                                 : " within 2 s";
     return {"seed", Verdict::warning, "no response from " + seed + how,
             "The host is down, its name cannot be resolved, or a firewall blocks TCP connections "
             "to it.",
-            "Try to ping the host. " + open_it_there({&trial})};
+            "Try to ping the host. " + remote_firewall_advice({&check})};
 }
 
 /// Adds findings for endpoints that refuse connections or lead back to this host. `heard` holds the
 /// checks of peers that have announced themselves; `one_host` is true if the beacon is on the
 /// loopback.
-void judge_refusals(const Trials& heard, bool one_host, std::vector<Finding>& findings) {
-    Trials elsewhere;
-    Trials rejected;
-    Trials ended;
-    for (const Trial* each : heard) {
+void judge_refusals(const EndpointChecks& heard, bool one_host, std::vector<Finding>& findings) {
+    EndpointChecks elsewhere;
+    EndpointChecks rejected;
+    EndpointChecks ended;
+    for (const EndpointCheck* each : heard) {
         if (!each->itself && answer_to(*each) != Called::refused) continue;
         const bool loopback = !one_host && is_loopback(place_of(each->who.endpoint).host);
         (loopback || each->itself ? elsewhere
@@ -105,7 +106,7 @@ void judge_refusals(const Trials& heard, bool one_host, std::vector<Finding>& fi
              std::string("The peer is running, so either a firewall rejects the connection or the "
                          "peer advertises the wrong endpoint.") +
                  both_ways,
-             open_it_there(rejected)});
+             remote_firewall_advice(rejected)});
     }
     if (!elsewhere.empty()) {
         findings.push_back(
@@ -123,10 +124,10 @@ void judge_refusals(const Trials& heard, bool one_host, std::vector<Finding>& fi
     }
 }
 
-void judge_way_out(const Trials& others, std::vector<Finding>& findings) {
-    std::map<std::string, Trials> blocked;  // keyed by the description of the failure
-    Trials untried;
-    for (const Trial* each : others) {
+void judge_outbound(const EndpointChecks& others, std::vector<Finding>& findings) {
+    std::map<std::string, EndpointChecks> blocked;  // keyed by the description of the failure
+    EndpointChecks untried;
+    for (const EndpointCheck* each : others) {
         if (!each->heard_at) continue;  // judge_seed() reports on seeds
         const Called answer = answer_to(*each);
         const int error = each->call ? each->call->error() : 0;
@@ -138,11 +139,11 @@ void judge_way_out(const Trials& others, std::vector<Finding>& findings) {
             blocked[std::generic_category().message(error)].push_back(each);
         }
     }
-    for (const auto& [how, trials] : blocked) {
-        const bool no_route = trials.front()->call->error() == ENETUNREACH;
+    for (const auto& [how, checks] : blocked) {
+        const bool no_route = checks.front()->call->error() == ENETUNREACH;
         findings.push_back(
             {"tcp_out", Verdict::failed,
-             "outbound TCP to " + names_of(trials) + " is blocked: " + how,
+             "outbound TCP to " + names_of(checks) + " is blocked: " + how,
              (no_route ? "This host has no route to the address that the peer advertises."
                        : "The peer is running, so either a firewall blocks the connection or the "
                          "peer advertises an address on another network.") +
@@ -150,7 +151,7 @@ void judge_way_out(const Trials& others, std::vector<Finding>& findings) {
              no_route ? "On that peer, set MemberOptions::listen or "
                         "MemberOptions::beacon_interface so that it advertises an address on this "
                         "network. Alternatively, add a route on this host."
-                      : open_it_there(trials)});
+                      : remote_firewall_advice(checks)});
     }
     if (!untried.empty()) {
         findings.push_back(
@@ -159,8 +160,8 @@ void judge_way_out(const Trials& others, std::vector<Finding>& findings) {
              "The host name cannot be resolved, or the check ran out of time or file descriptors.",
              "Check that this host can resolve the name, then run `quorate doctor` again."});
     }
-    const auto mute =
-        those(others, [](const Trial& each) { return answer_to(each) == Called::no_greeting; });
+    const auto mute = those(
+        others, [](const EndpointCheck& each) { return answer_to(each) == Called::no_greeting; });
     if (!mute.empty()) {
         findings.push_back(
             {"tcp_out", Verdict::warning,
@@ -170,18 +171,18 @@ void judge_way_out(const Trials& others, std::vector<Finding>& findings) {
              "On that host, run `ss -ltnp` to see which process listens on the port."});
     }
     const auto reached =
-        those(others, [](const Trial& each) { return answer_to(each) == Called::greeted; });
+        those(others, [](const EndpointCheck& each) { return answer_to(each) == Called::greeted; });
     if (reached.empty()) return;
     findings.push_back(
         {"tcp_out", Verdict::ok, "outbound TCP works to " + names_of(reached), "", ""});
 }
 
-void judge_way_in(const Trials& others, const MemberOptions& member, const std::string& endpoint,
-                  std::vector<Finding>& findings) {
-    const auto with = [&](Passage passage) {
-        return those(others, [&](const Trial& each) { return each.short_in == passage; });
+void judge_inbound(const EndpointChecks& others, const MemberOptions& member,
+                   const std::string& endpoint, std::vector<Finding>& findings) {
+    const auto with = [&](DeliveryStatus passage) {
+        return those(others, [&](const EndpointCheck& each) { return each.short_in == passage; });
     };
-    if (const auto silent = with(Passage::lost); !silent.empty()) {
+    if (const auto silent = with(DeliveryStatus::lost); !silent.empty()) {
         const std::uint16_t port = place_of(member.listen).port;
         std::string advice = port == 0 ? "Set a fixed port in MemberOptions::listen, and allow "
                                          "inbound TCP to that port in this host's firewall."
@@ -201,42 +202,42 @@ void judge_way_in(const Trials& others, const MemberOptions& member, const std::
                                 both_ways,
                             advice});
     }
-    std::map<std::string, Trials> not_asked;
-    for (const Trial* each : others) {
-        if (!each->not_asked.empty()) not_asked[each->not_asked].push_back(each);
+    std::map<std::string, EndpointChecks> skip_reason;
+    for (const EndpointCheck* each : others) {
+        if (!each->skip_reason.empty()) skip_reason[each->skip_reason].push_back(each);
     }
-    for (const auto& [why, trials] : not_asked) {
+    for (const auto& [why, checks] : skip_reason) {
         findings.push_back({"tcp_in", Verdict::warning,
-                            "inbound TCP from " + names_of(trials) + " was not tested: " + why,
+                            "inbound TCP from " + names_of(checks) + " was not tested: " + why,
                             "A member with these options cannot be in the same group as that peer.",
                             "If they belong in the same group, correct the setting named above."});
     }
-    if (const auto came = with(Passage::arrived); !came.empty()) {
+    if (const auto came = with(DeliveryStatus::arrived); !came.empty()) {
         findings.push_back({"tcp_in", Verdict::ok,
                             "inbound TCP to " + endpoint + " works from " + names_of(came), "",
                             ""});
     }
 }
 
-void judge_long_packets(const Trials& others, std::vector<Finding>& findings) {
-    const auto out = [&](Passage passage) {
-        return those(others, [&](const Trial& each) {
+void judge_long_packets(const EndpointChecks& others, std::vector<Finding>& findings) {
+    const auto out = [&](DeliveryStatus passage) {
+        return those(others, [&](const EndpointCheck& each) {
             return each.call && each.call->long_packet() == passage;
         });
     };
-    const auto in = [&](Passage passage) {
-        return those(others, [&](const Trial& each) { return each.long_in == passage; });
+    const auto in = [&](DeliveryStatus passage) {
+        return those(others, [&](const EndpointCheck& each) { return each.long_in == passage; });
     };
-    const auto ways = [&](Passage passage) {
-        const Trials to = out(passage);
-        const Trials from = in(passage);
+    const auto ways = [&](DeliveryStatus passage) {
+        const EndpointChecks to = out(passage);
+        const EndpointChecks from = in(passage);
         if (to == from) return to.empty() ? "" : "to and from " + names_of(to);
         return (to.empty() ? "" : "to " + names_of(to)) +
                (to.empty() || from.empty() ? "" : ", and ") +
                (from.empty() ? "" : "from " + names_of(from));
     };
     const std::string packets = "full-size packets (over 1,400 bytes) ";
-    if (const std::string lost = ways(Passage::lost); !lost.empty()) {
+    if (const std::string lost = ways(DeliveryStatus::lost); !lost.empty()) {
         findings.push_back(
             {"long_packets", Verdict::failed, packets + "are dropped on the way " + lost,
              "This is an MTU black hole: a switch, tunnel or firewall has a smaller MTU than the "
@@ -246,44 +247,45 @@ void judge_long_packets(const Trials& others, std::vector<Finding>& findings) {
              "Lower the MTU on all hosts to fit the path, for example with `ip link set eth0 mtu "
              "1400` (`ping -M do -s 1372 HOST` tests that size). Alternatively, allow the ICMP "
              "messages \"fragmentation needed\" and \"packet too big\" through the firewalls."});
-    } else if (const std::string passed = ways(Passage::arrived); !passed.empty()) {
+    } else if (const std::string passed = ways(DeliveryStatus::arrived); !passed.empty()) {
         findings.push_back({"long_packets", Verdict::ok, packets + "pass " + passed, "", ""});
     }
 }
 
 }  // namespace
 
-void judge_trials(const TcpTrials& trials, const ExaminationOptions& options,
+void judge_trials(const TcpChecks& checks, const ExaminationOptions& options,
                   std::vector<Finding>& findings) {
     const MemberOptions& member = options.member;
-    const std::string& endpoint = trials.endpoint();
-    Trials all;
-    for (const Trial& each : trials.all()) {
+    const std::string& endpoint = checks.endpoint();
+    EndpointChecks all;
+    for (const EndpointCheck& each : checks.all()) {
         if (each.seed) findings.push_back(judge_seed(each));
         all.push_back(&each);
     }
-    const Trials others = those(all, [](const Trial& each) { return !each.itself; });
+    const EndpointChecks others =
+        those(all, [](const EndpointCheck& each) { return !each.itself; });
     const std::size_t before = findings.size();
     // If the beacon is on, judge_beacon() checks the expected number of peers instead.
-    if (member.beacon.empty() && trials.met() < options.expect_others) {
+    if (member.beacon.empty() && checks.met() < options.expect_others) {
         findings.push_back(
             {"tcp_out", Verdict::failed,
-             "connected to " + std::to_string(trials.met()) + " of " +
+             "connected to " + std::to_string(checks.met()) + " of " +
                  std::to_string(options.expect_others) + " expected peers by TCP",
              "The missing peers are not running, or a firewall blocks TCP between the hosts.",
              "List each peer as a seed (MemberOptions::seeds), and allow inbound TCP to its port "
              "on its host."});
     }
     const auto beacon = base::parse_host_port(member.beacon);
-    judge_refusals(those(all, [](const Trial& each) { return each.heard_at.has_value(); }),
+    judge_refusals(those(all, [](const EndpointCheck& each) { return each.heard_at.has_value(); }),
                    beacon && is_loopback(beacon->host), findings);
-    judge_way_out(others, findings);
-    if (trials.left_some_out()) {
-        findings.push_back(
-            {"tcp_out", Verdict::warning,
-             "only the first " + std::to_string(TcpTrials::most) + " endpoints were tested",
-             "A firewall on one of the remaining hosts would not be detected.",
-             "Also run `quorate doctor` on any host that you suspect."});
+    judge_outbound(others, findings);
+    if (checks.skipped_endpoints()) {
+        findings.push_back({"tcp_out", Verdict::warning,
+                            "only the first " + std::to_string(TcpChecks::max_endpoints) +
+                                " endpoints were tested",
+                            "A firewall on one of the remaining hosts would not be detected.",
+                            "Also run `quorate doctor` on any host that you suspect."});
     }
     const bool tried = findings.size() > before;
     if (!tried && !endpoint.empty() && !is_loopback(place_of(endpoint).host)) {
@@ -300,7 +302,7 @@ void judge_trials(const TcpTrials& trials, const ExaminationOptions& options,
                             "If a member is already running here, run `quorate doctor` on another "
                             "host to test the connection to it."});
     }
-    judge_way_in(others, member, endpoint, findings);
+    judge_inbound(others, member, endpoint, findings);
     judge_long_packets(others, findings);
 }
 

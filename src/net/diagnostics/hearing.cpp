@@ -11,7 +11,7 @@ namespace quorate::net {
 
 namespace {
 
-constexpr base::Nanos say_every = std::chrono::milliseconds(100);
+constexpr base::Nanos announce_interval = std::chrono::milliseconds(100);
 constexpr std::size_t heard_at_once = 256;
 /// The placeholder that is announced while no endpoint is known. A Beacon frame must contain one.
 constexpr const char* no_endpoint = "tcp://127.0.0.1:1";
@@ -24,11 +24,12 @@ std::string host_name() {
 
 }  // namespace
 
-Hearing::Hearing(const BeaconPlace& place, MemberId id) : mouth_(place), ear_(place), id_(id) {
-    tell(no_endpoint, {});
+BeaconCheck::BeaconCheck(const BeaconPlace& place, MemberId id)
+    : sender_(place), receiver_(place), id_(id) {
+    advertise(no_endpoint, {});
 }
 
-void Hearing::tell(const std::string& endpoint, const base::PublicKey& key) {
+void BeaconCheck::advertise(const std::string& endpoint, const base::PublicKey& key) {
     wire::Frame frame;
     frame.header.group = doctors_group;
     frame.header.sender = id_;
@@ -36,20 +37,20 @@ void Hearing::tell(const std::string& endpoint, const base::PublicKey& key) {
     frame_ = wire::encode(frame).str();
 }
 
-std::vector<Heard> Hearing::go_on(base::Nanos now) {
-    if (now >= say_at_) {
-        mouth_.announce(frame_);
-        say_at_ = now + say_every;
+std::vector<HeardPeer> BeaconCheck::advance(base::Nanos now) {
+    if (now >= announce_at_) {
+        sender_.announce(frame_);
+        announce_at_ = now + announce_interval;
     }
-    std::vector<Heard> heard;
-    for (const auto& [datagram, heard_at] : ear_.receive(heard_at_once)) {
+    std::vector<HeardPeer> heard;
+    for (const auto& [datagram, heard_at] : receiver_.receive(heard_at_once)) {
         if (heard_at_.empty()) heard_at_ = heard_at;
         for (const auto& each : wire::announcements_in(datagram.view())) take(each, heard);
     }
     return heard;
 }
 
-void Hearing::take(const wire::Announcement& other, std::vector<Heard>& heard) {
+void BeaconCheck::take(const wire::Announcement& other, std::vector<HeardPeer>& heard) {
     if (other.id == id_) {
         heard_itself_ = true;
         return;

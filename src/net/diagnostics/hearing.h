@@ -14,40 +14,40 @@
 
 namespace quorate::net {
 
-class Hearing {
+class BeaconCheck {
 public:
-    Hearing(const BeaconPlace& place, MemberId id);
+    BeaconCheck(const BeaconPlace& place, MemberId id);
 
     /// Sets the endpoint and key in later announcements, so that other doctor runs can connect.
-    void tell(const std::string& endpoint, const base::PublicKey& key);
+    void advertise(const std::string& endpoint, const base::PublicKey& key);
 
     /// Sends an announcement if one is due. Returns the peers that have announced an endpoint since
     /// the last call.
-    std::vector<Heard> go_on(base::Nanos now);
+    std::vector<HeardPeer> advance(base::Nanos now);
 
     bool heard_itself() const { return heard_itself_; }
     /// Returns a description of each peer heard so far, for use in findings.
     const std::set<std::string>& others() const { return names_; }
     std::size_t count() const { return others_.size(); }
-    std::string interface() const { return mouth_.interface(); }
-    bool spans_networks() const { return ear_.spans_networks(); }
+    std::string interface() const { return sender_.interface(); }
+    bool spans_networks() const { return receiver_.spans_networks(); }
     /// If the beacon spans several networks, returns this host's address on the network where
     /// another host was first heard. Returns an empty string if no other host was heard.
     const std::string& heard_at() const { return heard_at_; }
-    bool lacks_network() const { return mouth_.lacks_network(); }
+    bool lacks_network() const { return sender_.lacks_network(); }
     const std::string& problem() const {
-        return mouth_.problem().empty() ? ear_.problem() : mouth_.problem();
+        return sender_.problem().empty() ? receiver_.problem() : sender_.problem();
     }
 
 private:
-    void take(const wire::Announcement& other, std::vector<Heard>& heard);
+    void take(const wire::Announcement& other, std::vector<HeardPeer>& heard);
 
-    Beacon mouth_;
-    Beacon ear_;
+    Beacon sender_;
+    Beacon receiver_;
     MemberId id_;
     std::string frame_;
     std::string heard_at_;
-    base::Nanos say_at_ = base::long_ago;
+    base::Nanos announce_at_ = base::long_ago;
     bool heard_itself_ = false;
     std::set<MemberId> others_;
     std::set<std::string> names_;

@@ -14,16 +14,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr base::Nanos trial_step = 10ms;
+constexpr base::Nanos check_step = 10ms;
 /// How long a peer has to connect back. A member may wait a second before it redials an endpoint
 /// that did not respond.
 constexpr base::Nanos dials_back_within = 3s;
-constexpr base::Nanos trial_again_after = 400ms;
+constexpr base::Nanos check_retry_interval = 400ms;
 /// How long to wait for a peer's next announcement. Members of large groups announce every 3 s.
 constexpr base::Nanos heard_again_within = 3300ms;
 /// The time allowed for packets in flight to arrive, such as those of a member that has just
 /// exited.
-constexpr base::Nanos last_words_within = 200ms;
+constexpr base::Nanos in_flight_grace = 200ms;
 
 /// The registry path in the doctor's queries. It is unlikely to exist, so a registry query gets a
 /// short response. A status query is used to get a long response.
@@ -35,87 +35,90 @@ constexpr std::size_t most_questions_at_once = 8;
 
 /// A query's nonce holds the index of the check (from bit 8), a flag for a long response (bit 7),
 /// and the query's position in its batch.
-constexpr unsigned trial_shift = 8;
+constexpr unsigned check_index_shift = 8;
 constexpr std::uint64_t long_question = 0x80;
 
 std::string host_in(const std::string& endpoint) {
     return base::parse_endpoint(endpoint).value_or(HostPort{}).host;
 }
 
-bool has_answered(const Trial& trial, TrialCall::Answer answer) {
-    return trial.call && trial.call->answer() == answer;
+bool has_answered(const EndpointCheck& check, TestConnection::Answer answer) {
+    return check.call && check.call->answer() == answer;
 }
 
 }  // namespace
 
-Trial* TcpTrials::find(const std::string& endpoint) {
-    const auto found = std::find_if(trials_.begin(), trials_.end(), [&](const Trial& each) {
+EndpointCheck* TcpChecks::find(const std::string& endpoint) {
+    const auto found = std::find_if(checks_.begin(), checks_.end(), [&](const EndpointCheck& each) {
         return each.who.endpoint == endpoint;
     });
-    return found == trials_.end() ? nullptr : &*found;
+    return found == checks_.end() ? nullptr : &*found;
 }
 
-Trial* TcpTrials::add(const Heard& who, base::Nanos now) {
+EndpointCheck* TcpChecks::add(const HeardPeer& who, base::Nanos now) {
     if (!base::is_dialable(who.endpoint)) return nullptr;
-    if (trials_.size() < most) return &trials_.emplace_back(Trial{.who = who, .begun = now});
-    left_some_out_ = true;
+    if (checks_.size() < max_endpoints)
+        return &checks_.emplace_back(EndpointCheck{.who = who, .begun = now});
+    skipped_endpoints_ = true;
     return nullptr;
 }
 
-void TcpTrials::add_seed(const std::string& endpoint, base::Nanos now) {
+void TcpChecks::add_seed(const std::string& endpoint, base::Nanos now) {
     if (find(endpoint) != nullptr) return;
-    if (Trial* trial = add({"", endpoint}, now)) trial->seed = true;
+    if (EndpointCheck* check = add({"", endpoint}, now)) check->seed = true;
 }
 
-void TcpTrials::hear(const Heard& who, bool is_wanted, base::Nanos now) {
-    Trial* trial = find(who.endpoint);
-    if (trial == nullptr && is_wanted) trial = add(who, now);
-    if (trial == nullptr) return;
-    if (!trial->heard_at) {
-        trial->who = who;
-        if (who.examination) trial->needed_until = now + dials_back_within;
+void TcpChecks::hear(const HeardPeer& who, bool is_wanted, base::Nanos now) {
+    EndpointCheck* check = find(who.endpoint);
+    if (check == nullptr && is_wanted) check = add(who, now);
+    if (check == nullptr) return;
+    if (!check->heard_at) {
+        check->who = who;
+        if (who.examination) check->needed_until = now + dials_back_within;
     }
-    if (trial->who.name.empty()) trial->who.name = who.name;
-    trial->heard_at = now;
+    if (check->who.name.empty()) check->who.name = who.name;
+    check->heard_at = now;
 }
 
-std::size_t TcpTrials::met() const {
-    const auto was_met = [](const Trial& each) {
-        const bool answered = each.short_in == Passage::arrived;
-        const bool greeted = has_answered(each, TrialCall::Answer::greeted);
+std::size_t TcpChecks::met() const {
+    const auto was_met = [](const EndpointCheck& each) {
+        const bool answered = each.short_in == DeliveryStatus::arrived;
+        const bool greeted = has_answered(each, TestConnection::Answer::greeted);
         // While the response is pending, the endpoint may still turn out to be this process.
-        return !each.itself && (answered || (greeted && each.short_in != Passage::under_way));
+        return !each.itself &&
+               (answered || (greeted && each.short_in != DeliveryStatus::under_way));
     };
-    return static_cast<std::size_t>(std::count_if(trials_.begin(), trials_.end(), was_met));
+    return static_cast<std::size_t>(std::count_if(checks_.begin(), checks_.end(), was_met));
 }
 
-void TcpTrials::go_on(bool seeds_may_come) {
+void TcpChecks::advance(bool seeds_may_come) {
     std::vector<io::TransportEvent> events;
     if (transport_ == nullptr) {
-        std::this_thread::sleep_for(trial_step);
+        std::this_thread::sleep_for(check_step);
     } else {
-        transport_->wait(trial_step);
+        transport_->wait(check_step);
         transport_->collect(events);
     }
     const base::Nanos now = io::read_monotonic();
     for (const io::TransportEvent& event : events) take(event, now);
     resolver_.collect();
-    for (std::size_t number = 0; number < trials_.size(); ++number) {
-        try_out(trials_[number], seeds_may_come, now);
+    for (std::size_t number = 0; number < checks_.size(); ++number) {
+        test_outbound(checks_[number], seeds_may_come, now);
         if (transport_ == nullptr) continue;
-        try_in(trials_[number], number, now);
-        send_long_answer(trials_[number], now);
+        test_inbound(checks_[number], number, now);
+        send_long_answer(checks_[number], now);
     }
 }
 
-bool TcpTrials::are_over(base::Nanos now) const {
-    return std::all_of(trials_.begin(), trials_.end(), [&](const Trial& each) {
-        if (!each.call) return now >= each.begun + TrialCall::patience;
-        const bool may_have_ended = has_answered(each, TrialCall::Answer::refused) &&
+bool TcpChecks::are_over(base::Nanos now) const {
+    return std::all_of(checks_.begin(), checks_.end(), [&](const EndpointCheck& each) {
+        if (!each.call) return now >= each.begun + TestConnection::step_timeout;
+        const bool may_have_ended = has_answered(each, TestConnection::Answer::refused) &&
                                     each.heard_at && !each.refused_alive &&
                                     now < each.refused_at + heard_again_within;
-        return each.call->is_over() && !may_have_ended && each.short_in != Passage::under_way &&
-               each.long_in != Passage::under_way && now >= each.needed_until;
+        return each.call->is_over() && !may_have_ended &&
+               each.short_in != DeliveryStatus::under_way &&
+               each.long_in != DeliveryStatus::under_way && now >= each.needed_until;
     });
 }
 
@@ -124,109 +127,111 @@ bool TcpTrials::are_over(base::Nanos now) const {
 /// Starts or advances the outbound connection attempt. A refusal is attributed to a firewall only
 /// if the peer announces itself afterwards, which shows that it is still running, and refuses
 /// again.
-void TcpTrials::try_out(Trial& trial, bool seeds_may_come, base::Nanos now) {
-    const bool refused = has_answered(trial, TrialCall::Answer::refused);
+void TcpChecks::test_outbound(EndpointCheck& check, bool seeds_may_come, base::Nanos now) {
+    const bool refused = has_answered(check, TestConnection::Answer::refused);
     const bool lives =
-        refused && trial.heard_at && *trial.heard_at > trial.refused_at + last_words_within;
-    const bool again = refused && !trial.refused_alive &&
-                       (lives || (seeds_may_come && !trial.heard_at &&
-                                  now >= trial.refused_at + trial_again_after));
-    if (!trial.call || again) {
-        const auto addresses = resolver_.look_up(*base::parse_endpoint(trial.who.endpoint));
+        refused && check.heard_at && *check.heard_at > check.refused_at + in_flight_grace;
+    const bool again = refused && !check.refused_alive &&
+                       (lives || (seeds_may_come && !check.heard_at &&
+                                  now >= check.refused_at + check_retry_interval));
+    if (!check.call || again) {
+        const auto addresses = resolver_.look_up(*base::parse_endpoint(check.who.endpoint));
         if (addresses.empty()) return;
-        trial.call.emplace(addresses, now);
-        trial.refused_alive = lives;
+        check.call.emplace(addresses, now);
+        check.refused_alive = lives;
     }
-    if (trial.call->is_over()) return;
-    trial.call->go_on(now);
-    if (has_answered(trial, TrialCall::Answer::refused)) trial.refused_at = now;
+    if (check.call->is_over()) return;
+    check.call->advance(now);
+    if (has_answered(check, TestConnection::Answer::refused)) check.refused_at = now;
 }
 
 // ---- inbound connections ----
 
 /// Returns the reason why the peer could not respond to a query, or an empty string if none is
 /// known. Sending such a query would only add a security notice to the member's log.
-std::string TcpTrials::find_obstacle(const Trial& trial) const {
+std::string TcpChecks::find_obstacle(const EndpointCheck& check) const {
     const bool own_keys = static_cast<bool>(transport_->key());
-    const base::PublicKey& key = trial.who.key;
-    const bool named = !trial.who.name.empty();  // a named peer has announced its key on the beacon
-    const auto told = trial.call ? trial.call->has_keys() : std::nullopt;
+    const base::PublicKey& key = check.who.key;
+    const bool named = !check.who.name.empty();  // a named peer has announced its key on the beacon
+    const auto told = check.call ? check.call->has_keys() : std::nullopt;
     if (told.value_or(named ? static_cast<bool>(key) : own_keys) != own_keys) {
         return own_keys
                    ? "the peer uses plaintext, but this member has a key (Security::secret_key)"
                    : "the peer uses encryption, but this member has no key (Security::secret_key)";
     }
     if ((own_keys && key && !transport_->lets_in(key)) ||
-        transport_->no_key_fits(trial.who.endpoint)) {
+        transport_->no_key_fits(check.who.endpoint)) {
         return "the peer's key is not among this member's authorized keys "
                "(Security::authorized_keys)";
     }
-    if (is_loopback(host_in(endpoint_)) && !is_of_this_host(host_in(trial.who.endpoint))) {
+    if (is_loopback(host_in(endpoint_)) && !is_of_this_host(host_in(check.who.endpoint))) {
         return "this member advertises a loopback address, which other hosts cannot connect to";
     }
     return "";
 }
 
-void TcpTrials::try_in(Trial& trial, std::size_t number, base::Nanos now) {
-    if (!trial.call || trial.itself || !trial.not_asked.empty()) return;
-    const bool greeted = has_answered(trial, TrialCall::Answer::greeted);
+void TcpChecks::test_inbound(EndpointCheck& check, std::size_t number, base::Nanos now) {
+    if (!check.call || check.itself || !check.skip_reason.empty()) return;
+    const bool greeted = has_answered(check, TestConnection::Answer::greeted);
     // Another doctor run connects without being queried, as soon as it hears this run on the
     // beacon.
     const bool may_have_ended =
-        has_answered(trial, TrialCall::Answer::refused) && !trial.refused_alive;
+        has_answered(check, TestConnection::Answer::refused) && !check.refused_alive;
     const bool expected =
-        greeted || (trial.who.examination && trial.call->is_over() && !may_have_ended);
-    const bool open = trial.short_in == Passage::untried || trial.short_in == Passage::under_way;
+        greeted || (check.who.examination && check.call->is_over() && !may_have_ended);
+    const bool open =
+        check.short_in == DeliveryStatus::untried || check.short_in == DeliveryStatus::under_way;
     if (expected && open) {
-        trial.not_asked = find_obstacle(trial);
-        if (!trial.not_asked.empty()) {
-            trial.short_in = Passage::untried;
-            transport_->close(trial.who.endpoint);
+        check.skip_reason = find_obstacle(check);
+        if (!check.skip_reason.empty()) {
+            check.short_in = DeliveryStatus::untried;
+            transport_->close(check.who.endpoint);
             return;
         }
-        if (trial.short_in == Passage::untried) {
-            trial.short_in = Passage::under_way;
-            trial.due = (greeted ? now : trial.begun) + dials_back_within;
+        if (check.short_in == DeliveryStatus::untried) {
+            check.short_in = DeliveryStatus::under_way;
+            check.due = (greeted ? now : check.begun) + dials_back_within;
         }
-        if (greeted && now >= trial.asked_at + trial_again_after) ask(trial, number, 1, now);
-        if (now >= trial.due) trial.short_in = Passage::lost;
+        if (greeted && now >= check.asked_at + check_retry_interval) ask(check, number, 1, now);
+        if (now >= check.due) check.short_in = DeliveryStatus::lost;
     }
-    if (greeted && trial.short_in == Passage::arrived && !trial.long_asked) {
-        trial.long_asked = true;
-        trial.long_in = Passage::under_way;
-        ask(trial, number, 1, now);
+    if (greeted && check.short_in == DeliveryStatus::arrived && !check.long_asked) {
+        check.long_asked = true;
+        check.long_in = DeliveryStatus::under_way;
+        ask(check, number, 1, now);
     }
-    if (trial.long_in == Passage::under_way && now >= trial.due) trial.long_in = Passage::lost;
+    if (check.long_in == DeliveryStatus::under_way && now >= check.due)
+        check.long_in = DeliveryStatus::lost;
 }
 
-void TcpTrials::ask(Trial& trial, std::size_t number, std::size_t times, base::Nanos now) {
+void TcpChecks::ask(EndpointCheck& check, std::size_t number, std::size_t times, base::Nanos now) {
     using Subject = wire::Inspect::Subject;
-    const bool is_long = trial.long_in == Passage::under_way;
-    trial.asked_at = now;
+    const bool is_long = check.long_in == DeliveryStatus::under_way;
+    check.asked_at = now;
     if (is_long) {
-        trial.due = now + TrialCall::patience;
-        trial.answers_wanted = times;
-        trial.bytes_answered = 0;
+        check.due = now + TestConnection::step_timeout;
+        check.answers_wanted = times;
+        check.bytes_answered = 0;
     }
-    transport_->learn_key(trial.who.endpoint, trial.who.key);
+    transport_->learn_key(check.who.endpoint, check.who.key);
     for (std::size_t each = 0; each < times; ++each) {
         wire::Frame frame;
         frame.header.sender = id_;
-        frame.body = wire::Inspect{
-            .subject = is_long ? Subject::status : Subject::registry,
-            .nonce = (std::uint64_t{number} << trial_shift) + (is_long ? long_question : 0) + each,
-            .reply_to = endpoint_,
-            .path = doctors_path};
-        (void)transport_->send(trial.who.endpoint, wire::encode(frame));
+        frame.body = wire::Inspect{.subject = is_long ? Subject::status : Subject::registry,
+                                   .nonce = (std::uint64_t{number} << check_index_shift) +
+                                            (is_long ? long_question : 0) + each,
+                                   .reply_to = endpoint_,
+                                   .path = doctors_path};
+        (void)transport_->send(check.who.endpoint, wire::encode(frame));
     }
 }
 
-void TcpTrials::take(const io::TransportEvent& event, base::Nanos now) {
+void TcpChecks::take(const io::TransportEvent& event, base::Nanos now) {
     if (const auto* refusal = std::get_if<io::RefusedByPeer>(&event)) {
-        Trial* trial = find(refusal->endpoint);
-        if (trial == nullptr) return;
-        trial->not_asked = "this member's key is not among the peer's authorized keys";
-        trial->short_in = trial->long_in = Passage::untried;
+        EndpointCheck* check = find(refusal->endpoint);
+        if (check == nullptr) return;
+        check->skip_reason = "this member's key is not among the peer's authorized keys";
+        check->short_in = check->long_in = DeliveryStatus::untried;
         transport_->close(refusal->endpoint);
     }
     const auto* arrived = std::get_if<io::FrameArrived>(&event);
@@ -240,45 +245,45 @@ void TcpTrials::take(const io::TransportEvent& event, base::Nanos now) {
     }
     const auto* said = std::get_if<wire::Inspection>(&frame->body);
     if (said == nullptr || frame->header.receiver != id_) return;
-    if (said->nonce >> trial_shift >= trials_.size()) return;
-    take_answer(static_cast<std::size_t>(said->nonce >> trial_shift),
+    if (said->nonce >> check_index_shift >= checks_.size()) return;
+    take_answer(static_cast<std::size_t>(said->nonce >> check_index_shift),
                 (said->nonce & long_question) != 0, arrived->bytes.size(), now);
 }
 
 /// Records a response. The status of a small group does not fill a packet, so in that case the
 /// status is requested several times at once, and the responses arrive together.
-void TcpTrials::take_answer(std::size_t number, bool is_long, std::size_t bytes, base::Nanos now) {
-    Trial& trial = trials_[number];
-    trial.short_in = Passage::arrived;
-    if (!is_long || trial.long_in != Passage::under_way) return;
-    const bool alone = trial.answers_wanted == 1 && trial.bytes_answered == 0;
-    trial.bytes_answered += bytes;
-    if (--trial.answers_wanted > 0) return;
+void TcpChecks::take_answer(std::size_t number, bool is_long, std::size_t bytes, base::Nanos now) {
+    EndpointCheck& check = checks_[number];
+    check.short_in = DeliveryStatus::arrived;
+    if (!is_long || check.long_in != DeliveryStatus::under_way) return;
+    const bool alone = check.answers_wanted == 1 && check.bytes_answered == 0;
+    check.bytes_answered += bytes;
+    if (--check.answers_wanted > 0) return;
     if (!alone || bytes >= full_packet) {
-        trial.long_in = Passage::arrived;
-    } else if (trial.call->long_packet() == Passage::arrived) {
-        ask(trial, number, std::min(most_questions_at_once, 2 * full_packet / bytes), now);
+        check.long_in = DeliveryStatus::arrived;
+    } else if (check.call->long_packet() == DeliveryStatus::arrived) {
+        ask(check, number, std::min(most_questions_at_once, 2 * full_packet / bytes), now);
     } else {
         // The batch of queries would need a full-size outbound packet
-        trial.long_in = Passage::untried;
+        check.long_in = DeliveryStatus::untried;
     }
 }
 
-void TcpTrials::answer(MemberId asker, const wire::Inspect& question, base::Nanos now) {
+void TcpChecks::answer(MemberId asker, const wire::Inspect& question, base::Nanos now) {
     if (asker == id_) {
-        const std::uint64_t number = question.nonce >> trial_shift;
-        if (number >= trials_.size()) return;
-        Trial& own = trials_[static_cast<std::size_t>(number)];
+        const std::uint64_t number = question.nonce >> check_index_shift;
+        if (number >= checks_.size()) return;
+        EndpointCheck& own = checks_[static_cast<std::size_t>(number)];
         own.itself = true;
-        own.short_in = Passage::untried;
+        own.short_in = DeliveryStatus::untried;
         return;
     }
     hear({.name = "", .endpoint = question.reply_to, .examination = true}, true, now);
-    Trial* trial = find(question.reply_to);
-    if (trial == nullptr) return;
-    trial->short_in = Passage::arrived;
+    EndpointCheck* check = find(question.reply_to);
+    if (check == nullptr) return;
+    check->short_in = DeliveryStatus::arrived;
     const bool is_long = question.subject == wire::Inspect::Subject::status;
-    trial->needed_until = now + dials_back_within;
+    check->needed_until = now + dials_back_within;
     wire::RegistryPage page;
     if (is_long) page.nodes.push_back({doctors_path, Payload(std::string(2 * full_packet, ' '))});
     wire::Frame frame;
@@ -287,7 +292,7 @@ void TcpTrials::answer(MemberId asker, const wire::Inspect& question, base::Nano
     frame.header.receiver = asker;
     frame.body = wire::Inspection{question.nonce, "doctor", std::move(page)};
     if (is_long) {
-        trial->long_answer = std::move(frame);
+        check->long_answer = std::move(frame);
     } else {
         (void)transport_->send(question.reply_to, wire::encode(frame));
     }
@@ -296,12 +301,12 @@ void TcpTrials::answer(MemberId asker, const wire::Inspect& question, base::Nano
 /// Sends the pending long response to another doctor run, after this run's own queries. If the
 /// network drops the long packet, everything behind it stalls and the wrong direction would be
 /// blamed.
-void TcpTrials::send_long_answer(Trial& trial, base::Nanos now) {
-    const bool will_ask = !trial.long_asked && trial.call && !trial.call->is_over();
-    if (!trial.long_answer || will_ask || now < trial.asked_at + last_words_within) return;
-    (void)transport_->send(trial.who.endpoint, wire::encode(*trial.long_answer));
-    trial.long_answer.reset();
-    trial.needed_until = now + last_words_within;
+void TcpChecks::send_long_answer(EndpointCheck& check, base::Nanos now) {
+    const bool will_ask = !check.long_asked && check.call && !check.call->is_over();
+    if (!check.long_answer || will_ask || now < check.asked_at + in_flight_grace) return;
+    (void)transport_->send(check.who.endpoint, wire::encode(*check.long_answer));
+    check.long_answer.reset();
+    check.needed_until = now + in_flight_grace;
 }
 
 }  // namespace quorate::net

@@ -2,15 +2,15 @@
 // and with both short and full-size packets. Each endpoint is checked once, even if several groups
 // share it.
 //
-// A TrialCall tests the outbound direction. To test the inbound direction, this class listens on
-// the member's address and sends each peer an Inspect query, as `quorate status` does. The peer
+// A TestConnection tests the outbound direction. To test the inbound direction, this class listens
+// on the member's address and sends each peer an Inspect query, as `quorate status` does. The peer
 // responds over a connection that it dials itself. The first query gets a short response and the
 // second a long one. Other doctor runs respond in the same way as members.
 //
-//   TcpTrials checks(transport.get(), id);
-//   checks.tell(transport->endpoint());
+//   TcpChecks checks(transport.get(), id);
+//   checks.advertise(transport->endpoint());
 //   checks.add_seed("tcp://10.0.0.8:5600", now);
-//   while (!checks.are_over(now)) checks.go_on(false);
+//   while (!checks.are_over(now)) checks.advance(false);
 //   judge_trials(checks, options, findings);
 //
 // Not thread-safe.
@@ -31,7 +31,7 @@ namespace quorate::net {
 inline constexpr const char* doctors_group = "quorate.doctor";
 
 /// A peer to check: a member or another doctor run.
-struct Heard {
+struct HeardPeer {
     std::string name;  ///< shown in findings; empty if unknown
     std::string endpoint;
     base::PublicKey key = {};
@@ -39,8 +39,8 @@ struct Heard {
 };
 
 /// The state and results of the connectivity check for one endpoint, in both directions.
-struct Trial {
-    Heard who;
+struct EndpointCheck {
+    HeardPeer who;
     bool seed = false;
     bool itself = false;  ///< the endpoint leads back to this process
     base::Nanos begun{};
@@ -48,13 +48,13 @@ struct Trial {
     /// down.
     std::optional<base::Nanos> heard_at = {};
 
-    std::optional<TrialCall> call = {};  ///< unset until the host name has been resolved
+    std::optional<TestConnection> call = {};  ///< unset until the host name has been resolved
     base::Nanos refused_at = base::never;
     bool refused_alive = false;  ///< the peer was heard after a refusal, and then redialled
 
-    Passage short_in = Passage::untried;
-    Passage long_in = Passage::untried;
-    std::string not_asked = {};  ///< why the inbound test was skipped; empty if it was not
+    DeliveryStatus short_in = DeliveryStatus::untried;
+    DeliveryStatus long_in = DeliveryStatus::untried;
+    std::string skip_reason = {};  ///< why the inbound test was skipped; empty if it was not
 
     bool long_asked = false;
     // Used while a query is pending:
@@ -67,44 +67,44 @@ struct Trial {
     std::optional<wire::Frame> long_answer = {};  ///< a long response that has yet to be sent
 };
 
-class TcpTrials {
+class TcpChecks {
 public:
     /// The maximum number of endpoints. All are checked at once, and each uses up to three
     /// descriptors.
-    static constexpr std::size_t most = 200;
+    static constexpr std::size_t max_endpoints = 200;
 
     /// `transport` listens on the member's address. It is null if listening failed; then only
     /// outbound connections are tested. `id` identifies this doctor run.
-    TcpTrials(TcpTransport* transport, MemberId id) : transport_(transport), id_(id) {}
+    TcpChecks(TcpTransport* transport, MemberId id) : transport_(transport), id_(id) {}
 
     /// Sets the endpoint that peers are asked to connect back to. Must be called before the first
-    /// go_on() that has a peer to query.
-    void tell(const std::string& endpoint) { endpoint_ = endpoint; }
+    /// advance() that has a peer to query.
+    void advertise(const std::string& endpoint) { endpoint_ = endpoint; }
     const std::string& endpoint() const { return endpoint_; }
 
     void add_seed(const std::string& endpoint, base::Nanos now);
     /// Records that a peer was heard. Starts a check for a new endpoint only if `is_wanted` is
     /// true.
-    void hear(const Heard& who, bool is_wanted, base::Nanos now);
+    void hear(const HeardPeer& who, bool is_wanted, base::Nanos now);
     /// Advances all checks, blocking for up to 10 ms. If `seeds_may_come` is true, redials seeds
     /// that refused the connection, since they may still be starting.
-    void go_on(bool seeds_may_come);
+    void advance(bool seeds_may_come);
     bool are_over(base::Nanos now) const;
 
-    const std::deque<Trial>& all() const { return trials_; }
+    const std::deque<EndpointCheck>& all() const { return checks_; }
     /// Returns the number of peers that have sent a ZMTP greeting or connected to this host.
     std::size_t met() const;
     /// Returns true if some endpoints were not checked because the limit was reached.
-    bool left_some_out() const { return left_some_out_; }
+    bool skipped_endpoints() const { return skipped_endpoints_; }
 
 private:
-    Trial* find(const std::string& endpoint);
-    Trial* add(const Heard& who, base::Nanos now);
-    void try_out(Trial& trial, bool seeds_may_come, base::Nanos now);
-    void send_long_answer(Trial& trial, base::Nanos now);
-    void try_in(Trial& trial, std::size_t number, base::Nanos now);
-    std::string find_obstacle(const Trial& trial) const;
-    void ask(Trial& trial, std::size_t number, std::size_t times, base::Nanos now);
+    EndpointCheck* find(const std::string& endpoint);
+    EndpointCheck* add(const HeardPeer& who, base::Nanos now);
+    void test_outbound(EndpointCheck& check, bool seeds_may_come, base::Nanos now);
+    void send_long_answer(EndpointCheck& check, base::Nanos now);
+    void test_inbound(EndpointCheck& check, std::size_t number, base::Nanos now);
+    std::string find_obstacle(const EndpointCheck& check) const;
+    void ask(EndpointCheck& check, std::size_t number, std::size_t times, base::Nanos now);
     void take(const io::TransportEvent& event, base::Nanos now);
     void take_answer(std::size_t number, bool is_long, std::size_t bytes, base::Nanos now);
     void answer(MemberId asker, const wire::Inspect& question, base::Nanos now);
@@ -113,8 +113,8 @@ private:
     MemberId id_;
     std::string endpoint_;
     Resolver resolver_;
-    std::deque<Trial> trials_;
-    bool left_some_out_ = false;
+    std::deque<EndpointCheck> checks_;
+    bool skipped_endpoints_ = false;
 };
 
 }  // namespace quorate::net

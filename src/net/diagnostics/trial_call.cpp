@@ -24,8 +24,8 @@ constexpr int longest_long_packet = 16'000;
 
 }  // namespace
 
-TrialCall::TrialCall(const std::vector<SocketAddress>& addresses, base::Nanos now)
-    : due_(now + patience) {
+TestConnection::TestConnection(const std::vector<SocketAddress>& addresses, base::Nanos now)
+    : due_(now + step_timeout) {
     for (const SocketAddress& address : addresses) {
         Fd dial([&] {
             return ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -39,14 +39,14 @@ TrialCall::TrialCall(const std::vector<SocketAddress>& addresses, base::Nanos no
     }
 }
 
-void TrialCall::go_on(base::Nanos now) {
+void TestConnection::advance(base::Nanos now) {
     if (answer_ == Answer::none_yet && !socket_) await_connection(now);
     if (answer_ == Answer::none_yet && socket_) await_greeting(now);
-    if (packet_ == Passage::under_way) await_acknowledgement(now);
+    if (packet_ == DeliveryStatus::under_way) await_acknowledgement(now);
     if (is_over()) socket_ = Fd();
 }
 
-void TrialCall::await_connection(base::Nanos now) {
+void TestConnection::await_connection(base::Nanos now) {
     std::vector<Fd> under_way;
     for (Fd& dial : dials_) {
         pollfd polled{dial.get(), POLLOUT, 0};
@@ -66,7 +66,7 @@ void TrialCall::await_connection(base::Nanos now) {
     }
     dials_ = std::move(under_way);
     if (socket_) {
-        due_ = now + patience;
+        due_ = now + step_timeout;
     } else if (dials_.empty()) {
         answer_ = error_ == ECONNREFUSED ? Answer::refused : Answer::unreachable;
     } else if (now >= due_) {
@@ -77,7 +77,7 @@ void TrialCall::await_connection(base::Nanos now) {
     dials_.clear();
 }
 
-void TrialCall::await_greeting(base::Nanos now) {
+void TestConnection::await_greeting(base::Nanos now) {
     std::array<char, 64> bytes{};
     const ssize_t got = recv(socket_.get(), bytes.data(), bytes.size(), 0);
     if (got > 0) greeting_.append(bytes.data(), static_cast<std::size_t>(got));
@@ -90,12 +90,12 @@ void TrialCall::await_greeting(base::Nanos now) {
     }
 }
 
-std::optional<bool> TrialCall::has_keys() const {
+std::optional<bool> TestConnection::has_keys() const {
     if (greeting_.size() <= named_mechanism_at) return std::nullopt;
     return greeting_[named_mechanism_at] == 'C';
 }
 
-void TrialCall::send_long_packet(base::Nanos now) {
+void TestConnection::send_long_packet(base::Nanos now) {
     int segment = 0;
     socklen_t size = sizeof segment;
     getsockopt(socket_.get(), IPPROTO_TCP, TCP_MAXSEG, &segment, &size);
@@ -104,23 +104,23 @@ void TrialCall::send_long_packet(base::Nanos now) {
     std::string packet = "\xff\0\0\0\0\0\0\0\1\x7f\3\0DOCTOR"s;
     packet.resize(static_cast<std::size_t>(sent_), '\0');
     if (send(socket_.get(), packet.data(), packet.size(), MSG_NOSIGNAL) != sent_) return;
-    packet_ = Passage::under_way;
-    due_ = now + patience;
+    packet_ = DeliveryStatus::under_way;
+    due_ = now + step_timeout;
 }
 
 /// Checks whether the test packet has arrived. TCP acknowledges in order, so any acknowledged byte
 /// shows that the first segment got through. If a router reports that the segment is too large, the
 /// kernel resends it in smaller pieces, as it would for a member.
-void TrialCall::await_acknowledgement(base::Nanos now) {
+void TestConnection::await_acknowledgement(base::Nanos now) {
     int unacknowledged = sent_;
     ioctl(socket_.get(), SIOCOUTQ, &unacknowledged);
     pollfd reset{socket_.get(), 0, 0};
     if (unacknowledged < sent_) {
-        packet_ = Passage::arrived;
+        packet_ = DeliveryStatus::arrived;
     } else if (poll(&reset, 1, 0) == 1) {
-        packet_ = Passage::untried;
+        packet_ = DeliveryStatus::untried;
     } else if (now >= due_) {
-        packet_ = Passage::lost;
+        packet_ = DeliveryStatus::lost;
     }
 }
 

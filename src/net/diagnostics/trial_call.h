@@ -1,11 +1,11 @@
 // Opens one TCP connection to a member to test whether the member is reachable and whether a
 // full-size packet gets through.
 //
-//   TrialCall call(addresses, now);
-//   while (!call.is_over()) { … some ms later:  call.go_on(now); }
+//   TestConnection call(addresses, now);
+//   while (!call.is_over()) { … some ms later:  call.advance(now); }
 //
-// The listening side sends its ZMTP greeting first (zmtp.h). TrialCall replies with one full-size
-// segment: a greeting that names a mechanism that no member supports. The remote kernel
+// The listening side sends its ZMTP greeting first (zmtp.h). TestConnection replies with one
+// full-size segment: a greeting that names a mechanism that no member supports. The remote kernel
 // acknowledges the segment, and the member closes the connection without logging or counting it,
 // regardless of its keys and protocol level. No data is sent to a program that sends no greeting.
 //
@@ -23,9 +23,9 @@
 namespace quorate::net {
 
 /// The outcome of sending a test packet or query.
-enum class Passage : std::uint8_t { untried, under_way, arrived, lost };
+enum class DeliveryStatus : std::uint8_t { untried, under_way, arrived, lost };
 
-class TrialCall {
+class TestConnection {
 public:
     enum class Answer : std::uint8_t {
         none_yet,
@@ -36,17 +36,19 @@ public:
         greeted,
     };
     /// The timeout of each step. It is long enough for TCP to retransmit lost packets.
-    static constexpr base::Nanos patience = std::chrono::seconds(2);
+    static constexpr base::Nanos step_timeout = std::chrono::seconds(2);
 
     /// Dials all addresses at once, and keeps the first connection that succeeds.
-    TrialCall(const std::vector<SocketAddress>& addresses, base::Nanos now);
+    TestConnection(const std::vector<SocketAddress>& addresses, base::Nanos now);
 
-    void go_on(base::Nanos now);
-    bool is_over() const { return answer_ != Answer::none_yet && packet_ != Passage::under_way; }
+    void advance(base::Nanos now);
+    bool is_over() const {
+        return answer_ != Answer::none_yet && packet_ != DeliveryStatus::under_way;
+    }
     Answer answer() const { return answer_; }
     /// Returns the errno value of the failed connection attempt, or 0 if none has failed.
     int error() const { return error_; }
-    Passage long_packet() const { return packet_; }
+    DeliveryStatus long_packet() const { return packet_; }
     /// Returns whether the member uses CURVE, or nullopt if that part of its greeting was not
     /// received.
     std::optional<bool> has_keys() const;
@@ -63,7 +65,7 @@ private:
     Answer answer_ = Answer::none_yet;
     int error_ = 0;
     std::string greeting_;
-    Passage packet_ = Passage::untried;
+    DeliveryStatus packet_ = DeliveryStatus::untried;
     int sent_ = 0;  ///< the size of the test packet, in bytes
 };
 

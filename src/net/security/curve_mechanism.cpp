@@ -30,7 +30,7 @@ constexpr std::string_view initiate_command = "\10INITIATE"sv;
 constexpr std::string_view ready_command = "\5READY"sv;
 constexpr std::string_view message_command = "\7MESSAGE"sv;
 constexpr std::string_view error_command = "\5ERROR"sv;
-constexpr std::string_view not_let_in = "\5ERROR\003400"sv;
+constexpr std::string_view unauthorized_error = "\5ERROR\003400"sv;
 /// The bytes of a frame that precede its ciphertext.
 constexpr std::size_t frame_head_bytes = message_command.size() + number_bytes + mac_bytes;
 
@@ -129,23 +129,23 @@ ConnectionKey::ConnectionKey() {
     crypto_box_keypair(public_key_.bytes.data(), secret_.bytes.data());
 }
 
-void ConnectionKey::agree(const PublicKey& their_half) {
+void ConnectionKey::agree(const PublicKey& peer_ephemeral_key) {
     // If the peer's ephemeral key is invalid, use a random shared key so that all later messages
     // fail.
-    if (crypto_box_beforenm(shared_.bytes.data(), their_half.bytes.data(), secret_.bytes.data()) !=
-        0) {
+    if (crypto_box_beforenm(shared_.bytes.data(), peer_ephemeral_key.bytes.data(),
+                            secret_.bytes.data()) != 0) {
         randombytes_buf(shared_.bytes.data(), shared_.bytes.size());
     }
 }
 
 bool ConnectionKey::follows(std::uint64_t number) {
-    if (number == 0 || (heard_ != 0 && number != heard_ + 1)) return false;
-    heard_ = number;
+    if (number == 0 || (last_received_ != 0 && number != last_received_ + 1)) return false;
+    last_received_ = number;
     return true;
 }
 
 void ConnectionKey::seal(std::string_view purpose, std::string_view text, std::string& into) {
-    const std::string number = text_of(++said_);
+    const std::string number = text_of(++last_sent_);
     const Nonce nonce = nonce_of(purpose, number);
     into += number;
     const std::size_t at = into.size();
@@ -173,7 +173,7 @@ std::string ConnectionKey::append_frame_head(std::size_t text_bytes, std::string
     char header[zmtp::longest_header];
     into.append(header, zmtp::write_header(header, frame_head_bytes + text_bytes));
     into += message_command;
-    std::string number = text_of(++said_);
+    std::string number = text_of(++last_sent_);
     into += number;
     into.append(mac_bytes + 1, '\0');
     return number;
@@ -264,11 +264,12 @@ std::string CurveDialler::begin() {
     key_.emplace();
     std::string command(hello_command);
     command.append(hello_padding, '\0');
-    command += text_of(key_->own_half());
+    command += text_of(key_->ephemeral_public_key());
     const std::string number = text_of(key_->count());
     command += number;
     const std::string nothing(64, '\0');
-    return command + box(nothing, nonce_of(hello_purpose, number), server_, key_->secret_half());
+    return command +
+           box(nothing, nonce_of(hello_purpose, number), server_, key_->ephemeral_secret_key());
 }
 
 zmtp::Mechanism::Step CurveDialler::take(std::string_view command, std::string& answer) {
@@ -290,19 +291,21 @@ zmtp::Mechanism::Step CurveDialler::take(std::string_view command, std::string& 
 bool CurveDialler::take_welcome(std::string_view command, std::string& answer) {
     if (!command.starts_with(welcome_command) || command.size() != welcome_bytes) return false;
     const std::string_view drawn = command.substr(welcome_command.size(), drawn_bytes);
-    const auto text = unbox(command.substr(welcome_command.size() + drawn_bytes),
-                            nonce_of(welcome_purpose, drawn), server_, key_->secret_half());
+    const auto text =
+        unbox(command.substr(welcome_command.size() + drawn_bytes),
+              nonce_of(welcome_purpose, drawn), server_, key_->ephemeral_secret_key());
     if (!text) return false;
-    const PublicKey their_half = key_in(*text);
-    key_->agree(their_half);
+    const PublicKey peer_ephemeral_key = key_in(*text);
+    key_->agree(peer_ephemeral_key);
     // Build the vouch, which proves that the holder of this side's long-term key is the sender, and
     // binds that proof to this server and this connection.
     const std::string vouch_drawn = draw(drawn_bytes);
-    std::string vouched(text_of(key_->own_half()));
+    std::string vouched(text_of(key_->ephemeral_public_key()));
     vouched += text_of(server_);
     std::string who(text_of(own_.public_key()));
     who += vouch_drawn;
-    who += box(vouched, nonce_of(vouch_purpose, vouch_drawn), their_half, own_.secret_key());
+    who +=
+        box(vouched, nonce_of(vouch_purpose, vouch_drawn), peer_ephemeral_key, own_.secret_key());
     who += zmtp::properties_of(true);
     std::string names;
     for (const std::string_view each : ciphers_) names.append(each).append(" ");
@@ -344,21 +347,22 @@ zmtp::Mechanism::Step CurveListener::take(std::string_view command, std::string&
 bool CurveListener::take_hello(std::string_view command, std::string& answer) {
     if (!command.starts_with(hello_command) || command.size() != hello_bytes) return false;
     command.remove_prefix(hello_command.size() + hello_padding);
-    their_half_ = key_in(command);
+    peer_ephemeral_key_ = key_in(command);
     const std::string_view number = command.substr(key_bytes, number_bytes);
-    const auto opened = unbox(command.substr(key_bytes + number_bytes),
-                              nonce_of(hello_purpose, number), their_half_, own_.secret_key());
+    const auto opened =
+        unbox(command.substr(key_bytes + number_bytes), nonce_of(hello_purpose, number),
+              peer_ephemeral_key_, own_.secret_key());
     if (!opened) return false;
     key_.emplace();
     if (!key_->follows(number_in(number))) return false;
-    key_->agree(their_half_);
+    key_->agree(peer_ephemeral_key_);
     cookie_ = draw(cookie_bytes);
     const std::string drawn = draw(drawn_bytes);
-    std::string text(text_of(key_->own_half()));
+    std::string text(text_of(key_->ephemeral_public_key()));
     text += cookie_;
     answer = welcome_command;
     answer += drawn;
-    answer += box(text, nonce_of(welcome_purpose, drawn), their_half_, own_.secret_key());
+    answer += box(text, nonce_of(welcome_purpose, drawn), peer_ephemeral_key_, own_.secret_key());
     return true;
 }
 
@@ -374,13 +378,13 @@ zmtp::Mechanism::Step CurveListener::take_initiate(std::string_view command, std
     sender_ = key_in(text);
     const auto vouched = unbox(text.substr(vouch_at, vouch_bytes),
                                nonce_of(vouch_purpose, text.substr(key_bytes, drawn_bytes)),
-                               sender_, key_->secret_half());
-    std::string expected(text_of(their_half_));
+                               sender_, key_->ephemeral_secret_key());
+    std::string expected(text_of(peer_ephemeral_key_));
     expected += text_of(own_.public_key());
     const std::string_view properties = text.substr(vouch_at + vouch_bytes);
     if (vouched != expected || !zmtp::are_properties_of(properties, true)) return Step::broken;
     if (!lets_in_(sender_)) {
-        answer = not_let_in;
+        answer = unauthorized_error;
         return Step::refused;
     }
     std::string own_properties = zmtp::properties_of(false);

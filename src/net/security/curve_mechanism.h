@@ -26,9 +26,9 @@ public:
     ConnectionKey& operator=(const ConnectionKey&) = delete;
 
     /// Returns this side's ephemeral public key, which is generated for this connection.
-    const PublicKey& own_half() const { return public_key_; }
-    const SecretKey& secret_half() const { return secret_; }
-    void agree(const PublicKey& their_half);
+    const PublicKey& ephemeral_public_key() const { return public_key_; }
+    const SecretKey& ephemeral_secret_key() const { return secret_; }
+    void agree(const PublicKey& peer_ephemeral_key);
     const SecretKey& shared() const { return shared_; }
 
     /// Appends the next sequence number and the encrypted `text` to `into`. `purpose` is the nonce
@@ -47,7 +47,7 @@ public:
     void unseal_arrived(std::span<char> arrived);
 
     /// Returns the next outgoing sequence number, for a message that is encrypted with another key.
-    std::uint64_t count() { return ++said_; }
+    std::uint64_t count() { return ++last_sent_; }
     /// Returns true, and records `number`, if it is the peer's next sequence number.
     bool follows(std::uint64_t number);
 
@@ -59,8 +59,8 @@ private:
     PublicKey public_key_;
     SecretKey secret_;
     SecretKey shared_;
-    std::uint64_t said_ = 0;
-    std::uint64_t heard_ = 0;
+    std::uint64_t last_sent_ = 0;
+    std::uint64_t last_received_ = 0;
     std::unique_ptr<LongFrame> long_frame_;  ///< null unless a frame is partly processed
 };
 
@@ -68,13 +68,13 @@ class CurveDialler final : public zmtp::Mechanism {
 public:
     /// The number of bytes that one session key may encrypt. An AES-GCM key must be replaced before
     /// 2^38 bytes.
-    static constexpr std::uint64_t most_sealed = std::uint64_t{1} << 37;
+    static constexpr std::uint64_t max_bytes_per_key = std::uint64_t{1} << 37;
 
     /// The handshake succeeds only with the holder of the key `server`. `own` must outlive this
     /// object.
     CurveDialler(const Curve& own, const PublicKey& server,
                  FrameCipher::Names ciphers = FrameCipher::names(),
-                 std::uint64_t most_bytes = most_sealed)
+                 std::uint64_t most_bytes = max_bytes_per_key)
         : own_(own), server_(server), ciphers_(ciphers), most_bytes_(most_bytes) {}
 
     std::string_view name() const override { return "CURVE"; }
@@ -85,7 +85,7 @@ public:
     void begin_seal(std::size_t frame_bytes, std::string& into) override;
     void seal_appended(std::string& into) override;
     void end_seal(std::string& into) override;
-    bool is_worn_out() const override { return sealed_bytes_ >= most_bytes_; }
+    bool needs_new_key() const override { return sealed_bytes_ >= most_bytes_; }
 
 private:
     bool take_welcome(std::string_view command, std::string& answer);
@@ -104,9 +104,9 @@ private:
 
 class CurveListener final : public zmtp::Mechanism {
 public:
-    using LetsIn = std::function<bool(const PublicKey&)>;
+    using IsAuthorized = std::function<bool(const PublicKey&)>;
     /// `own` and `lets_in` are used only until the handshake is complete.
-    CurveListener(const Curve& own, LetsIn lets_in,
+    CurveListener(const Curve& own, IsAuthorized lets_in,
                   FrameCipher::Names ciphers = FrameCipher::names())
         : own_(own), lets_in_(std::move(lets_in)), ciphers_(ciphers) {}
 
@@ -129,12 +129,12 @@ private:
     Step take_initiate(std::string_view command, std::string& answer);
 
     const Curve& own_;
-    const LetsIn lets_in_;
+    const IsAuthorized lets_in_;
     const FrameCipher::Names ciphers_;
     std::optional<ConnectionKey> key_;  ///< generated once a valid HELLO has arrived
     /// The negotiated cipher; null if frames use CURVE boxes
     std::unique_ptr<FrameCipher> cipher_;
-    PublicKey their_half_;
+    PublicKey peer_ephemeral_key_;
     std::string cookie_;  ///< random bytes that the dialler must echo in INITIATE
     PublicKey sender_;
 };

@@ -18,7 +18,7 @@ constexpr unsigned unanswered_probes = 3;
 
 }  // namespace
 
-bool is_cut(int socket) {
+bool is_dead_connection(int socket) {
     tcp_info info{};
     socklen_t size = sizeof info;
     if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return false;
@@ -36,7 +36,7 @@ bool is_cut(int socket) {
     return !answered && info.tcpi_last_data_sent >= answer_takes && tried_for >= tried_for_ms;
 }
 
-void break_off(int socket) {
+void abort_connection(int socket) {
     const linger nothing{.l_onoff = 1, .l_linger = 0};
     setsockopt(socket, SOL_SOCKET, SO_LINGER, &nothing, sizeof nothing);
     shutdown(socket, SHUT_RDWR);

@@ -8,10 +8,10 @@
 namespace quorate::net {
 
 /// Returns true if the connection is established but its retransmissions or probes go unanswered.
-bool is_cut(int socket);
+bool is_dead_connection(int socket);
 
 /// Shuts the connection down, and makes closing it discard unsent data. That data could otherwise
 /// arrive much later, after frames that were sent over the next connection.
-void break_off(int socket);
+void abort_connection(int socket);
 
 }  // namespace quorate::net

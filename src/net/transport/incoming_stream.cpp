@@ -24,7 +24,7 @@ constexpr int most_silent_seconds = 30;
 
 /// Sends handshake bytes. Ignores the result, since a new connection's send buffer has space for
 /// them.
-void say(const Fd& socket, const std::string& words) {
+void send_handshake(const Fd& socket, const std::string& words) {
     if (!words.empty()) {
         (void)::send(socket.get(), words.data(), words.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     }
@@ -37,54 +37,54 @@ IncomingStream::IncomingStream(Fd socket, std::unique_ptr<zmtp::Mechanism> mecha
     : socket_(std::move(socket)),
       id_(id),
       since_(now),
-      opening_(std::move(mechanism), zmtp::Opening::Part::listens),
+      handshake_(std::move(mechanism), zmtp::Handshake::Part::listens),
       greeted_(!way_back) {
-    if (greeted_) say(socket_, opening_.first_words());
+    if (greeted_) send_handshake(socket_, handshake_.initial_bytes());
 }
 
 /// Feeds `bytes` to the handshake and sends the reply. Returns false if the handshake has failed.
 bool IncomingStream::open(std::string_view& bytes) {
-    std::string answer = std::exchange(greeted_, true) ? std::string() : opening_.first_words();
-    state_ = opening_.take(bytes, answer);
-    say(socket_, answer);
-    return state_ == zmtp::Opening::State::incomplete || opened();
+    std::string answer = std::exchange(greeted_, true) ? std::string() : handshake_.initial_bytes();
+    state_ = handshake_.take(bytes, answer);
+    send_handshake(socket_, answer);
+    return state_ == zmtp::Handshake::State::incomplete || opened();
 }
 
-bool IncomingStream::read(std::span<char> scratch, Allowance& allowance,
+bool IncomingStream::read(std::span<char> scratch, ReadBudget& budget,
                           std::vector<io::TransportEvent>& out) {
     if (has_more()) {
         const std::string rest = std::exchange(rest_, {});
-        if (!take(rest, allowance, out)) return false;
+        if (!take(rest, budget, out)) return false;
     }
-    while (!allowance.used_up() && !has_more()) {
+    while (!budget.used_up() && !has_more()) {
         // Read the body of a long frame directly into the frame's buffer, to avoid a copy.
         const bool straight = in_frame_ && frame_.room - frame_.filled >= scratch.size() / 2;
         char* const into = straight ? frame_.bytes.get() + frame_.filled : scratch.data();
-        const std::size_t room = straight ? std::min(frame_.room - frame_.filled,
-                                                     std::max(allowance.bytes, scratch.size()))
-                                          : scratch.size();
+        const std::size_t room =
+            straight ? std::min(frame_.room - frame_.filled, std::max(budget.bytes, scratch.size()))
+                     : scratch.size();
         const ssize_t got = recv(socket_.get(), into, room, MSG_DONTWAIT);
         if (got == 0) return false;
         if (got < 0 && errno == EINTR) continue;
         if (got < 0) return errno == EAGAIN || errno == EWOULDBLOCK;
         acks_.note_read(socket_.get());
         const auto bytes = static_cast<std::size_t>(got);
-        allowance.bytes -= std::min(allowance.bytes, bytes);
+        budget.bytes -= std::min(budget.bytes, bytes);
         if (straight) {
             frame_.filled += bytes;
-            if (frame_.missing() == 0 && !end_frame(allowance, out)) return false;
-        } else if (!take({into, bytes}, allowance, out)) {
+            if (frame_.missing() == 0 && !end_frame(budget, out)) return false;
+        } else if (!take({into, bytes}, budget, out)) {
             return false;
         }
         if (frame_.size > longest_short_frame) {
-            opening_.mechanism().unseal_arrived({frame_.bytes.get(), frame_.filled});
+            handshake_.mechanism().unseal_arrived({frame_.bytes.get(), frame_.filled});
         }
         if (bytes < room) return true;  // a short read: the socket is drained
     }
     return true;
 }
 
-bool IncomingStream::take(std::string_view bytes, Allowance& allowance,
+bool IncomingStream::take(std::string_view bytes, ReadBudget& budget,
                           std::vector<io::TransportEvent>& out) {
     while (!bytes.empty()) {
         if (!opened()) {
@@ -92,11 +92,11 @@ bool IncomingStream::take(std::string_view bytes, Allowance& allowance,
             continue;
         }
         if (!in_frame_) {
-            if (allowance.frames == 0) {
+            if (budget.frames == 0) {
                 rest_ = bytes;
                 return true;
             }
-            if (!begin_frame(bytes, allowance)) return false;
+            if (!begin_frame(bytes, budget)) return false;
         }
         if (!in_frame_) continue;
         const std::size_t part = std::min(frame_.missing(), bytes.size());
@@ -104,7 +104,7 @@ bool IncomingStream::take(std::string_view bytes, Allowance& allowance,
         if (part > 0) std::memcpy(frame_.bytes.get() + frame_.filled, bytes.data(), part);
         frame_.filled += part;
         bytes.remove_prefix(part);
-        if (frame_.missing() == 0 && !end_frame(allowance, out)) return false;
+        if (frame_.missing() == 0 && !end_frame(budget, out)) return false;
     }
     return true;
 }
@@ -142,7 +142,7 @@ bool IncomingStream::keeps_up() {
 
 /// Parses the next frame's header, buffering it if it is incomplete. Returns false if the frame
 /// exceeds the size limit.
-bool IncomingStream::begin_frame(std::string_view& bytes, const Allowance& allowance) {
+bool IncomingStream::begin_frame(std::string_view& bytes, const ReadBudget& budget) {
     auto header = header_.empty() ? zmtp::read_header(bytes) : std::nullopt;
     if (header) {
         bytes.remove_prefix(header->length);
@@ -155,7 +155,7 @@ bool IncomingStream::begin_frame(std::string_view& bytes, const Allowance& allow
         if (!header) return true;
         header_.clear();
     }
-    if (header->size > allowance.frame_bytes) return false;
+    if (header->size > budget.frame_bytes) return false;
     frame_ = {};
     frame_.size = header->size;
     frame_.more = header->more;
@@ -164,21 +164,21 @@ bool IncomingStream::begin_frame(std::string_view& bytes, const Allowance& allow
     return true;
 }
 
-bool IncomingStream::end_frame(Allowance& allowance, std::vector<io::TransportEvent>& out) {
+bool IncomingStream::end_frame(ReadBudget& budget, std::vector<io::TransportEvent>& out) {
     in_frame_ = false;
-    --allowance.frames;
+    --budget.frames;
     Frame frame = std::exchange(frame_, {});
     // Handling the frame may copy it, so complete at most one long frame per loop iteration.
-    if (frame.size > longest_short_frame) allowance.bytes = 0;
+    if (frame.size > longest_short_frame) budget.bytes = 0;
     // On an encrypted connection these flags belong inside the ciphertext, not in the header.
-    if (opening_.mechanism().seals() && (frame.command || frame.more)) return false;
+    if (handshake_.mechanism().seals() && (frame.command || frame.more)) return false;
     if (frame.command) return true;
     if (frame.more || inside_parts_) {
-        if (!frame.more) ++allowance.dropped.several_parts;
+        if (!frame.more) ++budget.dropped.several_parts;
         inside_parts_ = frame.more;
         return true;
     }
-    const auto bytes = opening_.mechanism().unseal({frame.bytes.get(), frame.size});
+    const auto bytes = handshake_.mechanism().unseal({frame.bytes.get(), frame.size});
     if (!bytes) return false;
     const std::string_view view(bytes->data(), bytes->size());
     out.push_back(io::FrameArrived{Payload(view, std::move(frame.bytes)), id_});

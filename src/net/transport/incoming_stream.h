@@ -24,7 +24,7 @@ class IncomingStream {
 public:
     /// The remaining read budget of the current loop iteration, and the counters for dropped
     /// frames.
-    struct Allowance {
+    struct ReadBudget {
         std::size_t frames = 0;
         std::size_t bytes = 0;
         /// The maximum frame size on the wire; a longer frame ends the connection
@@ -38,9 +38,9 @@ public:
     IncomingStream(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, io::ConnectionId id,
                    base::Nanos now, bool way_back = false);
 
-    /// Reads within `allowance`, using `scratch` as the receive buffer, and appends complete frames
+    /// Reads within `budget`, using `scratch` as the receive buffer, and appends complete frames
     /// to `out`. Returns false if the connection has closed or the peer has violated the protocol.
-    bool read(std::span<char> scratch, Allowance& allowance, std::vector<io::TransportEvent>& out);
+    bool read(std::span<char> scratch, ReadBudget& budget, std::vector<io::TransportEvent>& out);
     /// Returns true if received bytes still await parsing, even though the socket may not be
     /// readable.
     bool has_more() const { return !rest_.empty(); }
@@ -57,9 +57,9 @@ public:
     bool keeps_up();
     /// Returns true if less than 16 KiB arrived in the last second while a frame was incomplete.
     bool lags() const { return frame_.lags; }
-    bool opened() const { return state_ == zmtp::Opening::State::whole; }
+    bool opened() const { return state_ == zmtp::Handshake::State::whole; }
     /// Returns the state of the handshake, including the reason if it has failed.
-    zmtp::Opening::State state() const { return state_; }
+    zmtp::Handshake::State state() const { return state_; }
     int socket() const { return socket_.get(); }
     /// Transfers the socket to the caller. The stream must not be read afterwards.
     Fd release_socket() { return std::move(socket_); }
@@ -82,18 +82,18 @@ private:
         std::size_t missing() const { return size - filled; }
         void make_room(std::size_t coming);
     };
-    bool take(std::string_view bytes, Allowance& allowance, std::vector<io::TransportEvent>& out);
-    bool begin_frame(std::string_view& bytes, const Allowance& allowance);
+    bool take(std::string_view bytes, ReadBudget& budget, std::vector<io::TransportEvent>& out);
+    bool begin_frame(std::string_view& bytes, const ReadBudget& budget);
     bool open(std::string_view& bytes);
     /// Decrypts the completed frame and appends it to `out`; drops commands and multipart messages.
     /// Returns false if the frame fails authentication.
-    bool end_frame(Allowance& allowance, std::vector<io::TransportEvent>& out);
+    bool end_frame(ReadBudget& budget, std::vector<io::TransportEvent>& out);
 
     Fd socket_;
     io::ConnectionId id_;
     base::Nanos since_;
-    zmtp::Opening opening_;
-    zmtp::Opening::State state_ = zmtp::Opening::State::incomplete;
+    zmtp::Handshake handshake_;
+    zmtp::Handshake::State state_ = zmtp::Handshake::State::incomplete;
     bool greeted_;
     DelayedAcks acks_;
     std::string header_;  ///< the bytes received so far of the next frame's header

@@ -35,20 +35,20 @@ std::size_t length_of(const io::OutgoingFrame& frame) {
 }  // namespace
 
 bool OutgoingStream::dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism,
-                          base::Nanos now, base::Nanos patience,
+                          base::Nanos now, base::Nanos timeout,
                           const std::optional<AssignedAddress>& source) {
     hang_up();
     Fd socket([&] { return ::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
     if (!socket) return false;
     if (source) bind_source(socket.get(), *source, to);
-    take_over(std::move(socket), std::move(mechanism), now, patience);
+    take_over(std::move(socket), std::move(mechanism), now, timeout);
     // poll() reports the outcome, whether the connection succeeds or fails.
     (void)connect(socket_.get(), to.get(), to.length);
     return true;
 }
 
 void OutgoingStream::take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism,
-                               base::Nanos now, base::Nanos patience) {
+                               base::Nanos now, base::Nanos timeout) {
     hang_up();
     socket_ = std::move(socket);
     const int on = 1;
@@ -56,9 +56,9 @@ void OutgoingStream::take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mecha
     // Limit the unsent bytes in the kernel. This class counts them as sent, but they delay
     // heartbeats.
     setsockopt(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &most_unsent, sizeof most_unsent);
-    opening_.emplace(std::move(mechanism), zmtp::Opening::Part::dials);
+    handshake_.emplace(std::move(mechanism), zmtp::Handshake::Part::dials);
     state_ = State::dialling;
-    due_ = now + patience;
+    due_ = now + timeout;
 }
 
 Fd OutgoingStream::release_socket() {
@@ -71,12 +71,12 @@ Fd OutgoingStream::release_socket() {
 /// connection.
 void OutgoingStream::hang_up() {
     socket_ = Fd();
-    state_ = State::resting;
+    state_ = State::disconnected;
     due_ = base::never;
     written_ = 0;
     paused_ = backlogged_ = false;
     sealed_of_long_ = 0;
-    opening_.reset();
+    handshake_.reset();
     base::empty_buffer(sealed_, 0);
     ends_.clear();
 }
@@ -86,85 +86,85 @@ short OutgoingStream::events() const {
     return static_cast<short>(paused_ ? POLLIN | POLLOUT : POLLIN);
 }
 
-OutgoingStream::News OutgoingStream::give_up(News news) {
+OutgoingStream::StreamEvent OutgoingStream::give_up(StreamEvent news) {
     hang_up();
     return news;
 }
 
-OutgoingStream::News OutgoingStream::go_on(short revents, base::Nanos now) {
-    if (state_ == State::resting) return News::none;
+OutgoingStream::StreamEvent OutgoingStream::advance(short revents, base::Nanos now) {
+    if (state_ == State::disconnected) return StreamEvent::none;
     if (state_ == State::dialling && revents != 0) return connected(now);
-    if (now >= due_) return give_up(News::unanswered);
-    if (revents == 0) return News::none;
-    if (state_ == State::opening) return read_opening();
+    if (now >= due_) return give_up(StreamEvent::unanswered);
+    if (revents == 0) return StreamEvent::none;
+    if (state_ == State::opening) return read_handshake();
     if ((revents & ~POLLOUT) != 0) {
         // A member sends nothing after the handshake. So the peer has either closed the connection,
         // or is another program that sends keepalives, which are discarded.
         std::array<char, 256> said;
         const ssize_t got = recv(socket_.get(), said.data(), said.size(), MSG_DONTWAIT);
         const bool alive = got > 0 || (got < 0 && (errno == EAGAIN || errno == EINTR));
-        if (!alive) return give_up(News::lost);
+        if (!alive) return give_up(StreamEvent::lost);
     }
     if ((revents & POLLOUT) != 0) paused_ = false;
-    return News::none;
+    return StreamEvent::none;
 }
 
-OutgoingStream::News OutgoingStream::connected(base::Nanos now) {
+OutgoingStream::StreamEvent OutgoingStream::connected(base::Nanos now) {
     int error = 0;
     socklen_t size = sizeof error;
     getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
-    if (error != 0) return give_up(News::unanswered);
+    if (error != 0) return give_up(StreamEvent::unanswered);
     // A missing peer address is the only sign that connect() found no route. Also, if the port has
     // no listener, a TCP socket can connect to itself.
     const auto other = remote_address(socket_.get());
-    if (!other || other == local_address(socket_.get())) return give_up(News::unanswered);
-    say(opening_->first_words());
+    if (!other || other == local_address(socket_.get())) return give_up(StreamEvent::unanswered);
+    send_handshake(handshake_->initial_bytes());
     state_ = State::opening;
     due_ = now + open_within;
-    return News::none;
+    return StreamEvent::none;
 }
 
 /// Sends handshake bytes. Ignores the result, since a new connection's send buffer has space for
 /// them.
-void OutgoingStream::say(std::string_view words) const {
+void OutgoingStream::send_handshake(std::string_view words) const {
     if (!words.empty()) {
         (void)::send(socket_.get(), words.data(), words.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     }
 }
 
-OutgoingStream::News OutgoingStream::read_opening() {
+OutgoingStream::StreamEvent OutgoingStream::read_handshake() {
     std::array<char, 512> bytes;
     const ssize_t got = recv(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
-    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return News::none;
-    if (got <= 0) return give_up(News::hung_up);
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return StreamEvent::none;
+    if (got <= 0) return give_up(StreamEvent::hung_up);
     std::string_view heard(bytes.data(), static_cast<std::size_t>(got));
     std::string answer;
-    const zmtp::Opening::State state = opening_->take(heard, answer);
-    say(answer);
+    const zmtp::Handshake::State state = handshake_->take(heard, answer);
+    send_handshake(answer);
     switch (state) {
-        case zmtp::Opening::State::incomplete:
-            return News::none;
-        case zmtp::Opening::State::other_mechanism:
-            return give_up(News::other_mechanism);
-        case zmtp::Opening::State::refused:
-            return give_up(News::refused);
-        case zmtp::Opening::State::broken:
-            return give_up(News::hung_up);
-        case zmtp::Opening::State::whole:
+        case zmtp::Handshake::State::incomplete:
+            return StreamEvent::none;
+        case zmtp::Handshake::State::other_mechanism:
+            return give_up(StreamEvent::other_mechanism);
+        case zmtp::Handshake::State::refused:
+            return give_up(StreamEvent::refused);
+        case zmtp::Handshake::State::broken:
+            return give_up(StreamEvent::hung_up);
+        case zmtp::Handshake::State::whole:
             break;
     }
     state_ = State::open;
     due_ = base::never;
-    return News::open;
+    return StreamEvent::open;
 }
 
 void OutgoingStream::write(std::size_t most) {
     if (state_ != State::open) return;
-    opening_->mechanism().seals() ? write_sealed(most) : write_plain(most);
+    handshake_->mechanism().seals() ? write_sealed(most) : write_plain(most);
     backlogged_ = paused_;
 }
 
-void OutgoingStream::write_last_words(std::size_t most) {
+void OutgoingStream::write_before_close(std::size_t most) {
     const int unbounded = std::numeric_limits<int>::max();
     setsockopt(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unbounded, sizeof unbounded);
     paused_ = false;
@@ -178,7 +178,7 @@ void OutgoingStream::pop() {
 
 /// Accounts for a send of `of` bytes that returned `sent`, and deducts it from the budget `most`.
 /// An error only pauses writing, because poll() will report a broken connection.
-void OutgoingStream::take_note(ssize_t sent, std::size_t of, std::size_t& most) {
+void OutgoingStream::record_send(ssize_t sent, std::size_t of, std::size_t& most) {
     if (sent < 0 && errno == EINTR) return;
     const auto written = static_cast<std::size_t>(std::max<ssize_t>(sent, 0));
     most -= written;
@@ -197,7 +197,7 @@ void OutgoingStream::end() {
 void OutgoingStream::seal_short_frames() {
     for (const io::OutgoingFrame& frame : waiting_) {
         if (sealed_.size() >= sealed_at_once || frame.size() > longest_sealed_whole) return;
-        opening_->mechanism().seal(frame.whole().view(), sealed_);
+        handshake_->mechanism().seal(frame.whole().view(), sealed_);
         ends_.push_back(sealed_.size());
     }
 }
@@ -207,7 +207,7 @@ void OutgoingStream::seal_short_frames() {
 /// ciphertext.
 bool OutgoingStream::seal_long_frame(std::size_t most) {
     const io::OutgoingFrame& frame = waiting_.front();
-    zmtp::Mechanism& mechanism = opening_->mechanism();
+    zmtp::Mechanism& mechanism = handshake_->mechanism();
     if (sealed_.empty()) {
         sealed_.reserve(frame.size() + sealing_overhead);
         mechanism.begin_seal(frame.size(), sealed_);
@@ -234,7 +234,7 @@ bool OutgoingStream::seal_long_frame(std::size_t most) {
 void OutgoingStream::write_sealed(std::size_t most) {
     while (!paused_ && !waiting_.empty()) {
         if (ends_.empty()) {
-            if (opening_->mechanism().is_worn_out()) return end();
+            if (handshake_->mechanism().needs_new_key()) return end();
             written_ = 0;
             if (waiting_.front().size() <= longest_sealed_whole) {
                 seal_short_frames();
@@ -244,7 +244,7 @@ void OutgoingStream::write_sealed(std::size_t most) {
             }
         }
         const std::size_t part = std::min(sealed_.size() - written_, most);
-        take_note(
+        record_send(
             ::send(socket_.get(), sealed_.data() + written_, part, MSG_NOSIGNAL | MSG_DONTWAIT),
             part, most);
         while (!ends_.empty() && written_ >= ends_.front()) {
@@ -279,7 +279,7 @@ void OutgoingStream::write_plain(std::size_t most) {
         msghdr message{};
         message.msg_iov = parts.data();
         message.msg_iovlen = count;
-        take_note(sendmsg(socket_.get(), &message, MSG_NOSIGNAL | MSG_DONTWAIT), total, most);
+        record_send(sendmsg(socket_.get(), &message, MSG_NOSIGNAL | MSG_DONTWAIT), total, most);
         while (!waiting_.empty() && written_ >= length_of(waiting_.front())) {
             written_ -= length_of(waiting_.front());
             pop();

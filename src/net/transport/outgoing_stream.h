@@ -9,7 +9,7 @@
 //   stream.push(frame);
 //   stream.dial(address, std::make_unique<NullMechanism>(true), now);
 //   fds.push_back({stream.socket(), stream.events(), 0});
-//   const auto news = stream.go_on(revents, now);         // after poll(), and at due()
+//   const auto news = stream.advance(revents, now);         // after poll(), and at due()
 //   stream.write(most);                                   // before each poll()
 //
 // Not thread-safe. No call blocks.
@@ -32,7 +32,7 @@ namespace quorate::net {
 
 class OutgoingStream {
 public:
-    enum class News : std::uint8_t {
+    enum class StreamEvent : std::uint8_t {
         none,
         open,             ///< the handshake has succeeded
         unanswered,       ///< the dial failed, or the peer did not respond in time
@@ -54,19 +54,19 @@ public:
     bool is_backlogged() const { return backlogged_; }
 
     static constexpr base::Nanos longest_dial = std::chrono::seconds(1);
-    /// Closes any current connection and starts to connect to `to`, giving up after `patience`.
+    /// Closes any current connection and starts to connect to `to`, giving up after `timeout`.
     /// Returns false if no socket could be created.
     bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
-              base::Nanos patience = longest_dial,
+              base::Nanos timeout = longest_dial,
               const std::optional<AssignedAddress>& source = {});
     /// Works like dial(), but uses an existing socket, such as a reverse connection (way_back.h).
     void take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
-                   base::Nanos patience = longest_dial);
+                   base::Nanos timeout = longest_dial);
     /// Transfers the socket, still open, to the caller. The stream is then disconnected.
     Fd release_socket();
     /// Returns true if the TCP connection is established, even if the handshake is incomplete.
-    bool is_connected() const { return !rests() && state_ != State::dialling; }
-    bool rests() const { return state_ == State::resting; }
+    bool is_connected() const { return !is_disconnected() && state_ != State::dialling; }
+    bool is_disconnected() const { return state_ == State::disconnected; }
     bool is_open() const { return state_ == State::open; }
     void hang_up();
 
@@ -75,33 +75,33 @@ public:
     /// Returns the deadline for the pending connect, handshake or close, or base::never if none is
     /// pending.
     base::Nanos due() const { return due_; }
-    News go_on(short revents, base::Nanos now);
+    StreamEvent advance(short revents, base::Nanos now);
     /// Writes queued frames until the socket is full or `most` bytes are written. In the latter
     /// case the next poll() returns at once. A long frame is encrypted over several calls, `most`
     /// bytes in each.
     void write(std::size_t most);
     /// Works like write(), but lifts the limit on unsent bytes in the kernel, because this may be
     /// the last write before the link closes.
-    void write_last_words(std::size_t most);
+    void write_before_close(std::size_t most);
 
 private:
-    enum class State : std::uint8_t { resting, dialling, opening, open, ending };
-    News connected(base::Nanos now);
-    News read_opening();
-    void say(std::string_view words) const;
+    enum class State : std::uint8_t { disconnected, dialling, opening, open, ending };
+    StreamEvent connected(base::Nanos now);
+    StreamEvent read_handshake();
+    void send_handshake(std::string_view words) const;
     void end();
-    News give_up(News news);
+    StreamEvent give_up(StreamEvent news);
     void write_plain(std::size_t most);
     void write_sealed(std::size_t most);
     void seal_short_frames();
     bool seal_long_frame(std::size_t most);
     void pop();
-    void take_note(ssize_t sent, std::size_t of, std::size_t& most);
+    void record_send(ssize_t sent, std::size_t of, std::size_t& most);
 
     Fd socket_;
-    State state_ = State::resting;
+    State state_ = State::disconnected;
     base::Nanos due_ = base::never;
-    std::optional<zmtp::Opening> opening_;  ///< the handshake of the current connection
+    std::optional<zmtp::Handshake> handshake_;  ///< the handshake of the current connection
     base::RecyclingDeque<io::OutgoingFrame> waiting_;
     std::size_t waiting_bytes_ = 0;
     /// Bytes sent of the first frame and its header, or of sealed_ if encrypting

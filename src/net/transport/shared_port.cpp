@@ -37,7 +37,7 @@ public:
     /// position; the first slot receives the frames that name no group.
     struct Place {
         std::string group;
-        int bell = -1;  ///< the group's wake-up eventfd; -1 if the group is not present
+        int wakeup = -1;  ///< the group's wake-up eventfd; -1 if the group is not present
         std::vector<PassedConnection> passed = {};
         std::size_t passed_bytes = 0;
     };
@@ -48,19 +48,19 @@ public:
         const auto found = std::find_if(places.begin(), places.end(), [&](const Place& each) {
             return group.empty() || each.group == group;
         });
-        return found == places.end() || found->bell < 0 ? nullptr : &*found;
+        return found == places.end() || found->wakeup < 0 ? nullptr : &*found;
     }
     /// Returns the slot of any group that is present, or null if there is none.
     const Place* any() const {
         const auto found = std::find_if(places.begin(), places.end(),
-                                        [](const Place& each) { return each.bell >= 0; });
+                                        [](const Place& each) { return each.wakeup >= 0; });
         return found == places.end() ? nullptr : &*found;
     }
 
-    void enter(const std::string& group, int bell) {
+    void enter(const std::string& group, int wakeup) {
         const auto former = std::find_if(places.begin(), places.end(),
                                          [&](const Place& each) { return each.group == group; });
-        (former == places.end() ? places.emplace_back(Place{group}) : *former).bell = bell;
+        (former == places.end() ? places.emplace_back(Place{group}) : *former).wakeup = wakeup;
     }
 
     io::Mutex mutex;
@@ -69,8 +69,8 @@ public:
     std::vector<Place> places;
 };
 
-PortShare::PortShare(std::shared_ptr<SharedPort> port, std::string group, Fd bell)
-    : port_(std::move(port)), group_(std::move(group)), bell_(std::move(bell)) {}
+PortShare::PortShare(std::shared_ptr<SharedPort> port, std::string group, Fd wakeup)
+    : port_(std::move(port)), group_(std::move(group)), wakeup_(std::move(wakeup)) {}
 
 PortShare::~PortShare() {
     const std::lock_guard lock(port_->mutex);
@@ -85,14 +85,14 @@ int PortShare::listener() const {
     return port_->listener.get();
 }
 
-PortShare::Whose PortShare::whose(const std::string& named) const {
-    if (named == group_) return Whose::own;
+PortShare::Owner PortShare::owner(const std::string& named) const {
+    if (named == group_) return Owner::own;
     const std::lock_guard lock(port_->mutex);
     const SharedPort::Place* place = port_->find(named);
     // If the first group is absent, no other group takes a connection that names no group. It might
     // otherwise apply a change that was meant for the first group.
-    if (place == nullptr) return named.empty() ? Whose::other : Whose::nobodys;
-    return place->group == group_ ? Whose::own : Whose::other;
+    if (place == nullptr) return named.empty() ? Owner::other : Owner::none;
+    return place->group == group_ ? Owner::own : Owner::other;
 }
 
 void PortShare::pass_on(const std::string& named, PassedConnection connection) {
@@ -101,13 +101,13 @@ void PortShare::pass_on(const std::string& named, PassedConnection connection) {
     if (place == nullptr || place->passed_bytes >= most_passed_bytes) return;
     place->passed_bytes += weight_of(connection);
     place->passed.push_back(std::move(connection));
-    eventfd_write(place->bell, 1);
+    eventfd_write(place->wakeup, 1);
 }
 
 std::vector<PassedConnection> PortShare::take_passed() {
     const std::lock_guard lock(port_->mutex);
     eventfd_t rung = 0;
-    eventfd_read(bell_.get(), &rung);
+    eventfd_read(wakeup_.get(), &rung);
     SharedPort::Place& place = *port_->find(group_);
     place.passed_bytes = 0;
     return std::exchange(place.passed, {});
@@ -121,8 +121,8 @@ Result<std::unique_ptr<PortShare>> SharedPorts::share(const std::string& listen,
     const auto address = find_own_address(*given, {listen});
     if (!address) return address.error();
     const HostPort where{address->host(), address->port()};
-    Fd bell([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); });
-    if (!bell) return cannot_bind({listen}, errno);
+    Fd wakeup([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); });
+    if (!wakeup) return cannot_bind({listen}, errno);
 
     std::shared_ptr<SharedPort>& port = ports_[where.endpoint()];
     if (!port) port = std::make_shared<SharedPort>();
@@ -143,8 +143,8 @@ Result<std::unique_ptr<PortShare>> SharedPorts::share(const std::string& listen,
             "same Security::secret_key and Security::authorized_keys";
         return cannot_bind({listen}, why.c_str());
     }
-    port->enter(group, bell.get());
-    return std::make_unique<PortShare>(port, group, std::move(bell));
+    port->enter(group, wakeup.get());
+    return std::make_unique<PortShare>(port, group, std::move(wakeup));
 }
 
 }  // namespace quorate::net

@@ -6,8 +6,8 @@
 // independent.
 //
 //   auto share = ports.share("tcp://*:5600", "plant.A", security);
-//   poll: (*share)->listener(), (*share)->bell()
-//   if ((*share)->whose(named) == PortShare::Whose::other) (*share)->pass_on(named, connection);
+//   poll: (*share)->listener(), (*share)->wakeup()
+//   if ((*share)->owner(named) == PortShare::Owner::other) (*share)->pass_on(named, connection);
 //   for (PassedConnection& each : (*share)->take_passed()) …
 //
 // No call blocks, except share() when it resolves a host name. Workers take a lock only for a
@@ -40,7 +40,7 @@ struct PassedConnection {
 /// destroyed.
 class PortShare {
 public:
-    PortShare(std::shared_ptr<SharedPort> port, std::string group, Fd bell);
+    PortShare(std::shared_ptr<SharedPort> port, std::string group, Fd wakeup);
     ~PortShare();
     PortShare(const PortShare&) = delete;
     PortShare& operator=(const PortShare&) = delete;
@@ -48,13 +48,13 @@ public:
     /// Returns the shared listening socket. Another worker may accept a pending connection first.
     int listener() const;
     /// Returns a descriptor that is readable while connections are queued for take_passed().
-    int bell() const { return bell_.get(); }
+    int wakeup() const { return wakeup_.get(); }
 
-    enum class Whose : std::uint8_t { own, other, nobodys };
+    enum class Owner : std::uint8_t { own, other, none };
     /// Returns whether a connection whose frames name the group `named` belongs to this group, to
     /// another group, or to none on this port. An empty name means the first group that listened
     /// here.
-    Whose whose(const std::string& named) const;
+    Owner owner(const std::string& named) const;
     /// Queues the connection for the group `named`. Closes it instead if that group is absent or
     /// its queue is full; the sender then redials.
     void pass_on(const std::string& named, PassedConnection connection);
@@ -63,7 +63,7 @@ public:
 private:
     const std::shared_ptr<SharedPort> port_;
     const std::string group_;
-    const Fd bell_;
+    const Fd wakeup_;
 };
 
 /// The shared ports of one Coordinator. Only the component's thread may use it.

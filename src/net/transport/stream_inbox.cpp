@@ -55,7 +55,7 @@ void set_options(int socket) {
 
 /// Returns the group that `frame` names, or an empty string if it names none.
 std::string group_named_by(std::string_view frame) {
-    const auto offer = WayBackOffer::in(frame);
+    const auto offer = ReverseConnectionOffer::in(frame);
     return offer ? offer->group : wire::group_of(frame).value_or("");
 }
 
@@ -91,7 +91,7 @@ bool StreamInbox::is_reached_at(const SocketAddress& own) const {
 void StreamInbox::add_to(std::vector<pollfd>& fds, base::Nanos now) {
     first_place_ = fds.size();
     fds.push_back({now >= accept_at_ ? listener() : -1, POLLIN, 0});
-    fds.push_back({share_ ? share_->bell() : -1, POLLIN, 0});
+    fds.push_back({share_ ? share_->wakeup() : -1, POLLIN, 0});
     for (const Connection& each : connections_) {
         fds.push_back({each.waits ? -1 : each.stream.socket(), POLLIN, 0});
     }
@@ -141,7 +141,7 @@ void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
     if (first_place_ >= polled.size()) return;
     const auto ready = polled.subspan(first_place_ + first_connection, connections_.size());
     const std::size_t first = place_of_next();
-    IncomingStream::Allowance allowance{max, stream_bytes_per_turn, frame_bytes_, dropped_};
+    IncomingStream::ReadBudget budget{max, stream_bytes_per_turn, frame_bytes_, dropped_};
     const bool scarce = holds_too_much();
     std::size_t openings = openings_per_turn;
     std::vector<io::ConnectionId> over;
@@ -151,14 +151,14 @@ void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
         Connection& each = connections_[at];
         if (ready[at].revents == 0 && !each.stream.has_more()) continue;
         const bool opens = !each.stream.opened();
-        if (allowance.used_up() || (opens && openings == 0)) {
+        if (budget.used_up() || (opens && openings == 0)) {
             // Start with this connection next time, so that a busy peer cannot starve the others.
             if (next_ == 0) next_ = each.stream.id();
         } else {
             if (opens) --openings;
             const std::size_t held = each.stream.held();
             const bool goes_on =
-                scarce ? read_little(each, allowance, out) : read(each, scratch_, allowance, out);
+                scarce ? read_little(each, budget, out) : read(each, scratch_, budget, out);
             if (!goes_on) {
                 over.push_back(each.stream.id());
                 continue;
@@ -166,15 +166,15 @@ void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
             held_ += each.stream.held() - held;
             // Memory has just become scarce. Stop reading until share_memory() has decided what to
             // pause.
-            if (!scarce && holds_too_much()) allowance.bytes = 0;
+            if (!scarce && holds_too_much()) budget.bytes = 0;
         }
         has_more_ |= each.stream.has_more();
     }
     close(over, out);
-    if (polled[first_place_ + bell_place].revents != 0) take_passed(out);
+    if (polled[first_place_ + wakeup_place].revents != 0) take_passed(out);
     if (curve_ != nullptr && curve_->ring().generation() != generation_) close_revoked(out);
     const base::Nanos now = io::read_monotonic();
-    if (now >= look_at_) hang_up_on_the_silent(now, out);
+    if (now >= stall_check_at_) close_stalled(now, out);
     share_memory(now);
     if (polled[first_place_ + listener_place].revents != 0) accept_all(now, out);
     first_place_ = polled.size();
@@ -199,9 +199,9 @@ void StreamInbox::close_revoked(std::vector<io::TransportEvent>& out) {
     std::vector<io::ConnectionId> over;
     for (Connection& each : connections_) {
         if (!each.stream.opened() || keys_->contains(each.proof->sender())) continue;
-        IncomingStream::Allowance allowance{stream_bytes_per_turn, stream_bytes_per_turn,
-                                            frame_bytes_, dropped_};
-        (void)read(each, scratch_, allowance, out);
+        IncomingStream::ReadBudget budget{stream_bytes_per_turn, stream_bytes_per_turn,
+                                          frame_bytes_, dropped_};
+        (void)read(each, scratch_, budget, out);
         over.push_back(each.stream.id());
     }
     close(over, out);
@@ -210,15 +210,15 @@ void StreamInbox::close_revoked(std::vector<io::TransportEvent>& out) {
 /// Reads frames from the connection into `out`. Returns false if the connection has ended or was
 /// passed to another group.
 bool StreamInbox::read(Connection& connection, std::span<char> scratch,
-                       IncomingStream::Allowance& allowance, std::vector<io::TransportEvent>& out) {
+                       IncomingStream::ReadBudget& budget, std::vector<io::TransportEvent>& out) {
     const std::size_t first = out.size();
-    const bool goes_on = connection.stream.read(scratch, allowance, out);
+    const bool goes_on = connection.stream.read(scratch, budget, out);
     if (!connection.stream.opened()) {
-        if (!goes_on) tell_why(connection, out);
+        if (!goes_on) report_handshake_failure(connection, out);
         return goes_on;
     }
     if (pass_on(connection, goes_on, first, out)) return false;
-    return let_in(connection, first, out) && goes_on;
+    return authorize(connection, first, out) && goes_on;
 }
 
 /// Passes the connection, with its frames in `out` from index `first`, to another group on this
@@ -230,9 +230,9 @@ bool StreamInbox::pass_on(Connection& connection, bool goes_on, std::size_t firs
     if (!share_ || connection.own || first == out.size()) return false;
     const auto bytes_at = [&](std::size_t i) { return std::get<io::FrameArrived>(out[i]).bytes; };
     const std::string named = group_named_by(bytes_at(first).view());
-    const PortShare::Whose whose = share_->whose(named);
-    connection.own = whose == PortShare::Whose::own;
-    if (whose != PortShare::Whose::other) return false;
+    const PortShare::Owner owner = share_->owner(named);
+    connection.own = owner == PortShare::Owner::own;
+    if (owner != PortShare::Owner::other) return false;
     std::vector<Payload> frames;
     for (std::size_t i = first; i < out.size(); ++i) frames.push_back(bytes_at(i));
     out.resize(first);
@@ -251,7 +251,7 @@ void StreamInbox::take_passed(std::vector<io::TransportEvent>& out) {
         for (Payload& frame : passed.frames) {
             out.push_back(io::FrameArrived{std::move(frame), last_id_});
         }
-        if (!let_in(connection, first, out) || !passed.goes_on) over.push_back(last_id_);
+        if (!authorize(connection, first, out) || !passed.goes_on) over.push_back(last_id_);
         held_ += connection.stream.held();
         has_more_ |= connection.stream.has_more();
     }
@@ -260,8 +260,8 @@ void StreamInbox::take_passed(std::vector<io::TransportEvent>& out) {
 
 /// Authorizes the connection's frames in `out`, from index `first`. Returns false, and removes the
 /// frames, if the sender's key was revoked or the first frame offers a reverse connection.
-bool StreamInbox::let_in(Connection& connection, std::size_t first,
-                         std::vector<io::TransportEvent>& out) {
+bool StreamInbox::authorize(Connection& connection, std::size_t first,
+                            std::vector<io::TransportEvent>& out) {
     if (connection.proof != nullptr) {
         if (!keys_->contains(connection.proof->sender())) {
             // The key was authorized during the handshake but has since been revoked.
@@ -280,7 +280,7 @@ bool StreamInbox::take_offer(Connection& connection, std::size_t first,
                              std::vector<io::TransportEvent>& out) {
     if (first == out.size()) return false;
     const auto& frame = std::get<io::FrameArrived>(out[first]);
-    auto offer = WayBackOffer::in(frame.bytes.view());
+    auto offer = ReverseConnectionOffer::in(frame.bytes.view());
     if (!offer) return false;
     if (frame.same_deployment) {
         offers_.push_back(
@@ -292,15 +292,15 @@ bool StreamInbox::take_offer(Connection& connection, std::size_t first,
 
 /// Works like read(), but for scarce memory: reads only what fits into the current frame's buffer,
 /// or `first_portion` bytes if that is more.
-bool StreamInbox::read_little(Connection& connection, IncomingStream::Allowance& allowance,
+bool StreamInbox::read_little(Connection& connection, IncomingStream::ReadBudget& budget,
                               std::vector<io::TransportEvent>& out) {
-    IncomingStream::Allowance little = allowance;
+    IncomingStream::ReadBudget little = budget;
     little.bytes =
-        std::min(allowance.bytes, std::max(first_portion, connection.stream.has_room_for()));
-    allowance.bytes -= little.bytes;
+        std::min(budget.bytes, std::max(first_portion, connection.stream.has_room_for()));
+    budget.bytes -= little.bytes;
     const bool goes_on = read(connection, std::span(scratch_).first(first_portion), little, out);
-    allowance.bytes += little.bytes;
-    allowance.frames = little.frames;
+    budget.bytes += little.bytes;
+    budget.frames = little.frames;
     return goes_on;
 }
 
@@ -333,9 +333,9 @@ void StreamInbox::prove(Connection& connection, std::size_t first,
 /// Emits a security notice if the handshake failed because the peer uses plaintext or its key is
 /// not authorized. A peer that guessed this member's key wrongly is not reported: it is trying keys
 /// in turn.
-void StreamInbox::tell_why(const Connection& connection,
-                           std::vector<io::TransportEvent>& out) const {
-    using State = zmtp::Opening::State;
+void StreamInbox::report_handshake_failure(const Connection& connection,
+                                           std::vector<io::TransportEvent>& out) const {
+    using State = zmtp::Handshake::State;
     if (connection.proof == nullptr) return;
     if (connection.stream.state() == State::other_mechanism) {
         out.push_back(
@@ -351,8 +351,8 @@ void StreamInbox::tell_why(const Connection& connection,
     }
 }
 
-void StreamInbox::hang_up_on_the_silent(base::Nanos now, std::vector<io::TransportEvent>& out) {
-    look_at_ = now + between_silence_checks;
+void StreamInbox::close_stalled(base::Nanos now, std::vector<io::TransportEvent>& out) {
+    stall_check_at_ = now + between_silence_checks;
     std::vector<io::ConnectionId> over;
     for (Connection& each : connections_) {
         const bool goes_on =
@@ -360,13 +360,13 @@ void StreamInbox::hang_up_on_the_silent(base::Nanos now, std::vector<io::Transpo
         if (!goes_on) over.push_back(each.stream.id());
     }
     close(over, out);
-    if (holds_too_much()) hang_up_on_some(now, out);
+    if (holds_too_much()) close_to_free_memory(now, out);
 }
 
 /// Frees memory by closing connections whose incomplete frames arrive too slowly, largest buffer
 /// first, so that members do not suffer for a stalled sender. If no connection lags but the paused
 /// ones have waited for `longest_wait`, closes the unpaused connection with the largest buffer.
-void StreamInbox::hang_up_on_some(base::Nanos now, std::vector<io::TransportEvent>& out) {
+void StreamInbox::close_to_free_memory(base::Nanos now, std::vector<io::TransportEvent>& out) {
     std::vector<const IncomingStream*> holding;
     for (const Connection& each : connections_) {
         if (each.stream.held() > 0 && !each.waits) holding.push_back(&each.stream);

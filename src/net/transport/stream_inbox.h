@@ -41,7 +41,7 @@ public:
     /// Returns the id of the connection that was added last; 0 before the first.
     io::ConnectionId newest() const { return last_id_; }
     /// Returns and clears the reverse connections that peers have offered.
-    std::vector<WayBack> take_offers() { return std::exchange(offers_, {}); }
+    std::vector<ReverseConnection> take_offers() { return std::exchange(offers_, {}); }
 
     /// Returns whether another host is connected to the local address `own`.
     bool is_reached_at(const SocketAddress& own) const;
@@ -57,37 +57,38 @@ private:
         bool own = false;    ///< on a shared port: the connection is known to belong to this group
     };
     /// Offsets of the descriptors that add_to() appends, relative to first_place_.
-    enum Place : std::size_t { listener_place, bell_place, first_connection };
+    enum Place : std::size_t { listener_place, wakeup_place, first_connection };
     int listener() const { return share_ ? share_->listener() : listener_.get(); }
     void add(Fd socket, base::Nanos now, bool way_back);
-    bool read(Connection& connection, std::span<char> scratch, IncomingStream::Allowance& allowance,
+    bool read(Connection& connection, std::span<char> scratch, IncomingStream::ReadBudget& budget,
               std::vector<io::TransportEvent>& out);
-    bool read_little(Connection& connection, IncomingStream::Allowance& allowance,
+    bool read_little(Connection& connection, IncomingStream::ReadBudget& budget,
                      std::vector<io::TransportEvent>& out);
     bool pass_on(Connection& connection, bool goes_on, std::size_t first,
                  std::vector<io::TransportEvent>& out);
     void take_passed(std::vector<io::TransportEvent>& out);
-    bool let_in(Connection& connection, std::size_t first, std::vector<io::TransportEvent>& out);
+    bool authorize(Connection& connection, std::size_t first, std::vector<io::TransportEvent>& out);
     bool take_offer(Connection& connection, std::size_t first,
                     std::vector<io::TransportEvent>& out);
     void prove(Connection& connection, std::size_t first, std::vector<io::TransportEvent>& out);
-    void tell_why(const Connection& connection, std::vector<io::TransportEvent>& out) const;
+    void report_handshake_failure(const Connection& connection,
+                                  std::vector<io::TransportEvent>& out) const;
     std::size_t place_of_next() const;
     bool holds_too_much() const;
     void share_memory(base::Nanos now);
     void close_revoked(std::vector<io::TransportEvent>& out);
     void close(const std::vector<io::ConnectionId>& over, std::vector<io::TransportEvent>& out);
     void make_room(std::vector<io::TransportEvent>& out);
-    void hang_up_on_some(base::Nanos now, std::vector<io::TransportEvent>& out);
+    void close_to_free_memory(base::Nanos now, std::vector<io::TransportEvent>& out);
     void accept_all(base::Nanos now, std::vector<io::TransportEvent>& out);
-    void hang_up_on_the_silent(base::Nanos now, std::vector<io::TransportEvent>& out);
+    void close_stalled(base::Nanos now, std::vector<io::TransportEvent>& out);
 
     Fd listener_;  ///< used only if the port is not shared
     std::unique_ptr<PortShare> share_;
     std::string bound_endpoint_;
     std::size_t frame_bytes_ = 0;
     std::vector<Connection> connections_;
-    std::vector<WayBack> offers_;
+    std::vector<ReverseConnection> offers_;
     std::size_t held_ = 0;     ///< bytes allocated for incomplete frames, over all connections
     base::Nanos shared_at_{};  ///< the last time when not all growing frames were paused
     const Curve* curve_ = nullptr;
@@ -97,7 +98,7 @@ private:
     io::ConnectionId next_ = 0;  ///< the connection that collect() reads first; 0 for no preference
     bool has_more_ = false;
     base::Nanos accept_at_ = base::long_ago;
-    base::Nanos look_at_ = base::long_ago;
+    base::Nanos stall_check_at_ = base::long_ago;
     io::ConnectionId last_id_ = 0;
     io::UnseenDrops dropped_;
     std::vector<char> scratch_;

@@ -15,7 +15,7 @@ constexpr base::Nanos closes_within = std::chrono::seconds(1);
 constexpr base::Nanos offered_within = std::chrono::seconds(2);
 /// How long a dial may take on a real-time control network. A link that has not connected within
 /// this time is dropped at once when it is closed.
-constexpr base::Nanos somebody_within = std::chrono::milliseconds(100);
+constexpr base::Nanos fast_dial_time = std::chrono::milliseconds(100);
 /// How often a link asks the resolver whether its host name has new addresses.
 constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
 /// Bounds on the redial backoff. It starts short, for members that start together, and grows for
@@ -35,7 +35,7 @@ constexpr std::size_t short_wait_bytes = 64 * 1024;
 /// The maximum number of addresses that a one-shot dial tries. The host name comes from an
 /// unauthenticated datagram, and may resolve to unrelated hosts.
 constexpr std::ptrdiff_t addresses_a_knock = 4;
-constexpr base::Nanos between_cut_checks = std::chrono::milliseconds(500);
+constexpr base::Nanos dead_check_interval = std::chrono::milliseconds(500);
 
 /// Returns the current backoff, and doubles `pause` up to `longest_pause`.
 base::Nanos lengthen(base::Nanos& pause) {
@@ -73,7 +73,8 @@ bool StreamLinks::is_held_up(const std::string& endpoint) const {
     if (found == links_.end() || !found->second.stream.is_open()) return false;
     const OutgoingStream& stream = found->second.stream;
     // A link without a backlog counts as congested only if its queue exceeds its next write budget.
-    return stream.waiting_bytes() > (stream.is_backlogged() ? short_wait_bytes : share_of_each());
+    return stream.waiting_bytes() >
+           (stream.is_backlogged() ? short_wait_bytes : write_budget_per_link());
 }
 
 bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame frame) {
@@ -81,7 +82,7 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
     const auto found = links_.find(endpoint);
     if (found == links_.end() || !found->second.stream.is_open()) return false;
     Link& link = found->second;
-    if (!link.ahead) link.ahead = std::make_unique<Link>(beside(link));
+    if (!link.ahead) link.ahead = std::make_unique<Link>(second_link_to(link));
     // Until the second connection is open, also queue the frame on the first, so that it still
     // arrives if the second connection fails.
     const bool comes_late = !link.ahead->stream.is_open() && push(link, frame);
@@ -91,12 +92,12 @@ bool StreamLinks::send_ahead(const std::string& endpoint, io::OutgoingFrame fram
 void StreamLinks::flush() {
     for (auto& [endpoint, link] : links_) {
         const std::size_t bytes = link.stream.waiting_bytes();
-        if (bytes > 0 && bytes <= short_wait_bytes) link.stream.write(share_of_each());
+        if (bytes > 0 && bytes <= short_wait_bytes) link.stream.write(write_budget_per_link());
     }
 }
 
 /// Returns a new link to the address that the open `link` is connected to.
-StreamLinks::Link StreamLinks::beside(const Link& link) {
+StreamLinks::Link StreamLinks::second_link_to(const Link& link) {
     Link second;
     second.endpoint = link.endpoint;
     second.where = link.where;
@@ -109,13 +110,13 @@ StreamLinks::Link StreamLinks::beside(const Link& link) {
 void StreamLinks::offer_way_back(const std::string& endpoint, Payload offer) {
     const auto found = links_.find(endpoint);
     if (found == links_.end() || !found->second.stream.is_open()) return;
-    Link& once = closing_.emplace_back(beside(found->second));
+    Link& once = closing_.emplace_back(second_link_to(found->second));
     once.offers = true;
     once.give_up_at = once.opened + offered_within;
     once.stream.push(std::move(offer));
 }
 
-void StreamLinks::take_way_back(WayBack offered) {
+void StreamLinks::take_way_back(ReverseConnection offered) {
     const auto found = links_.find(offered.endpoint);
     const auto from = remote_address(offered.socket.get());
     if (found == links_.end() || !from) return;
@@ -145,8 +146,8 @@ StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::
     } else {
         link.by_name = true;
     }
-    const auto told = told_keys_.find(endpoint);
-    if (told != told_keys_.end()) link.search.hint(told->second);
+    const auto told = key_hints_.find(endpoint);
+    if (told != key_hints_.end()) link.search.hint(told->second);
     return &links_.emplace(endpoint, std::move(link)).first->second;
 }
 
@@ -189,7 +190,7 @@ void StreamLinks::names_resolved() {
 /// Returns the timeout for the next dial. TCP retransmits a SYN only after a second, so short
 /// timeouts reconnect to a known host sooner when the network recovers. An occasional long timeout
 /// still succeeds if the network has become slower.
-base::Nanos StreamLinks::patience_for(const Link& link) const {
+base::Nanos StreamLinks::dial_timeout_for(const Link& link) const {
     const auto known = opened_in_.find(link.endpoint);
     const bool is_long = known == opened_in_.end() || (link.rounds + 1) % rounds_a_long_dial == 0;
     if (is_long) return OutgoingStream::longest_dial;
@@ -200,29 +201,29 @@ void StreamLinks::dial(Link& link, base::Nanos now) {
     auto mechanism = make_mechanism(link, now);
     if (mechanism == nullptr) return;  // there is no key to try now
     link.dialled_at = now;
-    if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now, patience_for(link),
-                          source_)) {
+    if (!link.stream.dial(link.addresses[link.at], std::move(mechanism), now,
+                          dial_timeout_for(link), source_)) {
         link.dial_at = now + longest_pause;
     }
 }
 
-void StreamLinks::take(Link& link, OutgoingStream::News news, base::Nanos now) {
-    using News = OutgoingStream::News;
+void StreamLinks::take(Link& link, OutgoingStream::StreamEvent news, base::Nanos now) {
+    using StreamEvent = OutgoingStream::StreamEvent;
     // Drop the heartbeat connection too, because the next dial may reach a different process.
-    if (news != News::none && news != News::open) link.ahead.reset();
+    if (news != StreamEvent::none && news != StreamEvent::open) link.ahead.reset();
     switch (news) {
-        case News::none:
+        case StreamEvent::none:
             return;
-        case News::open:
+        case StreamEvent::open:
             link.heard = true;
             link.tried = link.rounds = 0;
             link.open_since = now;
             if (opened_in_.size() >= limits_.links) opened_in_.clear();
             opened_in_[link.endpoint] = now - link.dialled_at;
             link.search.fits();
-            link.stream.write(share_of_each());
+            link.stream.write(write_budget_per_link());
             return;
-        case News::lost: {
+        case StreamEvent::lost: {
             // Redial at once, since the peer may just have restarted. Back off if the connection
             // was short-lived, so that a peer that keeps closing does not cause a busy loop.
             const bool lasted = link.open_since + longest_pause <= now;
@@ -230,16 +231,16 @@ void StreamLinks::take(Link& link, OutgoingStream::News news, base::Nanos now) {
             link.dial_at = lasted ? now : now + lengthen(link.pause);
             return;
         }
-        case News::hung_up:
+        case StreamEvent::hung_up:
             if (curve_ == nullptr || link.only_key) return try_next_address(link, now);
             link.dial_at = now;  // redial with the next candidate key
             return;
-        case News::unanswered:
+        case StreamEvent::unanswered:
             link.search.start_again();
             return try_next_address(link, now);
-        case News::refused:
+        case StreamEvent::refused:
             return take_refusal(link, now);
-        case News::other_mechanism:
+        case StreamEvent::other_mechanism:
             return take_other_mechanism(link, now);
     }
 }
@@ -256,16 +257,16 @@ void StreamLinks::try_next_address(Link& link, base::Nanos now) {
 }
 
 /// Returns the number of bytes that each link may write at a time, so that timers are not delayed.
-std::size_t StreamLinks::share_of_each() const {
+std::size_t StreamLinks::write_budget_per_link() const {
     const std::size_t links = links_.size() + closing_.size();
     return std::max(written_at_once / std::max<std::size_t>(links, 1), least_share);
 }
 
-void StreamLinks::let_go(Link&& link, base::Nanos until, base::Nanos now) {
-    if (link.ahead) let_go(std::move(*std::exchange(link.ahead, nullptr)), until, now);
-    link.stream.write_last_words(share_of_each());
+void StreamLinks::begin_close(Link&& link, base::Nanos until, base::Nanos now) {
+    if (link.ahead) begin_close(std::move(*std::exchange(link.ahead, nullptr)), until, now);
+    link.stream.write_before_close(write_budget_per_link());
     link.give_up_at = until;
-    const bool nobody = !link.heard && link.opened + somebody_within <= now;
+    const bool nobody = !link.heard && link.opened + fast_dial_time <= now;
     const bool over = link.stream.waiting() == 0 || link.addresses.empty() || nobody;
     if (!over) closing_.push_back(std::move(link));
 }
@@ -274,7 +275,7 @@ void StreamLinks::close(const std::string& endpoint) {
     auto link = links_.extract(endpoint);
     if (link.empty()) return;
     const base::Nanos now = io::read_monotonic();
-    let_go(std::move(link.mapped()), now + closes_within, now);
+    begin_close(std::move(link.mapped()), now + closes_within, now);
 }
 
 void StreamLinks::close_others(const std::function<bool(const std::string&)>& keeps) {
@@ -283,7 +284,7 @@ void StreamLinks::close_others(const std::function<bool(const std::string&)>& ke
         if (keeps(at->first)) {
             ++at;
         } else {
-            let_go(std::move(at->second), now + closes_within, now);
+            begin_close(std::move(at->second), now + closes_within, now);
             at = links_.erase(at);
         }
     }
@@ -292,7 +293,7 @@ void StreamLinks::close_others(const std::function<bool(const std::string&)>& ke
 void StreamLinks::close_all(std::chrono::milliseconds linger) {
     base::Nanos now = io::read_monotonic();
     const base::Nanos end = now + linger;
-    for (auto& [endpoint, link] : links_) let_go(std::move(link), end, now);
+    for (auto& [endpoint, link] : links_) begin_close(std::move(link), end, now);
     links_.clear();
     for (Link& link : closing_) link.give_up_at = std::min(link.give_up_at, end);
     std::vector<pollfd> fds;
@@ -304,7 +305,7 @@ void StreamLinks::close_all(std::chrono::milliseconds linger) {
             std::chrono::ceil<std::chrono::milliseconds>(std::min(deadline_, end) - now);
         poll(fds.data(), fds.size(), static_cast<int>(std::max<std::int64_t>(pause.count(), 0)));
         now = io::read_monotonic();
-        go_on(fds, now);
+        advance(fds, now);
     }
 }
 
@@ -339,65 +340,66 @@ bool StreamLinks::knock(const std::string& endpoint, const PublicKey& key, const
 void StreamLinks::prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now) {
     if (link.by_name && now >= link.follow_name_at) follow_name(link, now, false);
     OutgoingStream& stream = link.stream;
-    stream.write(share_of_each());
-    if (stream.rests() && stream.waiting() > 0 && !link.addresses.empty()) {
+    stream.write(write_budget_per_link());
+    if (stream.is_disconnected() && stream.waiting() > 0 && !link.addresses.empty()) {
         if (now >= link.dial_at) dial(link, now);
-        if (stream.rests()) deadline_ = std::min(deadline_, link.dial_at);
+        if (stream.is_disconnected()) deadline_ = std::min(deadline_, link.dial_at);
     }
     deadline_ = std::min({deadline_, stream.due(), link.give_up_at});
     link.place = fds.size();
-    if (!stream.rests()) fds.push_back({stream.socket(), stream.events(), 0});
+    if (!stream.is_disconnected()) fds.push_back({stream.socket(), stream.events(), 0});
 }
 
 void StreamLinks::add_to(std::vector<pollfd>& fds, base::Nanos now) {
     // Flush the closing links, and remove those that have sent everything or timed out.
     for (Link& link : closing_) {
-        link.stream.write(share_of_each());
+        link.stream.write(write_budget_per_link());
         if (link.offers && link.stream.waiting() == 0)
             offered_.push_back(link.stream.release_socket());
     }
     std::erase_if(closing_, [now](const Link& link) {
         return link.stream.waiting() == 0 || now >= link.give_up_at;
     });
-    if (now >= look_for_cut_at_) break_off_the_cut(now);
-    if (curve_ != nullptr) hang_up_on_the_removed(now);
+    if (now >= dead_check_at_) redial_dead_connections(now);
+    if (curve_ != nullptr) disconnect_revoked(now);
     deadline_ = base::never;
     for_each([&](Link& link) { prepare(link, fds, now); });
 }
 
-std::size_t StreamLinks::go_on(std::span<const pollfd> polled, base::Nanos now) {
+std::size_t StreamLinks::advance(std::span<const pollfd> polled, base::Nanos now) {
     std::size_t ready = 0;
     std::size_t openings = 0;
     for_each([&](Link& link) {
-        if (link.stream.rests()) return;
+        if (link.stream.is_disconnected()) return;
         const short revents = link.place < polled.size() ? polled[link.place].revents : 0;
         ready += revents != 0 ? 1 : 0;
         const bool opens = revents != 0 && !link.stream.is_open();
         if (opens && ++openings > openings_at_once) return;  // the next poll() reports it again
-        take(link, link.stream.go_on(revents, now), now);
+        take(link, link.stream.advance(revents, now), now);
     });
     return ready;
 }
 
-void StreamLinks::dial_anew(Link& link, base::Nanos now) {
-    break_off(link.stream.socket());
+void StreamLinks::redial(Link& link, base::Nanos now) {
+    abort_connection(link.stream.socket());
     link.stream.hang_up();
     link.dial_at = now;
 }
 
-void StreamLinks::break_off_those_from(const SocketAddress& former, base::Nanos now) {
+void StreamLinks::redial_connections_from(const SocketAddress& former, base::Nanos now) {
     for_each([&](Link& link) {
-        const auto from = link.stream.rests() ? std::nullopt : local_address(link.stream.socket());
+        const auto from =
+            link.stream.is_disconnected() ? std::nullopt : local_address(link.stream.socket());
         if (!from || !same_host(*from, former)) return;
         link.search.start_again();  // the key being tried may have been the right one
-        dial_anew(link, now);
+        redial(link, now);
     });
 }
 
-void StreamLinks::break_off_the_cut(base::Nanos now) {
-    look_for_cut_at_ = now + between_cut_checks;
+void StreamLinks::redial_dead_connections(base::Nanos now) {
+    dead_check_at_ = now + dead_check_interval;
     for_each([now](Link& link) {
-        if (link.stream.is_open() && is_cut(link.stream.socket())) dial_anew(link, now);
+        if (link.stream.is_open() && is_dead_connection(link.stream.socket())) redial(link, now);
     });
 }
 

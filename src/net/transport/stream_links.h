@@ -60,7 +60,7 @@ public:
     bool knock(const std::string& endpoint, const PublicKey& key, const Payload& frame);
     /// Aborts and redials the connections from the local address `former`, which may no longer get
     /// replies.
-    void break_off_those_from(const SocketAddress& former, base::Nanos now);
+    void redial_connections_from(const SocketAddress& former, base::Nanos now);
     /// Updates the links that use host names. Call this when the resolver has new results.
     void names_resolved();
 
@@ -70,7 +70,7 @@ public:
     base::Nanos next_deadline() const { return deadline_; }
     /// Handles the results of poll(); `polled` is the list that was passed to add_to(). Returns the
     /// number of links that were ready.
-    std::size_t go_on(std::span<const pollfd> polled, base::Nanos now);
+    std::size_t advance(std::span<const pollfd> polled, base::Nanos now);
     bool has_news() const { return !news_.empty(); }
     void tell(std::vector<io::TransportEvent>& out);
 
@@ -86,7 +86,7 @@ public:
     /// Uses an offered reverse connection for the link to its endpoint, if the link has queued
     /// frames, is not connected, and the offer comes from that endpoint's host. Otherwise closes
     /// the connection.
-    void take_way_back(WayBack offered);
+    void take_way_back(ReverseConnection offered);
 
     // ---- CURVE keys ----
     /// Records an unverified hint that the peer at `endpoint` holds `key`.
@@ -123,17 +123,17 @@ private:
     };
 
     Link* find_or_open(const std::string& endpoint, base::Nanos now);
-    static Link beside(const Link& link);
+    static Link second_link_to(const Link& link);
     void follow_name(Link& link, base::Nanos now, bool news);
-    base::Nanos patience_for(const Link& link) const;
+    base::Nanos dial_timeout_for(const Link& link) const;
     void dial(Link& link, base::Nanos now);
-    void take(Link& link, OutgoingStream::News news, base::Nanos now);
+    void take(Link& link, OutgoingStream::StreamEvent news, base::Nanos now);
     void try_next_address(Link& link, base::Nanos now);
-    std::size_t share_of_each() const;
-    void let_go(Link&& link, base::Nanos until, base::Nanos now);
+    std::size_t write_budget_per_link() const;
+    void begin_close(Link&& link, base::Nanos until, base::Nanos now);
     void prepare(Link& link, std::vector<pollfd>& fds, base::Nanos now);
-    static void dial_anew(Link& link, base::Nanos now);
-    void break_off_the_cut(base::Nanos now);
+    static void redial(Link& link, base::Nanos now);
+    void redial_dead_connections(base::Nanos now);
     bool push(Link& link, io::OutgoingFrame frame) const;
     template <class Each>
     void for_each(Each each) {
@@ -145,7 +145,7 @@ private:
     }
     // Defined in stream_links_keys.cpp:
     std::unique_ptr<zmtp::Mechanism> make_mechanism(Link& link, base::Nanos now);
-    void hang_up_on_the_removed(base::Nanos now);
+    void disconnect_revoked(base::Nanos now);
     void take_refusal(Link& link, base::Nanos now);
     void take_other_mechanism(Link& link, base::Nanos now);
 
@@ -155,7 +155,7 @@ private:
     const Curve* const curve_;
     std::uint64_t generation_ = 0;  ///< the key ring's generation when keys_ was last refreshed
     std::shared_ptr<const AuthorizedKeys> keys_;
-    std::unordered_map<std::string, PublicKey> told_keys_;  ///< hints from learn_key(), by endpoint
+    std::unordered_map<std::string, PublicKey> key_hints_;  ///< hints from learn_key(), by endpoint
     std::unordered_map<std::string, Link> links_;
     /// How long the last connection to each endpoint took to open. Entries outlive their links.
     std::unordered_map<std::string, base::Nanos> opened_in_;
@@ -163,7 +163,7 @@ private:
     std::vector<Fd> offered_;
     std::vector<io::TransportEvent> news_;
     base::Nanos deadline_ = base::never;
-    base::Nanos look_for_cut_at_ = base::long_ago;
+    base::Nanos dead_check_at_ = base::long_ago;
     base::Nanos knocks_since_ = base::long_ago;
     std::size_t knocks_ = 0;
 };

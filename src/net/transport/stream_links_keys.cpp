@@ -7,8 +7,8 @@ namespace quorate::net {
 
 void StreamLinks::learn_key(const std::string& endpoint, const PublicKey& key) {
     if (curve_ == nullptr || !key) return;
-    if (told_keys_.size() >= limits_.links) told_keys_.clear();  // safe: the entries are only hints
-    told_keys_[endpoint] = key;
+    if (key_hints_.size() >= limits_.links) key_hints_.clear();  // safe: the entries are only hints
+    key_hints_[endpoint] = key;
     const auto found = links_.find(endpoint);
     if (found != links_.end()) found->second.search.hint(key);
 }
@@ -29,14 +29,14 @@ std::unique_ptr<zmtp::Mechanism> StreamLinks::make_mechanism(Link& link, base::N
     return nullptr;
 }
 
-void StreamLinks::hang_up_on_the_removed(base::Nanos now) {
+void StreamLinks::disconnect_revoked(base::Nanos now) {
     const std::uint64_t generation = curve_->ring().generation();
     if (generation == generation_) return;
     generation_ = generation;
     keys_ = curve_->ring().keys();
     for_each([&](Link& link) {
         const auto& key = link.only_key ? link.only_key : link.search.trying();
-        if (link.stream.rests() || (key && keys_->contains(*key))) return;
+        if (link.stream.is_disconnected() || (key && keys_->contains(*key))) return;
         link.stream.hang_up();
         link.dial_at = now;
         if (link.only_key) link.give_up_at = now;

@@ -101,7 +101,7 @@ bool TcpTransport::Impl::wait(base::Nanos timeout, std::span<const int> others) 
         const base::Nanos wake = std::min({end, prober_.next_deadline(), links_.next_deadline()});
         const std::size_t ready = poller_.wait(fds_, at_once ? base::Nanos(0) : wake - now);
         now = io::read_monotonic();
-        const std::size_t done = links_.go_on(fds_, now);
+        const std::size_t done = links_.advance(fds_, now);
         if (ready > done || at_once || links_.has_news() || now >= prober_.next_deadline())
             return true;
         if (now >= end) return false;
@@ -116,7 +116,7 @@ void TcpTransport::Impl::follow_address() {
     if (!change) return;
     advertised_ = own_->get();
     links_.dial_from(change->source);
-    for (const SocketAddress& each : change->abandoned) links_.break_off_those_from(each, now);
+    for (const SocketAddress& each : change->abandoned) links_.redial_connections_from(each, now);
 }
 
 void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size_t max_frames) {
@@ -126,7 +126,8 @@ void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size
     if (found(datagrams)) beacon_.collect(max_datagrams_per_turn, out);
     links_.tell(out);
     inbox_.collect(fds_, max_frames, out);
-    for (WayBack& offered : inbox_.take_offers()) links_.take_way_back(std::move(offered));
+    for (ReverseConnection& offered : inbox_.take_offers())
+        links_.take_way_back(std::move(offered));
     if (watched_keys_) {
         for (std::string& problem : watched_keys_->take_problems()) {
             out.push_back(io::SecurityNotice{std::move(problem)});
@@ -240,8 +241,8 @@ bool TcpTransport::knock(const std::string& endpoint, const base::PublicKey& key
 }
 
 void TcpTransport::offer_way_back(const std::string& endpoint, const std::string& group) {
-    impl_->links_.offer_way_back(endpoint,
-                                 Payload(WayBackOffer{group, impl_->advertised_}.frame()));
+    impl_->links_.offer_way_back(
+        endpoint, Payload(ReverseConnectionOffer{group, impl_->advertised_}.frame()));
 }
 
 bool TcpTransport::wait(base::Nanos timeout, std::span<const int> others) {

@@ -41,7 +41,7 @@ class SharedPorts;
 struct TcpOptions {
     std::string listen = "tcp://127.0.0.1:0";  ///< port 0 picks one
     std::string advertise = {};                ///< empty: what was bound, see advertised.h
-    Surroundings surroundings = {};            ///< tell which address is bound by a wildcard
+    PeerLocationHints surroundings = {};       ///< tell which address is bound by a wildcard
     std::size_t link_messages = 16384;         ///< frames waiting for one peer's link
     std::size_t link_bytes = 256 << 20;        ///< their bytes; one frame may always wait
     base::Nanos redial_after = std::chrono::seconds(1);  ///< as in LinkLimits

@@ -16,7 +16,7 @@
 
 namespace quorate::net {
 
-struct WayBackOffer {
+struct ReverseConnectionOffer {
     std::string group;     ///< the group being queried; may be empty
     std::string endpoint;  ///< the client's endpoint, which the connection substitutes for
 
@@ -26,14 +26,14 @@ struct WayBackOffer {
     std::string frame() const { return std::string(magic) + group + '\n' + endpoint + '\n'; }
 
     /// Parses an offer, ignoring any trailing bytes. Returns nullopt if `frame` is not an offer.
-    static std::optional<WayBackOffer> in(std::string_view frame) {
+    static std::optional<ReverseConnectionOffer> in(std::string_view frame) {
         if (!frame.starts_with(magic)) return std::nullopt;
         frame = frame.substr(magic.size(), longest);
         const std::size_t first = frame.find('\n');
         const std::size_t second = frame.find('\n', first + 1);
         if (second == std::string_view::npos) return std::nullopt;
-        return WayBackOffer{std::string(frame.substr(0, first)),
-                            std::string(frame.substr(first + 1, second - first - 1))};
+        return ReverseConnectionOffer{std::string(frame.substr(0, first)),
+                                      std::string(frame.substr(first + 1, second - first - 1))};
     }
 
 private:
@@ -41,7 +41,7 @@ private:
 };
 
 /// A reverse connection that a client has offered.
-struct WayBack {
+struct ReverseConnection {
     std::string endpoint;
     base::PublicKey key;  ///< the client's key; empty for plaintext
     io::Descriptor socket;

@@ -100,14 +100,14 @@ bool are_properties_of(std::string_view properties, bool dials) {
     return property(properties, kind_of_socket) == type_of(dials);
 }
 
-std::string Opening::first_words() const {
+std::string Handshake::initial_bytes() const {
     const std::string greeting = greeting_of(mechanism_->name());
     return part_ == Part::dials ? greeting.substr(0, first_bytes) : greeting;
 }
 
 /// Validates the greeting as it arrives, so that another protocol is rejected at its first wrong
 /// byte.
-Opening::State Opening::take_greeting(std::string& answer) {
+Handshake::State Handshake::take_greeting(std::string& answer) {
     const auto at = [this](std::size_t place) { return static_cast<unsigned char>(heard_[place]); };
     if (at(0) != 0xff) return State::broken;
     if (heard_.size() > 9 && at(9) != 0x7f) return State::broken;
@@ -128,7 +128,7 @@ Opening::State Opening::take_greeting(std::string& answer) {
     return State::incomplete;
 }
 
-Opening::State Opening::take_command(std::string_view command, std::string& answer) {
+Handshake::State Handshake::take_command(std::string_view command, std::string& answer) {
     std::string said;
     const Mechanism::Step step = mechanism_->take(command, said);
     if (!said.empty()) put_command(answer, said);
@@ -145,7 +145,7 @@ Opening::State Opening::take_command(std::string_view command, std::string& answ
     return State::broken;
 }
 
-Opening::State Opening::take(std::string_view& bytes, std::string& answer) {
+Handshake::State Handshake::take(std::string_view& bytes, std::string& answer) {
     while (!bytes.empty()) {
         const std::size_t taken = std::min(bytes.size(), wanted_ - heard_.size());
         heard_ += bytes.substr(0, taken);

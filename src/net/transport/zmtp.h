@@ -2,9 +2,9 @@
 // members use. Both sides send a greeting, and then perform the handshake of a security mechanism
 // (null_mechanism.h, curve_mechanism.h). After that, only the dialler sends frames.
 //
-//   Opening opening(std::move(mechanism), Opening::Part::dials);
-//   send(opening.first_words());
-//   if (opening.take(bytes, answer) == Opening::State::whole) …      // frames may follow
+//   Handshake opening(std::move(mechanism), Handshake::Part::dials);
+//   send(opening.initial_bytes());
+//   if (opening.take(bytes, answer) == Handshake::State::whole) …      // frames may follow
 //
 // This code does no I/O and has no shared state.
 #pragma once
@@ -70,7 +70,7 @@ public:
     virtual void end_seal(std::string& /*into*/) {}
     /// Returns true if the session key has reached its byte limit, so the next frame needs a new
     /// connection.
-    virtual bool is_worn_out() const { return false; }
+    virtual bool needs_new_key() const { return false; }
     /// Decrypts a received frame in place. Returns the plaintext, which is a part of `bytes`, or
     /// nullopt if the frame fails authentication.
     virtual std::optional<std::span<char>> unseal(std::span<char> bytes) { return bytes; }
@@ -82,7 +82,7 @@ public:
 
 /// Runs the ZMTP handshake: parses the peer's greeting and commands, however the bytes are split
 /// up.
-class Opening {
+class Handshake {
 public:
     enum class State : std::uint8_t {
         incomplete,
@@ -92,12 +92,12 @@ public:
         broken,  ///< the peer uses another protocol or an old version, or sent invalid data
     };
     enum class Part : std::uint8_t { dials, listens };
-    Opening(std::unique_ptr<Mechanism> mechanism, Part part)
+    Handshake(std::unique_ptr<Mechanism> mechanism, Part part)
         : mechanism_(std::move(mechanism)), part_(part) {}
 
     /// Returns the bytes to send first. The dialler sends only the start of its greeting, because
     /// libzmq could otherwise close the connection before revealing its own mechanism.
-    std::string first_words() const;
+    std::string initial_bytes() const;
     /// Consumes handshake bytes from the front of `bytes`, appends the reply to `answer`, and
     /// returns the state of the handshake.
     State take(std::string_view& bytes, std::string& answer);

@@ -164,7 +164,7 @@ TEST(Names, ALinkLocalAddressIsLookedForOnEveryInterface) {
 }
 
 std::string told(const std::string& bound, const std::string& advertise = "",
-                 const Surroundings& surroundings = {}) {
+                 const PeerLocationHints& surroundings = {}) {
     const auto chosen = choose_advertised(bound, advertise, surroundings);
     return chosen ? *chosen : chosen.error().message;
 }

@@ -25,23 +25,24 @@ protected:
         pollfd fd{listener.get(), POLLIN, 0};
         EXPECT_EQ(poll(&fd, 1, 10'000), 1);
         other_ = Fd(accept(listener.get(), nullptr, nullptr));
-        zmtp::Opening opening(std::make_unique<NullMechanism>(false), zmtp::Opening::Part::listens);
-        std::string words = opening.first_words();
+        zmtp::Handshake opening(std::make_unique<NullMechanism>(false),
+                                zmtp::Handshake::Part::listens);
+        std::string words = opening.initial_bytes();
         while (!stream_.is_open()) {
             EXPECT_EQ(send(other_.get(), words.data(), words.size(), 0),
                       static_cast<ssize_t>(words.size()));
             words.clear();
-            go_on();
+            advance();
             char bytes[256];
             const ssize_t got = recv(other_.get(), bytes, sizeof bytes, MSG_DONTWAIT);
             std::string_view heard(bytes, static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
             opening.take(heard, words);
         }
     }
-    void go_on() {
+    void advance() {
         pollfd fd{stream_.socket(), stream_.events(), 0};
         EXPECT_EQ(poll(&fd, 1, 10'000), 1);
-        stream_.go_on(fd.revents, io::read_monotonic());
+        stream_.advance(fd.revents, io::read_monotonic());
     }
 
     OutgoingStream stream_;
@@ -56,7 +57,7 @@ TEST_F(Outgoing, WritesNoMoreThanItsShareBeforeItIsPolled) {
         stream_.write(3 * frame);
         stream_.write(3 * frame);
         EXPECT_EQ(stream_.waiting(), left);
-        if (left > 0) go_on();
+        if (left > 0) advance();
     }
 }
 
@@ -81,7 +82,7 @@ TEST(WornOutKey, IsFollowedByAnotherAndNoFrameIsLostOrOvertaken) {
     }
     const base::Nanos end = io::read_monotonic() + std::chrono::seconds(30);
     while (bob.frames.size() < sent.size() && io::read_monotonic() < end) {
-        if (stream.rests()) {
+        if (stream.is_disconnected()) {
             auto key = std::make_unique<CurveDialler>(*curve, *parse_key(bobs.public_key),
                                                       FrameCipher::names(), most_bytes);
             ASSERT_TRUE(stream.dial(to, std::move(key), io::read_monotonic()));
@@ -89,7 +90,7 @@ TEST(WornOutKey, IsFollowedByAnotherAndNoFrameIsLostOrOvertaken) {
         stream.write(1 << 20);
         pollfd fd{stream.socket(), stream.events(), 0};
         poll(&fd, 1, 0);
-        stream.go_on(fd.revents, io::read_monotonic());
+        stream.advance(fd.revents, io::read_monotonic());
         bob.turn(std::chrono::milliseconds(1), frames_a_turn);
     }
     EXPECT_TRUE(texts(bob) == sent) << bob.frames.size();

@@ -26,7 +26,7 @@ protected:
                   static_cast<ssize_t>(bytes.size()));
     }
     bool read(std::size_t frames = 1000) {
-        IncomingStream::Allowance allowance{frames, 1 << 20, 5000, dropped_};
+        IncomingStream::ReadBudget allowance{frames, 1 << 20, 5000, dropped_};
         return stream_->read(scratch_, allowance, events_);
     }
     std::vector<std::string> frames() const {
@@ -159,7 +159,7 @@ TEST_F(Stream, CountsTheMemoryThatAFrameTakes) {
     say(opening());
     for (std::size_t at = 0; at < begun.size(); at += 4096) {
         say(std::string_view(begun).substr(at, 4096));
-        IncomingStream::Allowance allowance{1, mib, 4 * mib, dropped_};
+        IncomingStream::ReadBudget allowance{1, mib, 4 * mib, dropped_};
         ASSERT_TRUE(stream_->read(scratch_, allowance, events_));
     }
     EXPECT_EQ(stream_->held(), 3 * mib);
@@ -172,7 +172,7 @@ TEST_F(Stream, CopiesAtMostAQuarterOfAFrameWhenItsBufferGrows) {
     say(opening());
     for (std::size_t at = 0; at < size / 2; at += 4096) {
         say(std::string_view(frame).substr(at, 4096));
-        IncomingStream::Allowance allowance{1, size, size, dropped_};
+        IncomingStream::ReadBudget allowance{1, size, size, dropped_};
         ASSERT_TRUE(stream_->read(scratch_, allowance, events_));
         const std::size_t room = size - stream_->needs();
         ASSERT_TRUE(room == size || room <= size / 4) << room;

@@ -32,8 +32,8 @@ constexpr char chacha[] = "ChaCha20-Poly1305";
 struct ByBoxes {
     static constexpr bool is_there = true;
     ByBoxes() {
-        sender->agree(receiver->own_half());
-        receiver->agree(sender->own_half());
+        sender->agree(receiver->ephemeral_public_key());
+        receiver->agree(sender->ephemeral_public_key());
     }
     std::unique_ptr<ConnectionKey> sender = std::make_unique<ConnectionKey>();
     std::unique_ptr<ConnectionKey> receiver = std::make_unique<ConnectionKey>();

@@ -6,18 +6,18 @@
 namespace quorate::net::zmtp {
 namespace {
 
-using State = Opening::State;
-using Part = Opening::Part;
+using State = Handshake::State;
+using Part = Handshake::Part;
 
-Opening in_clear(Part part) {
+Handshake in_clear(Part part) {
     return {std::make_unique<NullMechanism>(part == Part::dials), part};
 }
 
 /// What whoever dials says to a member, all in one.
 std::string all_words() {
-    Opening dialler = in_clear(Part::dials);
-    std::string words = dialler.first_words();
-    const std::string greeting = in_clear(Part::listens).first_words();
+    Handshake dialler = in_clear(Part::dials);
+    std::string words = dialler.initial_bytes();
+    const std::string greeting = in_clear(Part::listens).initial_bytes();
     std::string_view heard = greeting;
     EXPECT_EQ(dialler.take(heard, words), State::incomplete);
     return words;
@@ -28,10 +28,10 @@ State hear(std::string_view bytes) {
     return in_clear(Part::listens).take(bytes, answer);
 }
 
-TEST(Opening, IsReadInWhateverPiecesItComes) {
+TEST(Handshake, IsReadInWhateverPiecesItComes) {
     const std::string whole = all_words() + "and a frame";
     for (std::size_t piece = 1; piece <= whole.size(); ++piece) {
-        Opening opening = in_clear(Part::listens);
+        Handshake opening = in_clear(Part::listens);
         State state = State::incomplete;
         std::string answer;
         std::size_t taken = 0;
@@ -46,7 +46,7 @@ TEST(Opening, IsReadInWhateverPiecesItComes) {
     }
 }
 
-TEST(Opening, OfSomebodyElseIsToldAsSoonAsItCanBe) {
+TEST(Handshake, OfSomebodyElseIsToldAsSoonAsItCanBe) {
     EXPECT_EQ(hear("G"), State::broken) << "ET / HTTP/1.1";
     std::string old = all_words().substr(0, 11);
     EXPECT_EQ(hear(old), State::incomplete);
