@@ -56,8 +56,8 @@ Link::~Link() {
     (void)::send(socket_.get(), out_.data(), out_.size(), MSG_NOSIGNAL);
 }
 
-void Link::ask(Operation operation, std::string_view body, Told told, Repeat repeat) {
-    asked_.push_back({request_of(operation, body), std::move(told), repeat});
+void Link::ask(Operation operation, std::string_view body, Callback callback, Repeat repeat) {
+    asked_.push_back({request_of(operation, body), std::move(callback), repeat});
     bytes_asked_ += asked_.back().request.size();
 }
 
@@ -159,7 +159,9 @@ void Link::put(std::int32_t xid, std::string_view request) {
 }
 
 void Link::put_requests() {
-    const auto is_long = [](const Asked& one) { return one.request.size() > longest_among_others; };
+    const auto is_long = [](const QueuedRequest& one) {
+        return one.request.size() > longest_among_others;
+    };
     for (; sent_ < std::min(asked_.size(), window_); ++sent_) {
         if (sent_ > 0 && (is_long(asked_.front()) || is_long(asked_[sent_]))) return;
         put(xid_of(answers_ + sent_), asked_[sent_].request);
@@ -240,13 +242,13 @@ void Link::take(RecordReader frame) {
 }
 
 void Link::answer_first(Code code, RecordReader& body) {
-    const Asked first = std::move(asked_.front());
+    const QueuedRequest first = std::move(asked_.front());
     asked_.pop_front();
     bytes_asked_ -= first.request.size();
     --sent_;
     answers_ = (answers_ + 1) % (1U << 30);
     window_ = std::min(window_ + 1, most_under_way);
-    first.told(code, body);
+    first.callback(code, body);
 }
 
 void Link::break_off(const std::string& why) {
@@ -264,10 +266,10 @@ void Link::disconnect() {
     RecordReader nothing({});
     const auto sent = asked_.begin() + static_cast<std::ptrdiff_t>(sent_);
     const auto given_up = std::stable_partition(
-        asked_.begin(), sent, [](const Asked& one) { return one.repeat != Repeat::never; });
-    std::for_each(given_up, sent, [&](const Asked& one) {
+        asked_.begin(), sent, [](const QueuedRequest& one) { return one.repeat != Repeat::never; });
+    std::for_each(given_up, sent, [&](const QueuedRequest& one) {
         bytes_asked_ -= one.request.size();
-        one.told(unanswered, nothing);
+        one.callback(unanswered, nothing);
     });
     asked_.erase(given_up, sent);
     if (state_ == State::is_open) broken_at_ = Clock::now();

@@ -42,7 +42,7 @@ inline constexpr auto hung_up = static_cast<Code>(-1000);
 
 class Link {
 public:
-    using Told = std::function<void(Code, RecordReader&)>;
+    using Callback = std::function<void(Code, RecordReader&)>;
     enum class Repeat : std::uint8_t {
         never,
         after_a_break,
@@ -55,8 +55,8 @@ public:
     Link(std::string name, std::vector<base::HostPort> servers, std::vector<std::string> logins);
     ~Link();
 
-    /// Queues a request. Callbacks run in request order, and `told` must not call ask().
-    void ask(Operation operation, std::string_view body, Told told,
+    /// Queues a request. Callbacks run in request order, and `callback` must not call ask().
+    void ask(Operation operation, std::string_view body, Callback callback,
              Repeat repeat = Repeat::after_a_break);
     bool is_busy() const { return !asked_.empty(); }
     std::size_t bytes_asked() const { return bytes_asked_; }
@@ -71,7 +71,7 @@ public:
     std::optional<Error> find_failure(Clock::duration patience) const;
     /// Restarts the timer that find_failure() uses to measure how long the ensemble has been
     /// unreachable.
-    void forgive() { broken_at_ = Clock::now(); }
+    void reset_outage_timer() { broken_at_ = Clock::now(); }
     /// Returns the number of connections established so far. Watches are lost with their
     /// connection.
     std::uint64_t connections() const { return connections_; }
@@ -84,9 +84,9 @@ public:
 
 private:
     enum class State : std::uint8_t { rests, dials, greets, logs_in, is_open };
-    struct Asked {
+    struct QueuedRequest {
         std::string request;  ///< The encoded opcode and body, without the xid.
-        Told told;
+        Callback callback;
         Repeat repeat;
         int breaks = 0;  ///< How often the connection broke while only this request was in flight.
     };
@@ -112,7 +112,7 @@ private:
     std::string in_, out_;
     std::size_t written_ = 0;  ///< The number of bytes of `out_` already sent.
 
-    std::deque<Asked> asked_;
+    std::deque<QueuedRequest> asked_;
     std::size_t bytes_asked_ = 0;
     std::size_t sent_ = 0;  ///< The number of requests at the front of `asked_` that are in flight.
     /// The limit on `sent_`. It drops to 1 when the connection breaks and grows by 1 per response.

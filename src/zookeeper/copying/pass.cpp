@@ -13,7 +13,7 @@ constexpr std::size_t nodes_at_once = 1000;
 /// may exceed it.
 constexpr std::size_t bytes_at_once = 16 << 20;
 
-std::size_t weight_of(const Seen& node) {
+std::size_t weight_of(const ZnodeState& node) {
     constexpr std::size_t bytes_of_a_name = 128;
     return node.data_bytes + bytes_of_a_name * node.child_count;
 }
@@ -65,7 +65,7 @@ void Pass::visit(const std::vector<Wanted>& all) {
             const Wanted& wanted = *(node.wanted = &all[first + i]);
             node.path = wanted.parent ? wanted.parent->path + '/' + wanted.name : wanted.name;
             if (wanted.at_from) sides_.from.read_list(node.path, node.from);
-            if (wanted.at_to && !is_the_servers_own(sides_.to.whole(node.path))) {
+            if (wanted.at_to && !is_reserved_path(sides_.to.whole(node.path))) {
                 sides_.to.read_list(node.path, node.to);
             }
         }
@@ -92,7 +92,7 @@ void Pass::copy(std::span<Node> nodes) {
     std::vector<Wanted> old, anew;
     for (Node& node : nodes) {
         node.plan = plan_for(node);
-        if (node.plan != Plan::make_anew) continue;
+        if (node.plan != Plan::recreate) continue;
         old.push_back({node.wanted->parent, node.wanted->name, false, true});
         anew.push_back({node.wanted->parent, node.wanted->name, true, false});
         --nodes_;  // the znode is counted again when `anew` is visited
@@ -108,7 +108,7 @@ void Pass::copy(std::span<Node> nodes) {
     if (purpose_ == Purpose::copy) visit(anew);
     visit_children(nodes);
     if (purpose_ == Purpose::survey || sides_.failure) return;
-    if (!target_.takes_numbers()) raise_next_numbers(nodes);
+    if (!target_.supports_set_stat()) raise_next_numbers(nodes);
     for (Node& node : nodes) finish(node);
     sides_.await();
 }
@@ -164,7 +164,7 @@ Pass::Plan Pass::plan_for(Node& node) {
     }
     if (!node.to.is_there()) node.to = {};
     if (!node.to.is_there() && purpose_ == Purpose::survey) return Plan::skip;
-    List list = target_.translated(node.from.list);
+    Acl list = target_.translated(node.from.list);
     auto objection = target_.find_objection(node.path, list);
     const Node* parent = node.wanted->parent;
     if (!objection && parent && !parent->to.is_there())
@@ -181,8 +181,8 @@ Pass::Plan Pass::plan_for(Node& node) {
 
 /// Sets `needs_two_writes`. Returns the reason if the znode is too large for the target's request
 /// limit, and nullopt otherwise.
-std::optional<std::string> Pass::check_size(Node& node, const List& list) {
-    const Seen &from = node.from, &to = node.to;
+std::optional<std::string> Pass::check_size(Node& node, const Acl& list) {
+    const ZnodeState &from = node.from, &to = node.to;
     const bool has_data = to.is_there() && to.version == from.version && to.data == from.data;
     if (has_data && to.list == list) return std::nullopt;
     const std::size_t bytes = has_data || !from.data ? 0 : from.data->size();
@@ -202,7 +202,7 @@ std::optional<std::string> Pass::check_size(Node& node, const List& list) {
 /// newer target znode means that a client wrote to the target, or that the source znode is a
 /// different znode with the same path.
 Pass::Plan Pass::plan_for_both(Node& node) {
-    const Seen &from = node.from, &to = node.to;
+    const ZnodeState &from = node.from, &to = node.to;
     // The exception is a version-0 znode that the copier creates empty and then fills. After either
     // write, the target can look newer than the source.
     const bool is_own_work =
@@ -218,10 +218,11 @@ Pass::Plan Pass::plan_for_both(Node& node) {
     }
     // No server can lower a sequence counter, and Apache ZooKeeper cannot lower a version either.
     const bool counts_ahead = to.next_number > from.next_number;
-    const bool is_stuck = target_.takes_numbers() ? counts_ahead && to.created_ms != from.created_ms
-                                                  : counts_ahead || is_newer;
+    const bool is_stuck = target_.supports_set_stat()
+                              ? counts_ahead && to.created_ms != from.created_ms
+                              : counts_ahead || is_newer;
     if (!is_stuck || is_root) return Plan::bring;
-    if (trims_) return Plan::make_anew;
+    if (trims_) return Plan::recreate;
     // The znode counts as equal, but it did not come from the source. Record it as spared so that
     // later passes do not delete it.
     if (!spared_)
@@ -242,7 +243,7 @@ void Pass::visit_children(std::span<Node> nodes) {
     for (Node& node : nodes) {
         std::vector<std::string> from = std::move(node.from.children);
         std::vector<std::string> to = std::move(node.to.children);
-        if (node.plan == Plan::skip || node.plan == Plan::make_anew) continue;
+        if (node.plan == Plan::skip || node.plan == Plan::recreate) continue;
         auto other = to.begin();
         for (std::string& name : from) {
             for (; other != to.end() && *other < name; ++other) {

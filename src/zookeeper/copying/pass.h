@@ -51,7 +51,7 @@ public:
     const std::optional<std::string>& spared() const { return spared_; }
 
 private:
-    enum class Plan : std::uint8_t { skip, children_only, bring, remove, make_anew };
+    enum class Plan : std::uint8_t { skip, children_only, bring, remove, recreate };
     struct Node;
     /// A znode to visit, and the sides on which it may exist.
     struct Wanted {
@@ -63,8 +63,8 @@ private:
     struct Node {
         const Wanted* wanted = nullptr;
         std::string path;
-        Seen from, to;  ///< The znode on the source and on the target. Writes update `to`.
-        List list;      ///< The ACL that the target znode should end up with.
+        ZnodeState from, to;  ///< The znode on the source and on the target. Writes update `to`.
+        Acl list;             ///< The ACL that the target znode should end up with.
         Plan plan = Plan::skip;
         bool is_deep = false;  ///< True if the pass also visits the children.
         bool is_counted = false;
@@ -84,7 +84,7 @@ private:
     void copy(std::span<Node> nodes);
     void read(Node& node);
     Plan plan_for(Node& node);
-    std::optional<std::string> check_size(Node& node, const List& list);
+    std::optional<std::string> check_size(Node& node, const Acl& list);
     Plan plan_for_both(Node& node);
     Plan spare(Node& node, const std::string& why);
     void visit_children(std::span<Node> nodes);
@@ -98,8 +98,8 @@ private:
     void finish(Node& node);
     void open(Node* node, std::uint8_t rights);
     bool would_be_denied(Node& node, Node* guard, std::uint8_t right, const std::string& path);
-    bool is_done(Node& node, Code code, CopyNews::Kind deed = CopyNews::Kind::would_change);
-    Target::Told noting(Node& node);
+    bool is_done(Node& node, Code code, CopyNews::Kind kind = CopyNews::Kind::would_change);
+    Target::Callback noting(Node& node);
 
     Sides& sides_;
     Target& target_;

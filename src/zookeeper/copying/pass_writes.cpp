@@ -8,11 +8,11 @@ namespace quorate::copying {
 
 namespace {
 
-using Deed = CopyNews::Kind;
+using ChangeKind = CopyNews::Kind;
 
 constexpr auto every_version = static_cast<std::uint32_t>(-1);
 
-std::string why_refused(Code code, const Seen& source) {
+std::string why_refused(Code code, const ZnodeState& source) {
     if (code == Code::no_access) {
         return "an ACL on TO forbids the change: log in there as the super user";
     }
@@ -43,7 +43,7 @@ void Pass::make(Node& node) {
     if (node.to.list.empty()) node.to.list = node.list;
     // If the data does not fit, create the znode empty. set_data() runs next and writes the data.
     node.to.data = node.needs_two_writes ? Target::Data("") : node.from.data;
-    if (node.needs_two_writes && node.from.version == 0 && !target_.takes_numbers()) {
+    if (node.needs_two_writes && node.from.version == 0 && !target_.supports_set_stat()) {
         sides_.tell({.text = shown(node) + " gets version 1 on TO instead of 0: its data is too "
                                            "long to be sent with the request that creates it"});
     }
@@ -53,7 +53,7 @@ void Pass::make(Node& node) {
         // A resent create fails with node_exists on its own znode. Treat the znode as present so
         // that its children are copied in this pass.
         if (code == Code::ok || code == Code::node_exists) node.to.code = Code::ok;
-        if (!is_done(node, code, Deed::would_make)) return;
+        if (!is_done(node, code, ChangeKind::would_make)) return;
         node.is_simulated = options_.dry_run;
         node.is_opened = node.to.list != node.list;
         node.to.created_ms = -1;  // unknown, so use a value that matches no real time
@@ -62,7 +62,7 @@ void Pass::make(Node& node) {
 }
 
 void Pass::set_data(Node& node) {
-    const bool is_behind = !target_.takes_numbers() && node.from.version > node.to.version;
+    const bool is_behind = !target_.supports_set_stat() && node.from.version > node.to.version;
     std::uint32_t steps = is_behind ? node.from.version - node.to.version : 0;
     if (steps > options_.most_steps) {
         name(node, why_not_raised("the znode's version"));
@@ -120,15 +120,15 @@ void Pass::finish(Node& node) {
         open(node.wanted->parent, registry::may_remove);
         if (would_be_denied(node, node.wanted->parent, registry::may_remove, node.path)) return;
         return target_.remove(node.path, node.to.version, [this, &node](Code code) {
-            if (code == Code::no_node || is_done(node, code, Deed::would_remove)) return;
+            if (code == Code::no_node || is_done(node, code, ChangeKind::would_remove)) return;
             if (node.is_opened) target_.set_list(node.path, node.list, every_version, noting(node));
         });
     }
     const bool has_other_list = !std::is_permutation(node.list.begin(), node.list.end(),
                                                      node.to.list.begin(), node.to.list.end());
     const bool sets_list = has_other_list && (node.plan == Plan::bring || node.is_opened);
-    if (node.plan == Plan::bring && target_.takes_numbers()) {
-        Seen& from = node.from;
+    if (node.plan == Plan::bring && target_.supports_set_stat()) {
+        ZnodeState& from = node.from;
         // Leave the sequence counter unchanged if it would decrease, or if the children were not
         // visited: children that are created later will advance it.
         if (!node.is_deep || from.next_number < node.to.next_number) {
@@ -137,7 +137,7 @@ void Pass::finish(Node& node) {
         // The ACL is set last because it may revoke the copier's permissions. Setting it increments
         // the ACL version, so subtract 1 here.
         if (sets_list) --from.access_version;
-        const auto numbers = [](const Seen& of) {
+        const auto numbers = [](const ZnodeState& of) {
             return std::tie(of.next_number, of.version, of.access_version, of.created_ms,
                             of.changed_ms);
         };
@@ -158,7 +158,7 @@ void Pass::open(Node* node, std::uint8_t rights) {
         !target_.may(registry::may_administer, node->to.list)) {
         return;
     }
-    List list = target_.working_list();
+    Acl list = target_.working_list();
     if (list.empty()) return;
     // Ignore the result: if this fails, the write that needs the permissions fails too.
     target_.set_list(node->path, list, node->to.access_version++, [](Code) {});
@@ -186,7 +186,7 @@ bool Pass::would_be_denied(Node& node, Node* guard, std::uint8_t right, const st
 
 /// Records the result of a write and returns true if it succeeded. After a failure the pass stops
 /// copying the znode, because matching versions would make it look equal to the source.
-bool Pass::is_done(Node& node, Code code, Deed deed) {
+bool Pass::is_done(Node& node, Code code, ChangeKind kind) {
     if (code != Code::ok) {
         const bool is_overtaken = code == Code::node_exists || code == Code::no_node ||
                                   code == Code::bad_version || code == Code::not_empty;
@@ -198,14 +198,14 @@ bool Pass::is_done(Node& node, Code code, Deed deed) {
     ++tally_.writes;
     if (std::exchange(node.is_counted, true)) return true;
     CopyReport& report = tally_.report;
-    ++(deed == Deed::would_make     ? report.made
-       : deed == Deed::would_remove ? report.removed
-                                    : report.changed);
-    if (options_.dry_run) sides_.tell({deed, shown(node)});
+    ++(kind == ChangeKind::would_make     ? report.made
+       : kind == ChangeKind::would_remove ? report.removed
+                                          : report.changed);
+    if (options_.dry_run) sides_.tell({kind, shown(node)});
     return true;
 }
 
-Target::Told Pass::noting(Node& node) {
+Target::Callback Pass::noting(Node& node) {
     return [this, &node](Code code) { is_done(node, code); };
 }
 

@@ -24,14 +24,14 @@ constexpr const char* trees_overlap = "FROM and TO are the same tree, or one con
 
 class Copy {
 public:
-    Copy(const Place& from, const Place& to, const CopyOptions& options)
+    Copy(const Location& from, const Location& to, const CopyOptions& options)
         : options_(options), sides_(from, to, options), target_(sides_, options) {
         sides_.from.link.on_event = [this](std::string_view path) { note_change(path); };
     }
 
     Result<CopyReport> run() {
         sync();
-        target_.get_to_know();
+        target_.probe_capabilities();
         if (auto refusal = find_refusal()) return *refusal;
         target_.make_parents();
         if (options_.follow_while) follow();
@@ -48,11 +48,11 @@ private:
         const std::string &from = sides_.from.top, &to = sides_.to.top;
         if ((!is_within(from, to) && !is_within(to, from)) || (from + to).empty()) return false;
         for (const std::string& top : {from, to}) {
-            Seen at_from, at_to;
+            ZnodeState at_from, at_to;
             sides_.from.read_numbers_at(top.empty() ? "/" : top, at_from, [](Code) {});
             sides_.to.read_numbers_at(top.empty() ? "/" : top, at_to, [](Code) {});
             if (!sides_.await()) return false;
-            const auto mark = [&](const Seen& of) {
+            const auto mark = [&](const ZnodeState& of) {
                 return top.empty() ? of.children_at : of.created_at;
             };
             if (mark(at_from) > 0 && mark(at_from) == mark(at_to) &&
@@ -67,7 +67,7 @@ private:
     /// be swapped. Runs before anything is written.
     std::optional<Error> find_refusal() {
         if (do_trees_overlap()) return Error{ErrorCode::bad_argument, trees_overlap};
-        Seen from, to;
+        ZnodeState from, to;
         sides_.from.read_list("", from);
         sides_.to.read_list("", to);
         if (!sides_.await()) return sides_.failure;
@@ -178,7 +178,7 @@ private:
     }
 
     void note_change(std::string_view path) {
-        if (is_the_servers_own(path) || !is_within(path, sides_.from.top)) return;
+        if (is_reserved_path(path) || !is_within(path, sides_.from.top)) return;
         has_lost_events_ |= changed_.size() == most_changed_paths;
         if (has_lost_events_) return;
         changed_.emplace(path == "/" ? "" : path.substr(sides_.from.top.size()));
@@ -200,8 +200,8 @@ private:
     std::set<std::string> changed_;
 };
 
-std::optional<std::string> find_problem_in(const CopyOptions& options, const Place& from,
-                                           const Place& to) {
+std::optional<std::string> find_problem_in(const CopyOptions& options, const Location& from,
+                                           const Location& to) {
     if (!options.path.starts_with('/')) {
         return "invalid path \"" + options.path + "\": expected a leading /";
     }
@@ -226,9 +226,9 @@ std::optional<std::string> find_problem_in(const CopyOptions& options, const Pla
 }  // namespace copying
 
 Result<CopyReport> copy_registry(const CopyOptions& options) {
-    const auto from = copying::Place::parse(options.from.servers, options.path);
+    const auto from = copying::Location::parse(options.from.servers, options.path);
     if (!from) return from.error();
-    const auto to = copying::Place::parse(options.to.servers, options.path);
+    const auto to = copying::Location::parse(options.to.servers, options.path);
     if (!to) return to.error();
     if (auto problem = copying::find_problem_in(options, *from, *to)) {
         return Error{ErrorCode::bad_argument, std::move(*problem)};

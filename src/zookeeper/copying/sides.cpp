@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t least_entry_bytes = 12;
 
-void take_stat(RecordReader& reader, Seen& into) {
+void take_stat(RecordReader& reader, ZnodeState& into) {
     const auto count = [&] { return static_cast<std::uint32_t>(reader.number()); };
     into.created_at = reader.long_number();
     reader.long_number();
@@ -30,8 +30,8 @@ void take_stat(RecordReader& reader, Seen& into) {
 
 /// Parses and returns the Stat at the end of a follow-up response about `node`. Also records in
 /// `node` whether the read failed or the znode was recreated since the first read.
-Seen take_later_stat(Code code, RecordReader& reader, Seen& node) {
-    Seen later;
+ZnodeState take_later_stat(Code code, RecordReader& reader, ZnodeState& node) {
+    ZnodeState later;
     take_stat(reader, later);
     if (code == Code::ok && reader.broken()) code = Code::unreadable;
     if (node.is_there()) node.code = code;
@@ -46,8 +46,8 @@ std::string without_watch(std::string body) {
 
 }  // namespace
 
-Result<Place> Place::parse(const std::string& servers, const std::string& path) {
-    Place place;
+Result<Location> Location::parse(const std::string& servers, const std::string& path) {
+    Location place;
     const std::size_t slash = std::min(servers.find('/'), servers.size());
     for (std::size_t at = 0; at <= slash;) {
         const std::size_t end = std::min(servers.find(',', at), slash);
@@ -68,14 +68,14 @@ Result<Place> Place::parse(const std::string& servers, const std::string& path) 
         }
         place.top += part;
     }
-    if (is_the_servers_own(place.top)) {
+    if (is_reserved_path(place.top)) {
         return Error{ErrorCode::bad_argument,
                      "cannot copy /zookeeper or paths under it: they are reserved for the servers"};
     }
     return place;
 }
 
-bool is_the_servers_own(std::string_view path) {
+bool is_reserved_path(std::string_view path) {
     return path == "/zookeeper" || path.starts_with("/zookeeper/");
 }
 
@@ -89,7 +89,7 @@ std::string Side::body_for(std::string_view path) const {
     return body;
 }
 
-void Side::read_list(std::string_view path, Seen& into) {
+void Side::read_list(std::string_view path, ZnodeState& into) {
     link.ask(Operation::get_access, body_for(path), [&into](Code code, RecordReader& reader) {
         into.code = code;
         if (code != Code::ok) return;
@@ -104,17 +104,17 @@ void Side::read_list(std::string_view path, Seen& into) {
     });
 }
 
-void Side::read_data(std::string_view path, Seen& into) {
+void Side::read_data(std::string_view path, ZnodeState& into) {
     const auto take = [&into](Code code, RecordReader& reader) {
         if (const auto data = reader.buffer_if_any()) into.data = *data;
-        const Seen later = take_later_stat(code, reader, into);
+        const ZnodeState later = take_later_stat(code, reader, into);
         into.version = later.version;
         into.changed_ms = later.changed_ms;
     };
     link.ask(Operation::get_data, without_watch(body_for(path)), take);
 }
 
-void Side::read_children(std::string_view path, Seen& into) {
+void Side::read_children(std::string_view path, ZnodeState& into) {
     const bool is_root = top.empty() && path.empty();
     const auto take = [&into, is_root](Code code, RecordReader& reader) {
         into.children.resize(reader.count(4));
@@ -126,7 +126,8 @@ void Side::read_children(std::string_view path, Seen& into) {
     link.ask(Operation::get_children_and_stat, without_watch(body_for(path)), take);
 }
 
-void Side::read_numbers_at(std::string_view path, Seen& into, std::function<void(Code)> failed) {
+void Side::read_numbers_at(std::string_view path, ZnodeState& into,
+                           std::function<void(Code)> failed) {
     const auto take = [&into, failed = std::move(failed)](Code code, RecordReader& reader) {
         code == Code::ok ? take_stat(reader, into) : failed(code);
     };
@@ -135,7 +136,7 @@ void Side::read_numbers_at(std::string_view path, Seen& into, std::function<void
     link.ask(Operation::exists, without_watch(std::move(body)), take);
 }
 
-Sides::Sides(const Place& source, const Place& target, const CopyOptions& options)
+Sides::Sides(const Location& source, const Location& target, const CopyOptions& options)
     : from("FROM", source, options.from), to("TO", target, options.to), options_(options) {
     from.link.on_notice =
         to.link.on_notice = [this](std::string text) { tell({.text = std::move(text)}); };
@@ -155,7 +156,7 @@ void Sides::turn() {
     const bool follows = from.link.connections() > 0 && to.link.connections() > 0 &&
                          options_.follow_while && options_.follow_while();
     for (Link* link : {&from.link, &to.link}) {
-        if (follows) link->forgive();
+        if (follows) link->reset_outage_timer();
         if (!failure) failure = link->find_failure(options_.patience);
     }
 }

@@ -17,12 +17,12 @@
 
 namespace quorate::copying {
 
-using List = std::vector<registry::Access>;
+using Acl = std::vector<registry::Access>;
 
 /// A znode as read from one ensemble.
-struct Seen {
+struct ZnodeState {
     Code code = Code::no_node;  ///< The error of the first failed read, or `ok`.
-    List list;
+    Acl list;
     std::optional<std::string> data;
     std::vector<std::string> children;  ///< The children's names, sorted.
     std::int64_t created_at = 0;
@@ -43,20 +43,20 @@ struct Seen {
 };
 
 /// The location of the source or the target: an ensemble's servers and a subtree.
-struct Place {
+struct Location {
     std::vector<base::HostPort> servers;
     std::string top;  ///< The chroot joined with the copied path; empty for the ensemble's root.
 
     /// Parses "HOST:PORT,...[/CHROOT]" and a path. Returns bad_argument if either is invalid.
-    static Result<Place> parse(const std::string& servers, const std::string& path);
+    static Result<Location> parse(const std::string& servers, const std::string& path);
 };
 
 /// Returns true if the absolute path `path` is /zookeeper or lies under it.
-bool is_the_servers_own(std::string_view path);
+bool is_reserved_path(std::string_view path);
 
 class Side {
 public:
-    Side(std::string name, const Place& place, const CopySide& options)
+    Side(std::string name, const Location& place, const CopySide& options)
         : link(std::move(name), place.servers, options.logins), top(place.top) {}
 
     /// Converts a path in the copied subtree to an absolute path in the ensemble.
@@ -67,15 +67,15 @@ public:
     /// These functions queue a read, and Sides::await() stores the response in `into`. Call
     /// read_list() first: it reads the ACL and the whole Stat. The other two refresh the Stat
     /// fields that must match the data or the children.
-    void read_list(std::string_view path, Seen& into);
-    void read_data(std::string_view path, Seen& into);
-    void read_children(std::string_view path, Seen& into);
+    void read_list(std::string_view path, ZnodeState& into);
+    void read_data(std::string_view path, ZnodeState& into);
+    void read_children(std::string_view path, ZnodeState& into);
     /// Queues a read of the Stat only. On failure, calls `failed` and leaves `into` unchanged.
-    void read_numbers(std::string_view path, Seen& into, std::function<void(Code)> failed) {
+    void read_numbers(std::string_view path, ZnodeState& into, std::function<void(Code)> failed) {
         read_numbers_at(whole(path), into, std::move(failed));
     }
     /// Like read_numbers(), but takes an absolute path.
-    void read_numbers_at(std::string_view path, Seen& into, std::function<void(Code)> failed);
+    void read_numbers_at(std::string_view path, ZnodeState& into, std::function<void(Code)> failed);
 
     Link link;
     const std::string top;
@@ -83,7 +83,7 @@ public:
 
 class Sides {
 public:
-    Sides(const Place& source, const Place& target, const CopyOptions& options);
+    Sides(const Location& source, const Location& target, const CopyOptions& options);
 
     /// Waits for the responses to all requests. Returns false if `failure` is set. After a failure
     /// no more callbacks run, so the objects that they refer to may be destroyed.

@@ -17,7 +17,7 @@ constexpr std::size_t most_transaction_bytes = 128 << 10;
 constexpr std::size_t most_bytes_asked = 8 << 20;
 constexpr std::string_view impossible_path = "/zookeeper/config/nothing";
 
-List open_list() {
+Acl open_list() {
     return {{std::string(registry::anyone), registry::may_do_all}};
 }
 
@@ -25,7 +25,7 @@ void write_count(std::uint32_t count, RecordWriter& writer) {
     writer.number(static_cast<std::int32_t>(count));
 }
 
-void write_list(const List& list, RecordWriter& writer) {
+void write_list(const Acl& list, RecordWriter& writer) {
     writer.number(static_cast<std::int32_t>(list.size()));
     for (const registry::Access& entry : list) {
         const std::string_view who = entry.who;
@@ -36,7 +36,7 @@ void write_list(const List& list, RecordWriter& writer) {
 }
 
 /// Returns the body of a create request. `body` must hold the encoded path.
-std::string creation(std::string body, const Target::Data& data, const List& list) {
+std::string creation(std::string body, const Target::Data& data, const Acl& list) {
     RecordWriter writer(body);
     data ? writer.bytes(*data) : writer.no_bytes();
     write_list(list, writer);
@@ -51,7 +51,7 @@ std::string setting(std::string body, const Target::Data& data, std::uint32_t ve
     return body;
 }
 
-std::string list_setting(std::string body, const List& list, std::uint32_t access_version) {
+std::string list_setting(std::string body, const Acl& list, std::uint32_t access_version) {
     RecordWriter writer(body);
     write_list(list, writer);
     write_count(access_version, writer);
@@ -89,7 +89,7 @@ Code outcome_of_parts(RecordReader& reader) {
     return Code::ok;
 }
 
-std::optional<std::string> find_excess_for_quorate(const std::string& path, const List& list) {
+std::optional<std::string> find_excess_for_quorate(const std::string& path, const Acl& list) {
     if (const auto problem = registry::find_problem_in_path(path)) {
         return "TO cannot store this path: " + problem->message;
     }
@@ -119,7 +119,7 @@ std::optional<std::string> find_excess_for_apache(const std::string& path) {
 }  // namespace
 
 /// Sends one request at a time, because a server closes the connection after an unknown opcode.
-void Target::get_to_know() {
+void Target::probe_capabilities() {
     for (const std::string& login : options_.to.logins) {
         identities_.push_back("digest:" + zookeeper::user_digest(login));
     }
@@ -135,7 +135,7 @@ void Target::get_to_know() {
     std::string body = body_at(impossible_path);
     body.append(32, '\0');
     sides_.to.link.ask(Operation::set_stat, body, [this](Code code, RecordReader&) {
-        takes_numbers_ = code != Code::unknown_operation && code != hung_up;
+        supports_set_stat_ = code != Code::unknown_operation && code != hung_up;
     });
     sides_.await();
 }
@@ -155,8 +155,8 @@ void Target::make_parents() {
     sides_.await();
 }
 
-List Target::translated(const List& list) const {
-    List result;
+Acl Target::translated(const Acl& list) const {
+    Acl result;
     for (registry::Access entry : list) {
         const auto other = options_.identities.find(entry.who);
         if (other != options_.identities.end()) entry.who = other->second;
@@ -166,9 +166,9 @@ List Target::translated(const List& list) const {
     return result;
 }
 
-std::optional<std::string> Target::find_objection(std::string_view path, const List& list) {
+std::optional<std::string> Target::find_objection(std::string_view path, const Acl& list) {
     const std::string whole = sides_.to.whole(path);
-    if (is_the_servers_own(whole))
+    if (is_reserved_path(whole))
         return "on TO the znode would be in /zookeeper, which is reserved for the servers";
     for (const registry::Access& entry : list) {
         if (entry.who.starts_with("digest:") && entry.who.ends_with(":x")) {
@@ -176,8 +176,8 @@ std::optional<std::string> Target::find_objection(std::string_view path, const L
                    "user";
         }
     }
-    if (auto excess =
-            takes_numbers_ ? find_excess_for_quorate(whole, list) : find_excess_for_apache(whole)) {
+    if (auto excess = supports_set_stat_ ? find_excess_for_quorate(whole, list)
+                                         : find_excess_for_apache(whole)) {
         return excess;
     }
     for (const registry::Access& entry : list) {
@@ -205,11 +205,11 @@ bool Target::accepts_identity(const std::string& identity) {
 
 /// The znode may be created with the temporary ACL instead of `list`, so the larger of the two
 /// counts.
-bool Target::fits_create(std::string_view path, std::size_t data_bytes, const List& list) {
+bool Target::fits_create(std::string_view path, std::size_t data_bytes, const Acl& list) {
     const std::string named = sides_.to.body_for(path);
     std::size_t bytes = creation(named, "", list).size();
     if (!may(registry::may_administer, list) && !identities_.empty()) {
-        const List working = {{identities_.front(), registry::may_do_all}};
+        const Acl working = {{identities_.front(), registry::may_do_all}};
         bytes = std::max(bytes, creation(named, "", working).size());
     }
     return limit_.accepts(bytes + data_bytes);
@@ -222,11 +222,11 @@ bool Target::fits_set(std::string_view path, std::size_t data_bytes) {
 /// Servers check the ACL before the version. A setACL probe, which cannot be part of a multi, is
 /// therefore made to fail by a wrong version. Other probes are sent in a multi whose last
 /// operation, deleting the root, always fails.
-bool Target::denies(std::uint8_t right, std::string_view path, const Seen& node) {
+bool Target::denies(std::uint8_t right, std::string_view path, const ZnodeState& node) {
     std::string whole = sides_.to.whole(path);
     if (right == registry::may_administer) {
         const std::uint32_t wrong_version = (node.access_version ^ (1U << 30)) & 0x7FFF'FFFFU;
-        const List nobody = {{std::string(registry::anyone), 0}};
+        const Acl nobody = {{std::string(registry::anyone), 0}};
         return call(Operation::set_access, list_setting(body_at(whole), nobody, wrong_version)) ==
                Code::no_access;
     }
@@ -265,7 +265,7 @@ std::size_t Target::transaction_bytes() {
     return bytes;
 }
 
-bool Target::may(std::uint8_t rights, const List& list) const {
+bool Target::may(std::uint8_t rights, const Acl& list) const {
     int held = 0;
     for (const registry::Access& entry : list) {
         const bool is_own = std::count(identities_.begin(), identities_.end(), entry.who) > 0;
@@ -275,10 +275,11 @@ bool Target::may(std::uint8_t rights, const List& list) const {
 }
 
 /// The identity stays the same across runs, so a later run can finish the work of a killed run.
-List Target::working_list() {
+Acl Target::working_list() {
     if (identities_.empty()) return {};
     const std::string& own = identities_.front();
-    if (own.starts_with("ip:") && !options_.dry_run && !std::exchange(has_told_of_address_, true)) {
+    if (own.starts_with("ip:") && !options_.dry_run &&
+        !std::exchange(has_warned_of_address_, true)) {
         sides_.tell({.text = "no login was given for TO, so znodes whose ACLs would block the copy "
                              "grant all permissions to " +
                              own + " until they are fully copied"});
@@ -286,18 +287,18 @@ List Target::working_list() {
     return {{own, registry::may_do_all}};
 }
 
-void Target::make(std::string_view path, const Data& data, const List& list, Told told) {
-    change(Operation::create, creation(sides_.to.body_for(path), data, list), std::move(told));
+void Target::make(std::string_view path, const Data& data, const Acl& list, Callback callback) {
+    change(Operation::create, creation(sides_.to.body_for(path), data, list), std::move(callback));
 }
 
-void Target::remove(std::string_view path, std::uint32_t version, Told told) {
-    change(Operation::remove, removal(sides_.to.body_for(path), version), std::move(told));
+void Target::remove(std::string_view path, std::uint32_t version, Callback callback) {
+    change(Operation::remove, removal(sides_.to.body_for(path), version), std::move(callback));
 }
 
 /// Only the last write carries the data. If a run is interrupted before that write, the target's
 /// version is still behind, so the next run continues from there.
 void Target::set_data(std::string_view path, const Data& data, std::uint32_t version,
-                      std::uint32_t steps, const Told& told) {
+                      std::uint32_t steps, const Callback& callback) {
     const std::string named = sides_.to.body_for(path);
     while (steps > 1) {
         const std::size_t most_bytes = transaction_bytes();
@@ -307,19 +308,19 @@ void Target::set_data(std::string_view path, const Data& data, std::uint32_t ver
             add_part(Operation::set_data, setting(named, "", version++), parts);
         }
         add_part(Operation::failed, {}, parts);
-        change(Operation::several, parts, told);
+        change(Operation::several, parts, callback);
         if (sides_.to.link.bytes_asked() > most_bytes_asked && !sides_.await()) return;
     }
-    change(Operation::set_data, setting(named, data, version), told);
+    change(Operation::set_data, setting(named, data, version), callback);
 }
 
-void Target::set_list(std::string_view path, const List& list, std::uint32_t access_version,
-                      Told told) {
+void Target::set_list(std::string_view path, const Acl& list, std::uint32_t access_version,
+                      Callback callback) {
     change(Operation::set_access, list_setting(sides_.to.body_for(path), list, access_version),
-           std::move(told));
+           std::move(callback));
 }
 
-void Target::set_numbers(std::string_view path, const Seen& numbers, Told told) {
+void Target::set_numbers(std::string_view path, const ZnodeState& numbers, Callback callback) {
     std::string body = sides_.to.body_for(path);
     RecordWriter writer(body);
     writer.long_number(numbers.next_number);
@@ -327,12 +328,12 @@ void Target::set_numbers(std::string_view path, const Seen& numbers, Told told) 
     write_count(numbers.access_version, writer);
     writer.long_number(numbers.created_ms);
     writer.long_number(numbers.changed_ms);
-    change(Operation::set_stat, body, std::move(told));
+    change(Operation::set_stat, body, std::move(callback));
 }
 
 /// The child is created and deleted in one multi, so reads never see it. No version check guards
 /// the multi, so it is not resent after a broken connection.
-void Target::raise_next_number(std::string_view path, std::uint32_t steps, Told told) {
+void Target::raise_next_number(std::string_view path, std::uint32_t steps, Callback callback) {
     const std::string child = sides_.to.body_for(std::string(path) + scratch_child);
     std::string step;
     add_part(Operation::create, creation(child, "", open_list()), step);
@@ -343,7 +344,7 @@ void Target::raise_next_number(std::string_view path, std::uint32_t steps, Told 
         parts += step;
     }
     add_part(Operation::failed, {}, parts);
-    change(Operation::several, parts, std::move(told), Link::Repeat::never);
+    change(Operation::several, parts, std::move(callback), Link::Repeat::never);
 }
 
 Code Target::call(Operation operation, std::string_view body) {
@@ -357,10 +358,12 @@ Code Target::call(Operation operation, std::string_view body) {
     return outcome;
 }
 
-void Target::change(Operation operation, std::string_view body, Told told, Link::Repeat repeat) {
-    if (options_.dry_run) return told(Code::ok);
-    const auto take = [operation, told = std::move(told)](Code code, RecordReader& reader) {
-        told(code == Code::ok && operation == Operation::several ? outcome_of_parts(reader) : code);
+void Target::change(Operation operation, std::string_view body, Callback callback,
+                    Link::Repeat repeat) {
+    if (options_.dry_run) return callback(Code::ok);
+    const auto take = [operation, callback = std::move(callback)](Code code, RecordReader& reader) {
+        callback(code == Code::ok && operation == Operation::several ? outcome_of_parts(reader)
+                                                                     : code);
     };
     sides_.to.link.ask(operation, body, take, repeat);
 }

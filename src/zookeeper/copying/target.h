@@ -2,7 +2,7 @@
 // the copier has there, and issues each kind of write.
 //
 //   Target target(sides, options);
-//   target.get_to_know();
+//   target.probe_capabilities();
 //   target.make("/web", data, list, [](Code code) { … });
 //   sides.await();
 //
@@ -22,7 +22,7 @@ namespace quorate::copying {
 
 class Target {
 public:
-    using Told = std::function<void(Code)>;
+    using Callback = std::function<void(Code)>;
     using Data = std::optional<std::string>;
 
     /// The child that raise_next_number() creates and removes.
@@ -33,68 +33,69 @@ public:
 
     /// Queries the copier's identities and whether the servers support set_stat. Blocks until they
     /// respond.
-    void get_to_know();
+    void probe_capabilities();
     /// Creates the missing ancestors of the copied subtree, and waits for the responses.
     void make_parents();
 
     /// Returns true if the target runs Quorate, whose set_stat extension can set a znode's
     /// versions, times and sequence counter.
-    bool takes_numbers() const { return takes_numbers_; }
+    bool supports_set_stat() const { return supports_set_stat_; }
     /// Returns a source ACL with its identities mapped according to CopyOptions::identities.
-    List translated(const List& list) const;
+    Acl translated(const Acl& list) const;
 
     // The next four functions may wait for the servers. They modify nothing, so dry runs use them
     // too.
     /// Returns the reason why the target cannot store a znode with this path and ACL, or nullopt if
     /// it can.
-    std::optional<std::string> find_objection(std::string_view path, const List& list);
+    std::optional<std::string> find_objection(std::string_view path, const Acl& list);
     /// Returns true if a create request with this much data is within the target's request limit.
-    bool fits_create(std::string_view path, std::size_t data_bytes, const List& list);
+    bool fits_create(std::string_view path, std::size_t data_bytes, const Acl& list);
     /// Returns true if a setData request with this much data is within the target's request limit.
     bool fits_set(std::string_view path, std::size_t data_bytes);
     /// Returns true if the servers deny the copier the operation on `path` that needs the
     /// permission `right` (CREATE, DELETE, WRITE or ADMIN). It tests this with a request that is
     /// built to fail.
-    bool denies(std::uint8_t right, std::string_view path, const Seen& node);
+    bool denies(std::uint8_t right, std::string_view path, const ZnodeState& node);
     /// Forgets the rejected sizes and identities, because the servers may have been reconfigured.
     void forget_rejections();
 
     /// Returns true if the ACL `list` is known to grant the copier all permissions in `rights`.
-    bool may(std::uint8_t rights, const List& list) const;
+    bool may(std::uint8_t rights, const Acl& list) const;
     /// Returns the temporary ACL for a znode whose real ACL would lock the copier out. It grants
     /// all permissions to the copier's first identity, and is empty if the copier has no identity.
-    List working_list();
+    Acl working_list();
 
-    void make(std::string_view path, const Data& data, const List& list, Told told);
-    void remove(std::string_view path, std::uint32_t version, Told told);
+    void make(std::string_view path, const Data& data, const Acl& list, Callback callback);
+    void remove(std::string_view path, std::uint32_t version, Callback callback);
     /// Writes the znode repeatedly so that its version rises from `version` by `steps` (at least 1)
-    /// and it ends up holding `data`. Calls `told` once per request. May wait for responses.
+    /// and it ends up holding `data`. Calls `callback` once per request. May wait for responses.
     void set_data(std::string_view path, const Data& data, std::uint32_t version,
-                  std::uint32_t steps, const Told& told);
-    void set_list(std::string_view path, const List& list, std::uint32_t access_version, Told told);
-    /// Sets the znode's versions, times and sequence counter. Requires takes_numbers().
-    void set_numbers(std::string_view path, const Seen& numbers, Told told);
+                  std::uint32_t steps, const Callback& callback);
+    void set_list(std::string_view path, const Acl& list, std::uint32_t access_version,
+                  Callback callback);
+    /// Sets the znode's versions, times and sequence counter. Requires supports_set_stat().
+    void set_numbers(std::string_view path, const ZnodeState& numbers, Callback callback);
     /// Advances the znode's sequence counter by creating and deleting a child `steps` times, or as
     /// many times as fit into one multi.
-    void raise_next_number(std::string_view path, std::uint32_t steps, Told told);
+    void raise_next_number(std::string_view path, std::uint32_t steps, Callback callback);
 
 private:
     bool accepts_identity(const std::string& identity);
     std::size_t transaction_bytes();
     /// Sends a request, also in a dry run, and waits for its outcome.
     Code call(Operation operation, std::string_view body);
-    void change(Operation operation, std::string_view body, Told told,
+    void change(Operation operation, std::string_view body, Callback callback,
                 Link::Repeat repeat = Link::Repeat::after_a_break);
 
     Sides& sides_;
     const CopyOptions& options_;
     RequestLimit limit_;
     std::map<std::string, bool> accepted_identities_;
-    bool takes_numbers_ = false;
+    bool supports_set_stat_ = false;
     bool is_super_user_ = false;
     /// The copier's identities on the target, digest logins first.
     std::vector<std::string> identities_;
-    bool has_told_of_address_ = false;
+    bool has_warned_of_address_ = false;
 };
 
 }  // namespace quorate::copying

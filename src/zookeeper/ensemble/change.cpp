@@ -35,7 +35,7 @@ bool stands_alone(const registry::Part& part) {
                                  create->lifetime == registry::Lifetime::expiring);
 }
 
-std::string sentence_for(ErrorCode code) {
+std::string message_for(ErrorCode code) {
     switch (code) {
         case ErrorCode::no_node:
             return "the node or its parent does not exist";
@@ -176,12 +176,12 @@ RequestDone Change::outcome(std::span<const Operation> operations, const Answer&
         for (std::size_t i = 0; i < answer.operations.size(); ++i) {
             const auto& error = answer.operations[i].error;
             if (!error || error == ErrorCode::rolled_back) continue;
-            return refused(operations[i].of, {*error, path_of_part(operations[i].part) + ": " +
-                                                          sentence_for(*error)});
+            return refused(operations[i].of,
+                           {*error, path_of_part(operations[i].part) + ": " + message_for(*error)});
         }
     }
     if (answer.error) {
-        return {request_, Error{*answer.error, sentence_for(*answer.error)}, 0, {}};
+        return {request_, Error{*answer.error, message_for(*answer.error)}, 0, {}};
     }
     RequestDone done{request_, {}, 0, {}};
     for (std::size_t i = 0; i < operations.size(); ++i) {

@@ -22,7 +22,7 @@ Error has_left_ensemble() {
 
 }  // namespace
 
-Client::Client(Address address, base::Nanos timeout, Front front)
+Client::Client(Address address, base::Nanos timeout, ComponentInterface front)
     : address_(std::move(address)),
       timeout_(timeout),
       front_(std::move(front)),
@@ -49,7 +49,7 @@ Result<> Client::start() {
     return Done{};
 }
 
-void Client::ask(Asked asked) {
+void Client::ask(QueuedRequest asked) {
     inbox_.leave([this, asked = std::move(asked)] {
         if (left_) return front_.tell({asked.request, has_left_ensemble(), 0, {}});
         requests_.ask(asked);
@@ -100,7 +100,7 @@ void Client::on_time() {
     if (connected_ && rounds_.lacks_root() && root_at_ <= now) make_root();
     if (is_due(confirm_at_)) confirm();
     // The session's confirmation has lapsed. Wake the component so that lock holders notice.
-    if (is_due(unconfirmed_at_)) tell_of_news();
+    if (is_due(unconfirmed_at_)) wake_watchers();
     if (is_due(wake_at_)) front_.wake();
 }
 
@@ -108,7 +108,7 @@ void Client::connect() {
     if (left_) return;
     connection_ = std::make_unique<Connection>(
         address_, timeout_, inbox_, own_,
-        Connection::Heard{
+        Connection::Callbacks{
             [this](Connection::State state) { hear(state); },
             [this](Event event, const std::string& path) { rounds_.hear(event, path); }});
     if (connection_->ready()) return;
@@ -122,7 +122,7 @@ void Client::end_session() {
     // Invalidate the session first, so that no lock is reported as held from here on.
     front_.published.session().show(0, base::long_ago);
     show_quorum(false);
-    tell_of_news();
+    wake_watchers();
     rounds_.end();
     requests_.forget_session();
     connection_.reset();
@@ -144,7 +144,7 @@ void Client::hear(Connection::State state) {
     rounds_.pause();
     requests_.pause();
     show_quorum(false);
-    tell_of_news();
+    wake_watchers();
     // Defer end_session(): it destroys the Connection, whose callback is running now.
     over_ |= state == Connection::State::over;
 }
@@ -180,7 +180,7 @@ void Client::confirmed(base::Nanos asked_at) {
     // quorum.
     if (opens) show_quorum(true);
     shown.show(session, until);
-    if (opens || !ran_on) tell_of_news();
+    if (opens || !ran_on) wake_watchers();
     if (opens) requests_.begin(*connection_);
 }
 
@@ -190,7 +190,7 @@ void Client::show_quorum(bool quorum) {
     front_.published.set_status(std::move(status));
 }
 
-void Client::tell_of_news() {
+void Client::wake_watchers() {
     if (front_.published.is_watched()) front_.wake();
 }
 

@@ -30,19 +30,19 @@ namespace quorate::ensemble {
 class Client {
 public:
     /// The client's interface to the component. The callbacks run on the client's thread.
-    struct Front {
+    struct ComponentInterface {
         group::Published& published;
         std::function<void()> wake;  ///< Wakes the component so that it dispatches events.
         std::function<void(const RequestDone&)> tell;
     };
 
-    Client(Address address, base::Nanos timeout, Front front);
+    Client(Address address, base::Nanos timeout, ComponentInterface front);
     /// Closes the session and waits for the client's thread to exit.
     ~Client();
     Result<> start();
 
     // ---- any thread ----
-    void ask(Asked asked);
+    void ask(QueuedRequest asked);
     void leave();
     /// Wakes the component after `pause`, even if there are no new events.
     void wake_in(base::Nanos pause);
@@ -58,11 +58,11 @@ private:
     void confirm();
     void confirmed(base::Nanos asked_at);
     void show_quorum(bool quorum);
-    void tell_of_news();
+    void wake_watchers();
 
     const Address address_;
     const base::Nanos timeout_;
-    const Front front_;
+    const ComponentInterface front_;
     const OwnUser own_;
     Inbox inbox_;
     std::thread thread_;

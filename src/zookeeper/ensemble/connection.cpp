@@ -78,7 +78,7 @@ int mode_of(const registry::Create& how) {
 }
 
 /// Discards the C library's log output, which would otherwise go to the process's standard error.
-void say_nothing(const char*) {}
+void discard_log(const char*) {}
 
 }  // namespace
 
@@ -97,7 +97,7 @@ struct Connection::Call {
 };
 
 Connection::Connection(Address address, base::Nanos timeout, Inbox& inbox, const OwnUser& own,
-                       Heard heard)
+                       Callbacks heard)
     : address_(std::move(address)), inbox_(inbox), own_(own), heard_(std::move(heard)) {
     const auto timeout_ms =
         static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count());
@@ -105,8 +105,8 @@ Connection::Connection(Address address, base::Nanos timeout, Inbox& inbox, const
     if (!io::try_threads(library_threads, "the ZooKeeper client")) return;
     io::hold_standard_descriptors();
     handle_ = zookeeper_init2(address_.servers.c_str(), &Connection::watch, timeout_ms, nullptr,
-                              this, ZOO_NO_LOG_CLIENTENV, &say_nothing);
-    if (handle_ != nullptr) be(own_.credentials());
+                              this, ZOO_NO_LOG_CLIENTENV, &discard_log);
+    if (handle_ != nullptr) add_auth(own_.credentials());
 }
 
 Connection::~Connection() {
@@ -121,12 +121,12 @@ base::Nanos Connection::timeout() const {
     return std::chrono::milliseconds(zoo_recv_timeout(handle_));
 }
 
-std::string Connection::outside(const std::string& path) const {
+std::string Connection::add_chroot(const std::string& path) const {
     if (path != "/") return address_.below + path;
     return address_.below.empty() ? path : address_.below;
 }
 
-std::string Connection::inside(const std::string& path) const {
+std::string Connection::strip_chroot(const std::string& path) const {
     return path == address_.below ? "/" : path.substr(address_.below.size());
 }
 
@@ -134,7 +134,7 @@ std::string Connection::inside(const std::string& path) const {
 void Connection::watch(_zhandle*, int type, int state, const char* path, void* self) {
     Connection& connection = *static_cast<Connection*>(self);
     const std::weak_ptr<const bool> lives = connection.lives_;
-    const Heard& heard = connection.heard_;
+    const Callbacks& heard = connection.heard_;
     const auto leave = [&](auto tell) {
         connection.inbox_.leave([lives, tell] {
             if (!lives.expired()) tell();
@@ -151,7 +151,7 @@ void Connection::watch(_zhandle*, int type, int state, const char* path, void* s
                         : type == ZOO_DELETED_EVENT ? Event::removed
                         : type == ZOO_CHANGED_EVENT ? Event::data_changed
                                                     : Event::children_changed;
-    leave([&heard, event, where = connection.inside(path)] { heard.event(event, where); });
+    leave([&heard, event, where = connection.strip_chroot(path)] { heard.event(event, where); });
 }
 
 Connection::Call& Connection::begin(Then then) {
@@ -185,7 +185,7 @@ void Connection::end(Call& call, int code) {
 }
 
 void Connection::read(const Read& read, Then then) {
-    const std::string path = outside(read.path);
+    const std::string path = add_chroot(read.path);
     Call& call = begin(std::move(then));
     switch (read.what) {
         case Read::What::data:
@@ -243,7 +243,7 @@ void Connection::read(const Read& read, Then then) {
 void Connection::sync(Then then) {
     Call& call = begin(std::move(then));
     begun(call, zoo_async(
-                    handle_, outside("/").c_str(),
+                    handle_, add_chroot("/").c_str(),
                     [](int code, const char*, const void* asked) { end(asked, code); }, &call));
 }
 
@@ -265,7 +265,7 @@ void Connection::make_root(Then then) {
     make(path, std::move(then));
 }
 
-void Connection::be(const std::string& credentials) {
+void Connection::add_auth(const std::string& credentials) {
     zoo_add_auth(handle_, "digest", credentials.data(), static_cast<int>(credentials.size()),
                  nullptr, nullptr);
 }
@@ -293,12 +293,12 @@ void Connection::change_one(const Operation& operation, Call& call) {
         const auto made = [](int code, const char* path, const ::Stat* stat, const void* asked) {
             Call& asked_for = Call::of(asked);
             if (path != nullptr) {
-                asked_for.answer.operations.front().path = asked_for.connection->inside(path);
+                asked_for.answer.operations.front().path = asked_for.connection->strip_chroot(path);
             }
             end_one(code, stat, asked);
         };
         const bool expires = create->lifetime == registry::Lifetime::expiring;
-        const std::string path = outside(create->path);
+        const std::string path = add_chroot(create->path);
         return begun(call,
                      expires ? zoo_acreate2_ttl(handle_, path.c_str(), create->data.view().data(),
                                                 size, access.get(), mode_of(*create),
@@ -309,19 +309,19 @@ void Connection::change_one(const Operation& operation, Call& call) {
     }
     const auto done = [](int code, const void* asked) { end_one(code, nullptr, asked); };
     if (const auto* set = std::get_if<registry::Set>(&operation.part)) {
-        return begun(call, zoo_aset(handle_, outside(set->path).c_str(), set->data.view().data(),
+        return begun(call, zoo_aset(handle_, add_chroot(set->path).c_str(), set->data.view().data(),
                                     set->lacks_data ? -1 : static_cast<int>(set->data.size()),
                                     static_cast<int>(set->version), &Connection::end_one, &call));
     }
     if (const auto* set = std::get_if<registry::SetAccess>(&operation.part)) {
         const AccessVector access(set->access, own_);
-        return begun(
-            call, zoo_aset_acl(handle_, outside(set->path).c_str(), static_cast<int>(set->version),
-                               const_cast<ACL_vector*>(access.get()), done, &call));
+        return begun(call, zoo_aset_acl(handle_, add_chroot(set->path).c_str(),
+                                        static_cast<int>(set->version),
+                                        const_cast<ACL_vector*>(access.get()), done, &call));
     }
     const auto& remove = std::get<registry::Remove>(operation.part);
-    begun(call, zoo_adelete(handle_, outside(remove.path).c_str(), static_cast<int>(remove.version),
-                            done, &call));
+    begun(call, zoo_adelete(handle_, add_chroot(remove.path).c_str(),
+                            static_cast<int>(remove.version), done, &call));
 }
 
 void Connection::change_several(std::span<const Operation> operations, Call& call) {
@@ -334,7 +334,7 @@ void Connection::change_several(std::span<const Operation> operations, Call& cal
     std::deque<AccessVector> access;  // a deque, so that elements keep their addresses
     for (std::size_t i = 0; i < count; ++i) {
         const registry::Part& part = operations[i].part;
-        paths[i] = outside(std::visit([](const auto& one) { return one.path; }, part));
+        paths[i] = add_chroot(std::visit([](const auto& one) { return one.path; }, part));
         const char* path = paths[i].c_str();
         if (const auto* create = std::get_if<registry::Create>(&part)) {
             // Leave room for a sequence suffix and the terminating null byte.
@@ -362,7 +362,7 @@ void Connection::change_several(std::span<const Operation> operations, Call& cal
             one.error = error_of(asked_for.results[i].err);
             if (code != ZOK) continue;
             const std::string path = asked_for.paths[i].c_str();
-            if (!path.empty()) one.path = asked_for.connection->inside(path);
+            if (!path.empty()) one.path = asked_for.connection->strip_chroot(path);
             one.stat = stat_of(asked_for.stats[i]);
         }
         end(asked, code);

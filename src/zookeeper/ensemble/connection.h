@@ -34,13 +34,14 @@ public:
         broken,  ///< The library is reconnecting. The session may still be alive.
         over,    ///< The session has expired or authentication failed. No more events follow.
     };
-    struct Heard {
+    struct Callbacks {
         std::function<void(State)> state;
         std::function<void(Event, const std::string& path)> event;
     };
     using Then = std::function<void(const Answer&)>;
 
-    Connection(Address address, base::Nanos timeout, Inbox& inbox, const OwnUser& own, Heard heard);
+    Connection(Address address, base::Nanos timeout, Inbox& inbox, const OwnUser& own,
+               Callbacks heard);
     ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
@@ -56,7 +57,7 @@ public:
     void make_root(Then then);
     void change(std::span<const Operation> operations, Then then);
     /// Adds the digest credentials "USER:PASSWORD" to the session's identities.
-    void be(const std::string& credentials);
+    void add_auth(const std::string& credentials);
 
     /// These return the session id and timeout granted by the ensemble. The id is 0 until a session
     /// is established.
@@ -74,13 +75,13 @@ private:
     static void end_one(int code, const ::Stat* stat, const void* call);
     void change_one(const Operation& operation, Call& call);
     void change_several(std::span<const Operation> operations, Call& call);
-    std::string outside(const std::string& path) const;
-    std::string inside(const std::string& path) const;
+    std::string add_chroot(const std::string& path) const;
+    std::string strip_chroot(const std::string& path) const;
 
     const Address address_;
     Inbox& inbox_;
     const OwnUser& own_;
-    const Heard heard_;
+    const Callbacks heard_;
     /// A liveness token. Tasks in the inbox hold a weak pointer to it, and do nothing once the
     /// Connection is destroyed.
     const std::shared_ptr<const bool> lives_ = std::make_shared<const bool>(true);

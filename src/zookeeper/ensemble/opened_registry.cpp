@@ -40,9 +40,10 @@ public:
     Impl(ensemble::Address address, const OpenOptions& options)
         : client_(std::make_unique<ensemble::Client>(
               std::move(address), options.session_timeout,
-              ensemble::Client::Front{.published = published_,
-                                      .wake = [this] { wake(); },
-                                      .tell = [this](const RequestDone& done) { arrive(done); }})) {
+              ensemble::Client::ComponentInterface{
+                  .published = published_,
+                  .wake = [this] { wake(); },
+                  .tell = [this](const RequestDone& done) { arrive(done); }})) {
         GroupStatus status;
         status.id = ensemble::random_id();
         published_.set_status(std::move(status));
@@ -63,7 +64,7 @@ public:
                 Completion done);
     /// Issues a sync. Once all earlier commits are readable, the request completes with the error
     /// `then`, or successfully if `then` is empty.
-    Request look(std::optional<Error> then, Completion done);
+    Request issue_sync(std::optional<Error> then, Completion done);
     Request retry(RequestId request, Completion done);
     void leave();
 
@@ -71,7 +72,7 @@ public:
     Result<RequestDone> await(const Request& request, Duration timeout);
 
 private:
-    Request issue(ensemble::Asked asked, Completion done);
+    Request issue(ensemble::QueuedRequest asked, Completion done);
     void wake() {
         if (in_child()) return;  // a forked child shares the descriptor with its parent
         published_.set_news();
@@ -133,14 +134,14 @@ Request OpenedRegistry::Impl::ask(std::vector<registry::Part> parts,
                                                " bytes exceeds the ensemble limit of " +
                                                std::to_string(most_bytes) + " bytes"};
     }
-    ensemble::Asked asked;
+    ensemble::QueuedRequest asked;
     asked.change.emplace(RequestId{0}, std::move(parts));
     asked.identities = std::move(identities);
     return issue(std::move(asked), std::move(done));
 }
 
-Request OpenedRegistry::Impl::look(std::optional<Error> then, Completion done) {
-    ensemble::Asked asked;
+Request OpenedRegistry::Impl::issue_sync(std::optional<Error> then, Completion done) {
+    ensemble::QueuedRequest asked;
     asked.then = std::move(then);
     return issue(std::move(asked), std::move(done));
 }
@@ -156,13 +157,14 @@ Request OpenedRegistry::Impl::retry(RequestId request, Completion done) {
                                                       ": its outcome has not been delivered yet"};
         }
     }
-    return look(Error{ErrorCode::too_late,
-                      "cannot retry a request on an ensemble: read the registry, which now shows "
-                      "whether the request was applied"},
-                std::move(done));
+    return issue_sync(
+        Error{ErrorCode::too_late,
+              "cannot retry a request on an ensemble: read the registry, which now shows "
+              "whether the request was applied"},
+        std::move(done));
 }
 
-Request OpenedRegistry::Impl::issue(ensemble::Asked asked, Completion done) {
+Request OpenedRegistry::Impl::issue(ensemble::QueuedRequest asked, Completion done) {
     if (in_child()) {
         return Error{ErrorCode::left,
                      "cannot use a registry that was opened before fork(): call open_registry() in "
@@ -308,7 +310,7 @@ Result<RequestDone> OpenedRegistry::await(const Request& request, Duration timeo
     return impl_->await(request, timeout);
 }
 Request OpenedRegistry::sync(Completion done) {
-    return impl_->look({}, std::move(done));
+    return impl_->issue_sync({}, std::move(done));
 }
 int OpenedRegistry::descriptor() const {
     return impl_->descriptor();

@@ -5,7 +5,7 @@
 
 namespace quorate::ensemble {
 
-void Requests::ask(Asked asked) {
+void Requests::ask(QueuedRequest asked) {
     open_[asked.request] = {.deadline = asked.deadline};
     if (asked.change) {
         if (const auto refused = asked.change->find_refusal()) return tell(*refused);
@@ -21,7 +21,7 @@ void Requests::begin(Connection& connection) {
 
 void Requests::send_all() {
     while (connection_ != nullptr && first_ == 0 && !waiting_.empty()) {
-        const auto asked = std::make_shared<Asked>(std::move(waiting_.front()));
+        const auto asked = std::make_shared<QueuedRequest>(std::move(waiting_.front()));
         waiting_.pop_front();
         open_[asked->request].sent = asked->change.has_value();
         identify(asked->identities);
@@ -35,13 +35,13 @@ void Requests::identify(const std::vector<std::string>& identities) {
     bool is_more = false;
     for (const std::string& each : identities) {
         if (!known_.insert(each).second) continue;
-        connection_->be(each.substr(each.find(':') + 1));
+        connection_->add_auth(each.substr(each.find(':') + 1));
         is_more = true;
     }
     if (is_more) rounds_.read_refused();
 }
 
-void Requests::send(const std::shared_ptr<Asked>& asked) {
+void Requests::send(const std::shared_ptr<QueuedRequest>& asked) {
     if (!asked->change) {
         return connection_->sync([this, asked](const Answer& answer) {
             if (answer.error) return wait_again(asked);  // a sync is safe to repeat
@@ -60,15 +60,15 @@ void Requests::send(const std::shared_ptr<Asked>& asked) {
 
 /// Puts a request that was not applied back at the front of the queue, unless its outcome has
 /// already been reported.
-void Requests::wait_again(const std::shared_ptr<Asked>& asked) {
+void Requests::wait_again(const std::shared_ptr<QueuedRequest>& asked) {
     const auto open = open_.find(asked->request);
     if (open == open_.end()) return;
     open->second.sent = false;
     waiting_.push_front(std::move(*asked));
 }
 
-void Requests::take(const std::shared_ptr<Asked>& asked, const std::vector<Operation>& operations,
-                    const Answer& answer) {
+void Requests::take(const std::shared_ptr<QueuedRequest>& asked,
+                    const std::vector<Operation>& operations, const Answer& answer) {
     if (!asked->change->is_decided(operations, answer)) {
         first_ = asked->request;
         if (connection_ != nullptr) return send(asked);
@@ -134,7 +134,8 @@ void Requests::expire(base::Nanos now) {
                                "request timed out: no server of the ensemble is reachable, or the "
                                "initial read of its tree has not finished"};
         }
-        std::erase_if(waiting_, [&](const Asked& each) { return each.request == done.request; });
+        std::erase_if(waiting_,
+                      [&](const QueuedRequest& each) { return each.request == done.request; });
         tell(done);
     }
 }

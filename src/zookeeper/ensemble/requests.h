@@ -25,7 +25,7 @@
 
 namespace quorate::ensemble {
 
-struct Asked {
+struct QueuedRequest {
     RequestId request = 0;
     /// The write to perform. If empty, the request is a sync: it waits until all earlier commits
     /// are readable, and then completes with the error `then`, or successfully if `then` is empty.
@@ -37,11 +37,11 @@ struct Asked {
 
 class Requests {
 public:
-    using Tell = std::function<void(const RequestDone&)>;
+    using ReportOutcome = std::function<void(const RequestDone&)>;
 
-    Requests(Rounds& rounds, Tell tell) : rounds_(rounds), tell_(std::move(tell)) {}
+    Requests(Rounds& rounds, ReportOutcome tell) : rounds_(rounds), tell_(std::move(tell)) {}
 
-    void ask(Asked asked);
+    void ask(QueuedRequest asked);
     void begin(Connection& connection);
     void pause() { connection_ = nullptr; }
     /// Completes the requests that were sent in a session that has ended. Those without a response
@@ -63,19 +63,19 @@ private:
         std::optional<RequestDone> outcome = {};
     };
     void send_all();
-    void send(const std::shared_ptr<Asked>& asked);
-    void wait_again(const std::shared_ptr<Asked>& asked);
+    void send(const std::shared_ptr<QueuedRequest>& asked);
+    void wait_again(const std::shared_ptr<QueuedRequest>& asked);
     void identify(const std::vector<std::string>& identities);
-    void take(const std::shared_ptr<Asked>& asked, const std::vector<Operation>& operations,
+    void take(const std::shared_ptr<QueuedRequest>& asked, const std::vector<Operation>& operations,
               const Answer& answer);
     void tell(const RequestDone& done);
     void tell_all(const Error& why, bool sent_alone);
 
     Rounds& rounds_;
-    const Tell tell_;
+    const ReportOutcome tell_;
     Connection* connection_ = nullptr;
     std::map<RequestId, Open> open_;  ///< Requests whose outcome is not yet reported.
-    std::deque<Asked> waiting_;
+    std::deque<QueuedRequest> waiting_;
     /// The request that blocks the queue because it may have to be sent again, or 0 if there is
     /// none.
     RequestId first_ = 0;

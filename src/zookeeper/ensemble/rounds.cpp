@@ -8,7 +8,7 @@ namespace {
 
 /// The number of consecutive rounds with concurrent changes after which the copy is published even
 /// though it may be inconsistent.
-constexpr std::size_t patience = 8;
+constexpr std::size_t max_unpublished_rounds = 8;
 
 }  // namespace
 
@@ -47,7 +47,7 @@ void Rounds::read() {
 void Rounds::go_on() {
     while (connected_ && under_way_ == 0) {
         const bool is_new = shown_ != round_;
-        if (is_new && (copy_.is_settled() || ++not_shown_ == patience)) show();
+        if (is_new && (copy_.is_settled() || ++not_shown_ == max_unpublished_rounds)) show();
         if (copy_.is_settled()) return;
         copy_.begin_round();
         ++round_;

@@ -37,8 +37,8 @@ public:
 
     void hear(Event event, const std::string& path) { copy_.hear(event, path); }
     /// Schedules a read of the znode's ACL. ZooKeeper sends no watch event when an ACL changes.
-    void read_access_of(const std::string& path) { copy_.look_again(Read::What::access, path); }
-    void read_refused() { copy_.look_again_at_refused(); }
+    void read_access_of(const std::string& path) { copy_.schedule_read(Read::What::access, path); }
+    void read_refused() { copy_.retry_denied_reads(); }
     /// Once no reads are in flight, publishes the copy if that is due, and starts a new round for
     /// all events received so far.
     void go_on();

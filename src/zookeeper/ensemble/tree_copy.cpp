@@ -80,10 +80,10 @@ void TreeCopy::hear(Event event, const std::string& path) {
         return;
     }
     const bool of_children = event == Event::children_changed;
-    look_again(of_children ? What::children : What::data, path);
+    schedule_read(of_children ? What::children : What::data, path);
 }
 
-void TreeCopy::look_again_at_refused() {
+void TreeCopy::retry_denied_reads() {
     next_round_.merge(refused_);
     refused_.clear();
 }

@@ -50,9 +50,11 @@ public:
     void take(const Read& read, const Answer& answer);
     void hear(Event event, const std::string& path);
     /// Schedules a read for the next round.
-    void look_again(Read::What what, const std::string& path) { next_round_.insert({what, path}); }
+    void schedule_read(Read::What what, const std::string& path) {
+        next_round_.insert({what, path});
+    }
     /// Schedules all previously denied reads again. Call this when the session gains an identity.
-    void look_again_at_refused();
+    void retry_denied_reads();
     /// Returns true if the root znode is missing, in which case nothing can be read.
     bool lacks_root() const { return lacks_root_; }
 

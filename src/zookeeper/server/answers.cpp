@@ -10,11 +10,11 @@
 
 namespace quorate::zookeeper {
 
-void Server::go_on_soon(Client& client) {
+void Server::schedule_pending(Client& client) {
     if (!std::exchange(client.has_news, true)) with_news_.push_back(client.id);
 }
 
-void Server::go_on(Client& client, base::Nanos now) {
+void Server::process_pending(Client& client, base::Nanos now) {
     while (client.state == Client::State::is_served && !client.under_way.empty() &&
            client.waiting() <= settings_.most_bytes_before_answers) {
         Request& request = client.under_way.front();
@@ -34,7 +34,7 @@ void Server::go_on(Client& client, base::Nanos now) {
 bool Server::answer(Client& client, Request& request, base::Nanos now) {
     if (request.changed.at > store_.changed_at()) {
         // Delay the response until the write is visible to reads.
-        go_on_soon(client);
+        schedule_pending(client);
         return false;
     }
     const bool is_read = !is_change(request.operation) && request.operation != Operation::sync &&
@@ -50,7 +50,7 @@ bool Server::answer(Client& client, Request& request, base::Nanos now) {
     } else {
         answer_known(client, request);
     }
-    took(client, request, now);
+    record_latency(client, request, now);
     return true;
 }
 
@@ -82,7 +82,7 @@ bool Server::find_ephemerals(Client& client, Request& request) {
     constexpr std::size_t nodes_a_turn = 10'000;
     const registry::PageRequest some{.path = "/",
                                      .levels = registry::max_depth,
-                                     .after = request.looked_until,
+                                     .after = request.scanned_until,
                                      .most_nodes = nodes_a_turn,
                                      .most_bytes = static_cast<std::size_t>(-1)};
     const std::string_view wanted = RecordReader(request.body).buffer();
@@ -94,38 +94,38 @@ bool Server::find_ephemerals(Client& client, Request& request) {
             if (node.session == client.session.id && is_wanted) request.found.push_back(path);
         });
     if (!has_more) return true;
-    request.looked_until = last;
-    is_looking_ = true;
-    go_on_soon(client);
+    request.scanned_until = last;
+    is_scanning_ = true;
+    schedule_pending(client);
     return false;
 }
 
 void Server::answer_read(Client& client, const Request& request, std::string_view body) {
     RecordReader reader(body);
-    const Reads reads{store_.tree(), seen_, watches_, client.id, client.rights, tell_late_};
+    const Reads reads{store_.tree(), seen_, watches_, client.id, client.rights, notify_missed_};
     Code code = Code::ok;
     // Events for missed changes must precede the response.
-    const bool tells = Reads::tells(request.operation);
-    if (tells) code = reads.set_watches(request.operation, reader);
+    const bool restores_watches = Reads::restores_watches(request.operation);
+    if (restores_watches) code = reads.set_watches(request.operation, reader);
     AnswerWriter answer(client.out, request.xid, store_.changed_at());
     if (request.operation == Operation::get_ephemerals) {
         answer.body().number(static_cast<std::int32_t>(request.found.size()));
         for (const std::string& path : request.found) answer.body().bytes(path);
-    } else if (!tells) {
+    } else if (!restores_watches) {
         code = reads.answer(request.operation, reader, answer.body());
     }
     answer.end(code);
     if (code == Code::unknown_operation) end(client, Client::State::parts);
 }
 
-void Server::took(Client& client, const Request& request, base::Nanos now) {
+void Server::record_latency(Client& client, const Request& request, base::Nanos now) {
     client.last_operation = request.operation;
     client.last_xid = request.xid;
     client.last_zxid = store_.changed_at();
     client.last_answer = now;
     client.last_took = now - request.since;
-    client.figures.answer(client.last_took);
-    figures_.answer(client.last_took);
+    client.stats.answer(client.last_took);
+    stats_.answer(client.last_took);
     touch(client);
 }
 

@@ -79,7 +79,7 @@ std::optional<std::vector<registry::Access>> read_access(RecordReader& reader,
 }
 
 PartRead read_create(Operation operation, RecordReader& reader, const ClientRights& rights,
-                     const SeenTree& seen) {
+                     const VisibleTree& seen) {
     registry::Create create;
     create.path = reader.string();
     const auto data = reader.buffer_if_any();
@@ -101,16 +101,16 @@ PartRead read_create(Operation operation, RecordReader& reader, const ClientRigh
     if (expires) create.expires_after_ms = static_cast<std::uint64_t>(life_ms);
     if (registry::find_excess_in_path(create.path)) return {Code::bad_arguments, {}};
     if (!access) return {Code::unusable_access_list, {}};
-    if (!create.numbered && seen.is_own(create.path)) return {Code::node_exists, {}};
-    if (registry::parent_of(create.path) == SeenTree::config_path) return {Code::no_access, {}};
+    if (!create.numbered && seen.is_builtin(create.path)) return {Code::node_exists, {}};
+    if (registry::parent_of(create.path) == VisibleTree::config_path) return {Code::no_access, {}};
     create.access = std::move(*access);
-    create.make_parents =
-        SeenTree::is_below_own(create.path) && seen.is_own(registry::parent_of(create.path));
+    create.make_parents = VisibleTree::is_below_builtin(create.path) &&
+                          seen.is_builtin(registry::parent_of(create.path));
     return {Code::ok, std::move(create)};
 }
 
 PartRead read_part(Operation operation, RecordReader& reader, const ClientRights& rights,
-                   const SeenTree& seen) {
+                   const VisibleTree& seen) {
     PartRead read;
     switch (operation) {
         case Operation::create:
@@ -120,7 +120,7 @@ PartRead read_part(Operation operation, RecordReader& reader, const ClientRights
             return read_create(operation, reader, rights, seen);
         case Operation::remove: {
             std::string path(reader.string());
-            if (seen.is_own(path)) read.refused = Code::bad_arguments;
+            if (seen.is_builtin(path)) read.refused = Code::bad_arguments;
             read.part = registry::Remove{std::move(path), read_version(reader)};
             break;
         }
@@ -171,7 +171,7 @@ PartRead read_part(Operation operation, RecordReader& reader, const ClientRights
     return read;
 }
 
-Changes read_several(RecordReader& reader, const ClientRights& rights, const SeenTree& seen) {
+Changes read_several(RecordReader& reader, const ClientRights& rights, const VisibleTree& seen) {
     Changes changes;
     changes.operation = Operation::several;
     while (changes.refused == Code::ok) {
@@ -229,7 +229,7 @@ void write_done(Operation operation, const registry::PartDone& done, std::size_t
 
 /// Returns the opcode that represents `operation` in a multi response. Some clients do not
 /// recognize every create variant there.
-Operation among_others(Operation operation) {
+Operation opcode_in_multi(Operation operation) {
     if (operation == Operation::create_and_stat) return Operation::create;
     return has_stat(operation) ? Operation::create_and_stat : operation;
 }
@@ -265,7 +265,7 @@ bool is_change(Operation operation) {
 }
 
 Changes read_changes(Operation operation, RecordReader& reader, const ClientRights& rights,
-                     const SeenTree& seen) {
+                     const VisibleTree& seen) {
     if (operation == Operation::several) return read_several(reader, rights, seen);
     PartRead read = read_part(operation, reader, rights, seen);
     Changes changes{operation, {operation}, {}, read.refused};
@@ -274,12 +274,12 @@ Changes read_changes(Operation operation, RecordReader& reader, const ClientRigh
 }
 
 Code write_outcome(const Changes& changes, const registry::Outcome& outcome,
-                   const registry::Tree& tree, const SeenTree& seen, RecordWriter& writer) {
+                   const registry::Tree& tree, const VisibleTree& seen, RecordWriter& writer) {
     const auto more_children = [&](std::size_t part) -> std::size_t {
         const std::string_view path = std::visit(
             [](const auto& one) -> std::string_view { return one.path; }, changes.parts[part]);
-        const registry::Node* node = seen.is_own(path) ? tree.find(path) : nullptr;
-        return node != nullptr ? seen.own_children(*node, path) : 0;
+        const registry::Node* node = seen.is_builtin(path) ? tree.find(path) : nullptr;
+        return node != nullptr ? seen.builtin_children(*node, path) : 0;
     };
     const bool is_refused = changes.refused != Code::ok;
     if (is_refused && (!changes.is_several() || changes.operations.empty())) return changes.refused;
@@ -299,7 +299,7 @@ Code write_outcome(const Changes& changes, const registry::Outcome& outcome,
     }
     for (std::size_t i = 0; i < changes.operations.size(); ++i) {
         if (failed == Code::ok) {
-            const Operation operation = among_others(changes.operations[i]);
+            const Operation operation = opcode_in_multi(changes.operations[i]);
             write_head(operation, false, Code::ok, writer);
             write_done(operation, outcome.parts[i], more_children(i), writer);
             continue;

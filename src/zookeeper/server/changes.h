@@ -33,10 +33,10 @@ bool is_change(Operation operation);
 std::string_view path_of(const registry::Part& part);
 
 Changes read_changes(Operation operation, RecordReader& reader, const ClientRights& rights,
-                     const SeenTree& seen);
+                     const VisibleTree& seen);
 
 /// Writes the response body and returns the error code for the reply header.
 Code write_outcome(const Changes& changes, const registry::Outcome& outcome,
-                   const registry::Tree& tree, const SeenTree& seen, RecordWriter& writer);
+                   const registry::Tree& tree, const VisibleTree& seen, RecordWriter& writer);
 
 }  // namespace quorate::zookeeper

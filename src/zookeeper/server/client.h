@@ -31,7 +31,7 @@ struct Request {
     std::size_t bytes = 0;
     base::Nanos since{};
     // The progress of a getEphemerals request, which may scan the tree over several turns.
-    std::string looked_until;  ///< The last path scanned so far.
+    std::string scanned_until;  ///< The last path scanned so far.
     std::vector<std::string> found;
 };
 
@@ -41,8 +41,8 @@ inline constexpr std::size_t most_kept = 64 << 10;
 
 struct Client {
     enum class State : std::uint8_t {
-        greets,  ///< Waiting for a four-letter command or a connect request.
-        opens,   ///< Waiting for the store to open the session.
+        awaits_connect,  ///< Waiting for a four-letter command or a connect request.
+        opens,           ///< Waiting for the store to open the session.
         is_served,
         parts,    ///< Closing: input is ignored, and pending output is still sent.
         is_gone,  ///< Closed: no more output is sent.
@@ -58,7 +58,7 @@ struct Client {
     std::string address;  ///< The client's numeric IP address.
     std::uint16_t port;
     base::Nanos since;
-    State state = State::greets;
+    State state = State::awaits_connect;
     ClientRights rights;
     Session wanted;  ///< The session that the connect request asked for.
     /// The last zxid that the client had seen when it connected. The server must not show the
@@ -95,7 +95,7 @@ struct Client {
     bool is_heard = false;  ///< True while the session is listed in `Server::heard_`.
     bool has_news = false;  ///< True while the client is listed in `Server::with_news_`.
 
-    Figures figures;
+    TrafficStats stats;
     Operation last_operation = Operation::ping;
     std::int32_t last_xid = 0;
     std::uint64_t last_zxid = 0;

@@ -9,7 +9,7 @@
 namespace quorate::zookeeper {
 
 /// Packet counts and request latencies of one connection, or of the whole server.
-struct Figures {
+struct TrafficStats {
     std::uint64_t received = 0;  ///< Requests received, including pings.
     std::uint64_t sent = 0;      ///< Responses and watch events sent.
     std::uint64_t answered = 0;  ///< Requests whose latency was recorded.
@@ -35,7 +35,8 @@ struct Counts {
     std::uint64_t failed_logins = 0;
     std::uint64_t bytes_received = 0;
     std::uint64_t bytes_sent = 0;
-    Figures changes;  ///< The latency of writes, from receipt until the store returns the outcome.
+    TrafficStats
+        changes;  ///< The latency of writes, from receipt until the store returns the outcome.
 };
 
 }  // namespace quorate::zookeeper

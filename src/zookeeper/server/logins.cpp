@@ -8,8 +8,8 @@ namespace quorate::zookeeper {
 
 /// Handles auth and SASL requests, and rejects other requests if the client lacks a required
 /// authentication. Returns true if it has responded to the request.
-bool Server::see_to_login(Client& client, const Request& request, RecordReader& reader,
-                          base::Nanos now) {
+bool Server::handle_authentication(Client& client, const Request& request, RecordReader& reader,
+                                   base::Nanos now) {
     if (request.operation == Operation::authenticate) {
         authenticate(client, request.xid, reader, now);
         return true;

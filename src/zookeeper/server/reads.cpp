@@ -23,7 +23,7 @@ Code Reads::answer(Operation operation, RecordReader& reader, RecordWriter& writ
             return add_watch(reader, writer);
         case Operation::check_watches:
         case Operation::remove_watches:
-            return look_for_watch(operation == Operation::remove_watches, reader);
+            return check_or_remove_watch(operation == Operation::remove_watches, reader);
         default:
             return Code::unknown_operation;
     }
@@ -46,7 +46,8 @@ Reads::Found Reads::find(RecordReader& reader, std::uint8_t needed) const {
 }
 
 void Reads::write_stat_of(const Found& found, RecordWriter& writer) const {
-    write_stat(registry::stat_of(*found.node), seen.own_children(*found.node, found.path), writer);
+    write_stat(registry::stat_of(*found.node), seen.builtin_children(*found.node, found.path),
+               writer);
 }
 
 /// Sets the watch even if the znode is missing, so that the client is notified of its creation.
@@ -98,7 +99,7 @@ Code Reads::get_access(RecordReader& reader, RecordWriter& writer) const {
 
 void Reads::write_children(const Found& found, RecordWriter& writer) const {
     const std::size_t count =
-        found.node->children.size() + seen.own_children(*found.node, found.path);
+        found.node->children.size() + seen.builtin_children(*found.node, found.path);
     writer.number(static_cast<std::int32_t>(count));
     seen.each_child(*found.node, found.path, [&](std::string_view name) { writer.bytes(name); });
 }

@@ -15,12 +15,12 @@ namespace quorate::zookeeper {
 
 struct Reads {
     const registry::Tree& tree;
-    const SeenTree& seen;
+    const VisibleTree& seen;
     Watches& watches;
     ConnectionId connection;
     const ClientRights& rights;
     /// Sends a watch event for a change that happened before the client re-registered the watch.
-    const Watches::Tell& tell;
+    const Watches::Notify& notify;
 
     /// Executes a read, writes the response body, and returns the error code for the reply header.
     /// Returns unknown_operation if this class does not handle `operation`.
@@ -28,7 +28,7 @@ struct Reads {
 
     /// Returns true if `operation` must go to set_watches(), which may send watch events, instead
     /// of answer().
-    static bool tells(Operation operation) {
+    static bool restores_watches(Operation operation) {
         return operation == Operation::set_watches ||
                operation == Operation::set_watches_of_all_kinds;
     }
@@ -53,7 +53,7 @@ private:
     Code who_am_i(RecordWriter& writer) const;
 
     Code add_watch(RecordReader& reader, RecordWriter& writer) const;
-    Code look_for_watch(bool remove, RecordReader& reader) const;
+    Code check_or_remove_watch(bool remove, RecordReader& reader) const;
 };
 
 }  // namespace quorate::zookeeper

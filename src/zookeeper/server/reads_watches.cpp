@@ -26,7 +26,7 @@ Code Reads::add_watch(RecordReader& reader, RecordWriter& writer) const {
     return Code::ok;
 }
 
-Code Reads::look_for_watch(bool remove, RecordReader& reader) const {
+Code Reads::check_or_remove_watch(bool remove, RecordReader& reader) const {
     const std::string_view path = reader.string();
     const std::uint8_t kinds = kinds_of_watch(reader.number());
     if (reader.broken() || kinds == 0) return Code::unreadable;
@@ -46,17 +46,17 @@ Code Reads::set_watches(Operation operation, RecordReader& reader) const {
         }
     };
     each([&](std::string_view path, const registry::Node* node) {
-        if (node == nullptr) return tell(connection, Event::removed, path);
-        if (node->changed_at > since) return tell(connection, Event::data_changed, path);
+        if (node == nullptr) return notify(connection, Event::removed, path);
+        if (node->changed_at > since) return notify(connection, Event::data_changed, path);
         watches.add(path, connection, Watches::data);
     });
     each([&](std::string_view path, const registry::Node* node) {
-        if (node != nullptr) return tell(connection, Event::created, path);
+        if (node != nullptr) return notify(connection, Event::created, path);
         watches.add(path, connection, Watches::data);
     });
     each([&](std::string_view path, const registry::Node* node) {
-        if (node == nullptr) return tell(connection, Event::removed, path);
-        if (node->children_at > since) return tell(connection, Event::children_changed, path);
+        if (node == nullptr) return notify(connection, Event::removed, path);
+        if (node->children_at > since) return notify(connection, Event::children_changed, path);
         watches.add(path, connection, Watches::children);
     });
     if (operation == Operation::set_watches_of_all_kinds) {

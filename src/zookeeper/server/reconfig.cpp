@@ -62,7 +62,7 @@ bool is_majority_of(const EnsembleConfig& ensemble, const std::set<std::uint64_t
 /// znode, because until then each server reports the server list from its own configuration file.
 std::vector<registry::Part> parts_that_write(std::string text, const registry::Node& shown,
                                              const registry::Tree& tree) {
-    const std::string path(SeenTree::config_path);
+    const std::string path(VisibleTree::config_path);
     if (tree.find(path) != nullptr) {
         return {registry::Set{path, Payload(std::move(text)), shown.version}};
     }
@@ -76,12 +76,12 @@ std::vector<registry::Part> parts_that_write(std::string text, const registry::N
 
 }  // namespace
 
-Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const SeenTree& seen,
+Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const VisibleTree& seen,
                       const registry::Tree& tree, const Settings& settings) {
     const auto refused = [](Code code) { return Changes{Operation::reconfigure, {}, {}, code}; };
     const Reconfig asked{reader.buffer(), reader.buffer(), reader.buffer(), reader.long_number()};
     if (reader.broken()) return refused(Code::unreadable);
-    const registry::Node& node = *seen.find(tree, SeenTree::config_path);
+    const registry::Node& node = *seen.find(tree, VisibleTree::config_path);
     const auto parsed = parse_ensemble(view(node.data));
     const EnsembleConfig before = parsed ? *parsed : EnsembleConfig{};
     const auto after = ensemble_after(before, asked);

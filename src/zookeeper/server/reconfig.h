@@ -9,7 +9,7 @@ namespace quorate::zookeeper {
 
 /// Parses and validates a `reconfig` request. The returned write is conditional on the state of
 /// /zookeeper/config in `tree`, so it fails if another write to that znode commits first.
-Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const SeenTree& seen,
+Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const VisibleTree& seen,
                       const registry::Tree& tree, const Settings& settings);
 
 /// Writes the response body and returns the error code for the reply header.

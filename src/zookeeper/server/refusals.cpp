@@ -9,14 +9,14 @@ void Refusals::tell(std::string_view address, std::string_view why, base::Nanos 
     if (!write_) return;
     turn(now);
     std::string sentence = "rejected client " + std::string(address) + ": " + std::string(why);
-    if (told_.size() == most_a_minute ||
-        std::find(told_.begin(), told_.end(), sentence) != told_.end()) {
+    if (logged_.size() == most_a_minute ||
+        std::find(logged_.begin(), logged_.end(), sentence) != logged_.end()) {
         ++left_out_;
         return;
     }
-    if (told_.empty()) minute_ends_ = now + std::chrono::minutes(1);
+    if (logged_.empty()) minute_ends_ = now + std::chrono::minutes(1);
     write_(sentence);
-    told_.push_back(std::move(sentence));
+    logged_.push_back(std::move(sentence));
 }
 
 void Refusals::turn(base::Nanos now) {
@@ -25,7 +25,7 @@ void Refusals::turn(base::Nanos now) {
         write_("client rejections not logged in the last minute: " + std::to_string(left_out_));
     }
     minute_ends_ = base::never;
-    told_.clear();
+    logged_.clear();
     left_out_ = 0;
 }
 

@@ -31,9 +31,9 @@ public:
 
 private:
     Write write_;
-    /// One minute after the first message in `told_` was logged.
+    /// One minute after the first message in `logged_` was logged.
     base::Nanos minute_ends_ = base::never;
-    std::vector<std::string> told_;
+    std::vector<std::string> logged_;
     std::uint64_t left_out_ = 0;
 };
 

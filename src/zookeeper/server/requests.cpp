@@ -43,17 +43,18 @@ bool Server::wants_more(ConnectionId id) const {
     const auto found = clients_.find(id);
     if (found == clients_.end()) return false;
     const Client& client = *found->second;
-    return client.state == Client::State::greets ||
+    return client.state == Client::State::awaits_connect ||
            (client.state == Client::State::is_served && has_room(client));
 }
 
 void Server::take_frames(Client& client, base::Nanos now) {
-    while (client.state == Client::State::greets ||
+    while (client.state == Client::State::awaits_connect ||
            (client.state == Client::State::is_served && has_room(client))) {
         const std::string_view unread = client.unread();
         if (unread.size() < 4) return;
-        if (client.state == Client::State::greets && Words::is_word(unread.substr(0, 4))) {
-            client.out += Words(*this).answer(unread.substr(0, 4));
+        if (client.state == Client::State::awaits_connect &&
+            FourLetterCommands::is_command(unread.substr(0, 4))) {
+            client.out += FourLetterCommands(*this).answer(unread.substr(0, 4));
             return end(client, Client::State::parts);
         }
         RecordReader reader(unread);
@@ -70,11 +71,11 @@ void Server::take_frames(Client& client, base::Nanos now) {
         }
         if (reader.rest().size() < size) return;
         client.taken += 4 + size;
-        ++client.figures.received;
-        ++figures_.received;
+        ++client.stats.received;
+        ++stats_.received;
         const std::string_view frame = reader.rest().substr(0, size);
-        if (client.state == Client::State::greets) {
-            greet(client, frame);
+        if (client.state == Client::State::awaits_connect) {
+            handle_connect(client, frame);
         } else {
             take_request(client, frame, now);
         }
@@ -89,13 +90,14 @@ void Server::take_request(Client& client, std::string_view frame, base::Nanos no
     request.bytes = frame.size();
     request.since = now;
     if (reader.broken()) return end(client);
-    if (see_to_login(client, request, reader, now)) return;
-    if (client.only_reads && refuse_to_change(client, request)) return took(client, request, now);
+    if (handle_authentication(client, request, reader, now)) return;
+    if (client.only_reads && refuse_to_change(client, request))
+        return record_latency(client, request, now);
     switch (request.operation) {
         case Operation::ping:
             // Respond to a ping immediately, even if earlier requests are still pending.
             AnswerWriter(client.out, ping_xid, store_.changed_at()).end(Code::ok);
-            return took(client, request, now);
+            return record_latency(client, request, now);
         case Operation::close_session:
             client.closes = true;
             request.is_asked = false;
@@ -115,7 +117,7 @@ void Server::take_request(Client& client, std::string_view frame, base::Nanos no
             }
             if (client.under_way.empty() && request.operation != Operation::get_ephemerals) {
                 answer_read(client, request, reader.rest());
-                return took(client, request, now);
+                return record_latency(client, request, now);
             }
             request.body = reader.rest();
             request.is_known = true;
@@ -140,7 +142,7 @@ bool Server::refuse_to_change(Client& client, const Request& request) {
 void Server::put_under_way(Client& client, Request request) {
     client.bytes_under_way += request.bytes;
     bytes_under_way_ += request.bytes;
-    if (request.is_known) go_on_soon(client);
+    if (request.is_known) schedule_pending(client);
     client.under_way.push_back(std::move(request));
 }
 
@@ -169,11 +171,11 @@ void Server::ask_store(Client& client) {
             store_.sync([this, id, at = number](bool known) {
                 Changed changed;
                 if (!known) changed.fate = Changed::Fate::unknown;
-                know(id, at, std::move(changed));
+                record_outcome(id, at, std::move(changed));
             });
         } else if (request.operation == Operation::close_session) {
             store_.close(client.session.id, [this, id, at = number](Changed changed) {
-                know(id, at, std::move(changed));
+                record_outcome(id, at, std::move(changed));
             });
         } else {
             ask_for_changes(client, request, number);
@@ -193,19 +195,20 @@ void Server::ask_for_changes(Client& client, const Request& request, std::uint64
     }
     // Other servers may enforce ACLs, so the write itself must carry the super user's identity.
     if (settings_.skips_access_lists) asker.identities = {std::string(registry::super_user)};
-    store_.change(
-        std::move(asker), request.changes.parts,
-        [this, id = client.id, number](Changed changed) { know(id, number, std::move(changed)); });
+    store_.change(std::move(asker), request.changes.parts,
+                  [this, id = client.id, number](Changed changed) {
+                      record_outcome(id, number, std::move(changed));
+                  });
 }
 
-void Server::know(ConnectionId id, std::uint64_t number, Changed changed) {
+void Server::record_outcome(ConnectionId id, std::uint64_t number, Changed changed) {
     Client* client = find(id);
     if (client == nullptr || number < client->answered) return;
     Request& request = client->under_way.at(number - client->answered);
     request.changed = std::move(changed);
     request.is_known = true;
     if (is_change(request.operation)) counts_.changes.answer(turn_at_ - request.since);
-    go_on_soon(*client);
+    schedule_pending(*client);
 }
 
 }  // namespace quorate::zookeeper

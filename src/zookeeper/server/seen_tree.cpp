@@ -5,9 +5,9 @@ namespace quorate::zookeeper {
 using registry::Node;
 using registry::Shared;
 
-SeenTree::SeenTree(std::string_view config) {
+VisibleTree::VisibleTree(std::string_view config) {
     const auto add = [&](std::string_view above, std::string_view name, const Node& node) {
-        own_.change(above, [&](Node& parent) {
+        builtin_.change(above, [&](Node& parent) {
             parent.children =
                 parent.children.with(registry::make_text(name), Shared<Node>::make(node));
         });
@@ -23,27 +23,27 @@ SeenTree::SeenTree(std::string_view config) {
     add("/zookeeper", "config", shown);
 }
 
-const Node* SeenTree::find(const registry::Tree& tree, std::string_view path) const {
+const Node* VisibleTree::find(const registry::Tree& tree, std::string_view path) const {
     const Node* node = tree.find(path);
-    return node == nullptr && path.starts_with("/zookeeper") ? own_.find(path) : node;
+    return node == nullptr && path.starts_with("/zookeeper") ? builtin_.find(path) : node;
 }
 
-bool SeenTree::is_own(std::string_view path) const {
-    return path == "/" || (path.starts_with("/zookeeper") && own_.find(path) != nullptr);
+bool VisibleTree::is_builtin(std::string_view path) const {
+    return path == "/" || (path.starts_with("/zookeeper") && builtin_.find(path) != nullptr);
 }
 
-void SeenTree::each_child(const Node& node, std::string_view path,
-                          const std::function<void(std::string_view name)>& of) const {
+void VisibleTree::each_child(const Node& node, std::string_view path,
+                             const std::function<void(std::string_view name)>& of) const {
     for (const registry::ChildEntry& child : node.children) of(view(child.name));
-    const Node* own = is_own(path) ? own_.find(path) : nullptr;
+    const Node* own = is_builtin(path) ? builtin_.find(path) : nullptr;
     if (own == nullptr || own == &node) return;
     for (const registry::ChildEntry& child : own->children) {
         if (node.children.find(view(child.name)) == nullptr) of(view(child.name));
     }
 }
 
-std::size_t SeenTree::own_children(const Node& node, std::string_view path) const {
-    const Node* own = is_own(path) ? own_.find(path) : nullptr;
+std::size_t VisibleTree::builtin_children(const Node& node, std::string_view path) const {
+    const Node* own = is_builtin(path) ? builtin_.find(path) : nullptr;
     if (own == nullptr || own == &node) return 0;
     std::size_t count = 0;
     for (const registry::ChildEntry& child : own->children) {
@@ -52,9 +52,9 @@ std::size_t SeenTree::own_children(const Node& node, std::string_view path) cons
     return count;
 }
 
-std::size_t SeenTree::count_below(const Node& node, std::string_view path) const {
+std::size_t VisibleTree::count_below(const Node& node, std::string_view path) const {
     std::size_t count = node.children.totals().nodes;
-    const Node* own = is_own(path) ? own_.find(path) : nullptr;
+    const Node* own = is_builtin(path) ? builtin_.find(path) : nullptr;
     if (own == nullptr || own == &node) return count;
     for (const registry::ChildEntry& child : own->children) {
         const std::string_view name = view(child.name);

@@ -12,13 +12,13 @@
 
 namespace quorate::zookeeper {
 
-class SeenTree {
+class VisibleTree {
 public:
     /// The znode that lists the ensemble's servers. Every client may read it, only `reconfig`
     /// changes it, and it cannot have children.
     static constexpr std::string_view config_path = "/zookeeper/config";
     /// `config` is the data of /zookeeper/config for as long as the registry lacks that znode.
-    explicit SeenTree(std::string_view config = {});
+    explicit VisibleTree(std::string_view config = {});
 
     /// Returns the stored or built-in znode at `path`, or null if there is none.
     const registry::Node* find(const registry::Tree& tree, std::string_view path) const;
@@ -27,20 +27,20 @@ public:
     void each_child(const registry::Node& node, std::string_view path,
                     const std::function<void(std::string_view name)>& of) const;
     /// Returns the number of built-in children that must be added to those in `node.children`.
-    std::size_t own_children(const registry::Node& node, std::string_view path) const;
+    std::size_t builtin_children(const registry::Node& node, std::string_view path) const;
     /// Returns the number of descendants at any depth, including built-in znodes.
     std::size_t count_below(const registry::Node& node, std::string_view path) const;
 
     /// Returns true for the root and the built-in znodes, which clients cannot create or delete.
-    bool is_own(std::string_view path) const;
+    bool is_builtin(std::string_view path) const;
     /// Returns true for built-in znodes other than the root. Clients cannot modify these directly.
-    bool is_fixed(std::string_view path) const { return path != "/" && is_own(path); }
+    bool is_fixed(std::string_view path) const { return path != "/" && is_builtin(path); }
     /// Returns true for paths under /zookeeper, whose parent may be visible to clients but missing
     /// from the registry.
-    static bool is_below_own(std::string_view path) { return path.starts_with("/zookeeper/"); }
+    static bool is_below_builtin(std::string_view path) { return path.starts_with("/zookeeper/"); }
 
 private:
-    registry::Tree own_;
+    registry::Tree builtin_;
 };
 
 /// Writes a Stat record. `more_children` is the number of built-in children that `stat` omits.

@@ -13,7 +13,7 @@ Server::Server(Store& store, Settings settings)
       seen_(settings_.ensemble),
       refusals_(settings_.on_refusal),
       metrics_at_(settings_.on_metrics ? base::Nanos() : base::never) {
-    tell_late_ = [this](ConnectionId who, Event event, std::string_view path) {
+    notify_missed_ = [this](ConnectionId who, Event event, std::string_view path) {
         tell(who, event, path, store_.changed_at());
     };
 }
@@ -25,7 +25,7 @@ ConnectionId Server::connected(std::string_view address, std::uint16_t port, bas
     auto client = std::make_unique<Client>(id, address, port, now);
     if (settings_.skips_access_lists) client->rights.allow_all();
     clients_.emplace(id, std::move(client));
-    greeting_.emplace_back(now + settings_.greet_within, id);
+    connect_deadlines_.emplace_back(now + settings_.greet_within, id);
     return id;
 }
 
@@ -79,36 +79,37 @@ void Server::turn(base::Nanos now) {
         store_.heard(heard_);
         heard_.clear();
     }
-    tell_of_changes();
+    fire_watches();
     notice_mode();
-    is_looking_ = false;
+    is_scanning_ = false;
     for (const ConnectionId id : std::exchange(with_news_, {})) {
         Client* client = find(id);
         if (client == nullptr) continue;
         client->has_news = false;
-        go_on(*client, now);
+        process_pending(*client, now);
     }
-    end_those_gone();
-    look_at_held(now);
-    while (!greeting_.empty() && greeting_.front().first <= now) {
-        Client* client = find(greeting_.front().second);
+    close_gone_sessions();
+    check_held_output(now);
+    while (!connect_deadlines_.empty() && connect_deadlines_.front().first <= now) {
+        Client* client = find(connect_deadlines_.front().second);
         if (client != nullptr && client->state <= Client::State::opens) {
             ++counts_.never_greeted;
             end(*client);
         }
-        greeting_.pop_front();
+        connect_deadlines_.pop_front();
     }
     refusals_.turn(now);
     show_metrics(now);
 }
 
 base::Nanos Server::due() const {
-    if (is_looking_) return base::Nanos();
-    return std::min({held_until_, greeting_.empty() ? base::never : greeting_.front().first,
+    if (is_scanning_) return base::Nanos();
+    return std::min({held_until_,
+                     connect_deadlines_.empty() ? base::never : connect_deadlines_.front().first,
                      refusals_.due(), metrics_at_});
 }
 
-void Server::tell_of_changes() {
+void Server::fire_watches() {
     changes_.clear();
     if (!store_.follow(changes_)) {
         // Some changes are unknown, so disconnect every client that has watches. The clients
@@ -139,7 +140,7 @@ void Server::tell(ConnectionId who, Event event, std::string_view path, std::uin
     Client& client = *find(who);
     if (client.state != Client::State::is_served) return;
     // To clients the config znode has always existed, so report its creation as a data change.
-    if (event == Event::created && path == SeenTree::config_path) event = Event::data_changed;
+    if (event == Event::created && path == VisibleTree::config_path) event = Event::data_changed;
     RecordWriter writer(client.out);
     const std::size_t frame = writer.begin_frame();
     writer.number(event_xid);
@@ -149,8 +150,8 @@ void Server::tell(ConnectionId who, Event event, std::string_view path, std::uin
     writer.number(connected_state);
     writer.bytes(path);
     writer.end_frame(frame);
-    ++client.figures.sent;
-    ++figures_.sent;
+    ++client.stats.sent;
+    ++stats_.sent;
     if (client.waiting() > settings_.most_bytes_waiting + settings_.most_request_bytes) {
         return end(client);
     }
@@ -192,7 +193,7 @@ void Server::sent(ConnectionId id, std::size_t bytes, base::Nanos now) {
     } else if (client->sent > settings_.most_bytes_before_answers) {
         client->out.erase(0, std::exchange(client->sent, 0));
     }
-    if (was_full) go_on(*client, now);
+    if (was_full) process_pending(*client, now);
 }
 
 }  // namespace quorate::zookeeper

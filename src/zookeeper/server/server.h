@@ -71,7 +71,7 @@ public:
     std::vector<ServerMetric> metrics();
 
 private:
-    friend class Words;
+    friend class FourLetterCommands;
     using Clients = std::unordered_map<ConnectionId, std::unique_ptr<Client>>;
 
     Client* find(ConnectionId id);
@@ -81,19 +81,19 @@ private:
     void end(Client& client, Client::State how = Client::State::is_gone);
 
     // sessions.cpp
-    void greet(Client& client, std::string_view frame);
-    void let_it_read(Client& client);
+    void handle_connect(Client& client, std::string_view frame);
+    void serve_read_only(Client& client);
     void open(Client& client, bool synced);
     void opened(ConnectionId id, bool is_new, const std::optional<Session>& session);
     bool is_confirmed(const Client& client, base::Nanos now) const;
-    void look_at_held(base::Nanos now);
-    void end_those_gone();
+    void check_held_output(base::Nanos now);
+    void close_gone_sessions();
     void forget_session(Client& client);
     void notice_mode();
 
     // logins.cpp
-    bool see_to_login(Client& client, const Request& request, RecordReader& reader,
-                      base::Nanos now);
+    bool handle_authentication(Client& client, const Request& request, RecordReader& reader,
+                               base::Nanos now);
     void authenticate(Client& client, std::int32_t xid, RecordReader& reader, base::Nanos now);
     void refuse_login(Client& client, std::string_view why, base::Nanos now);
 
@@ -111,47 +111,47 @@ private:
     void ask_store(Client& client);
     void ask_for_changes(Client& client, const Request& request, std::uint64_t number);
     /// Records the store's outcome for the client's request with sequence number `number`.
-    void know(ConnectionId id, std::uint64_t number, Changed changed);
+    void record_outcome(ConnectionId id, std::uint64_t number, Changed changed);
 
     // answers.cpp
-    /// Schedules a call of go_on() for the client in the next turn().
-    void go_on_soon(Client& client);
+    /// Schedules a call of process_pending() for the client in the next turn().
+    void schedule_pending(Client& client);
     /// Responds to the client's completed requests in order, then parses any buffered input.
-    void go_on(Client& client, base::Nanos now);
+    void process_pending(Client& client, base::Nanos now);
     bool answer(Client& client, Request& request, base::Nanos now);
     void answer_known(Client& client, const Request& request);
     bool find_ephemerals(Client& client, Request& request);
     void answer_read(Client& client, const Request& request, std::string_view body);
-    void took(Client& client, const Request& request, base::Nanos now);
+    void record_latency(Client& client, const Request& request, base::Nanos now);
 
     void tell(ConnectionId who, Event event, std::string_view path, std::uint64_t at);
-    void tell_of_changes();
+    void fire_watches();
 
     Store& store_;
     Settings settings_;
-    SeenTree seen_;
+    VisibleTree seen_;
     Watches watches_;
     /// Sends events for changes that a client missed before it re-registered its watches.
-    Watches::Tell tell_late_;
+    Watches::Notify notify_missed_;
     Clients clients_;
     std::unordered_map<SessionId, ConnectionId> by_session_;
     ConnectionId last_id_ = 0;
     std::vector<ConnectionId> touched_;    ///< Connections that take_touched() will return.
     std::vector<ConnectionId> with_news_;  ///< Connections whose requests may be able to proceed.
-    bool serves_ = false;      ///< True if the store could serve clients when it was last checked.
-    bool is_looking_ = false;  ///< True if a getEphemerals scan must continue in the next turn().
+    bool serves_ = false;       ///< True if the store could serve clients when it was last checked.
+    bool is_scanning_ = false;  ///< True if a getEphemerals scan must continue in the next turn().
     std::vector<ConnectionId> held_;  ///< Connections whose output awaits a session confirmation.
     /// The earliest deadline of the connections in `held_`.
     base::Nanos held_until_ = base::never;
     /// New connections, each with its deadline for establishing a session, in deadline order.
-    std::deque<std::pair<base::Nanos, ConnectionId>> greeting_;
+    std::deque<std::pair<base::Nanos, ConnectionId>> connect_deadlines_;
     std::vector<SessionId> heard_;     ///< Sessions with client activity since the last turn().
     std::size_t bytes_under_way_ = 0;  ///< The total size of all clients' pending requests.
     std::vector<registry::Recorded> changes_;
     /// The time of the latest turn(), during which the store's callbacks run.
     base::Nanos turn_at_{};
     Refusals refusals_;
-    Figures figures_;
+    TrafficStats stats_;
     Counts counts_;
     EphemeralCount ephemerals_;
     /// The time of the next Settings::on_metrics call, or `base::never` if that callback is empty.

@@ -14,14 +14,14 @@ std::vector<ServerMetric> Server::metrics() {
         only_reading += client->only_reads ? 1 : 0;
     }
     const registry::Tree& tree = store_.tree();
-    const auto answered = static_cast<std::int64_t>(std::max<std::uint64_t>(figures_.answered, 1));
+    const auto answered = static_cast<std::int64_t>(std::max<std::uint64_t>(stats_.answered, 1));
     std::vector<ServerMetric> rows;
     MetricTable to(rows);
-    to.gauge("avg_latency", figures_.total / answered, "Average request latency, in ms.");
-    to.gauge("max_latency", figures_.most, "Maximum request latency, in ms.");
-    to.gauge("min_latency", figures_.least, "Minimum request latency, in ms.");
-    to.gauge("packets_received", figures_.received, "Requests received, including pings.");
-    to.gauge("packets_sent", figures_.sent, "Responses and watch events sent.");
+    to.gauge("avg_latency", stats_.total / answered, "Average request latency, in ms.");
+    to.gauge("max_latency", stats_.most, "Maximum request latency, in ms.");
+    to.gauge("min_latency", stats_.least, "Minimum request latency, in ms.");
+    to.gauge("packets_received", stats_.received, "Requests received, including pings.");
+    to.gauge("packets_sent", stats_.sent, "Responses and watch events sent.");
     to.gauge("num_alive_connections", clients_.size(), "Open client connections on this server.");
     to.gauge("outstanding_requests", under_way, "Requests awaiting a response.");
     to.gauge("znode_count", seen_.count_below(tree.root(), "/") + 1, "Number of znodes.");

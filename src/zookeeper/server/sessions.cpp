@@ -29,7 +29,7 @@ void write_session(const Session& session, const Client& client, RecordWriter& w
 
 }  // namespace
 
-void Server::greet(Client& client, std::string_view frame) {
+void Server::handle_connect(Client& client, std::string_view frame) {
     RecordReader reader(frame);
     reader.number();  // protocol version
     client.seen = static_cast<std::uint64_t>(reader.long_number());
@@ -47,7 +47,7 @@ void Server::greet(Client& client, std::string_view frame) {
     // Refresh `serves_` first. Clients wait for a session only while it is true, so notice_mode()
     // is certain to release them if the quorum is lost.
     notice_mode();
-    if (!serves_) return let_it_read(client);
+    if (!serves_) return serve_read_only(client);
     client.state = Client::State::opens;
     open(client, false);
 }
@@ -55,7 +55,7 @@ void Server::greet(Client& client, std::string_view frame) {
 /// Serves the client in read-only mode from possibly stale local data, without involving the group.
 /// Disconnects the client, so that it tries another server, if it does not accept read-only mode or
 /// if the local tree is empty or older than the client's last zxid.
-void Server::let_it_read(Client& client) {
+void Server::serve_read_only(Client& client) {
     const bool has_read_all = client.seen <= store_.changed_at() && store_.changed_at() > 0;
     if (!client.accepts_read_only || !has_read_all) return end(client);
     // The group never assigns session ids this large, so other servers will reject this id.
@@ -80,8 +80,8 @@ void Server::notice_mode() {
         const bool is_better_off = serves ? client->only_reads : client->accepts_read_only;
         if (is_better_off && client->state == Client::State::is_served) end(*client);
         if (client->state == Client::State::opens) {
-            let_it_read(*client);
-            go_on_soon(*client);  // to parse requests that followed the connect request
+            serve_read_only(*client);
+            schedule_pending(*client);  // to parse requests that followed the connect request
         }
     }
 }
@@ -120,7 +120,7 @@ void Server::opened(ConnectionId id, bool is_new, const std::optional<Session>& 
     connection = id;
     touch(*client);
     // Parse any requests that followed the connect request.
-    go_on_soon(*client);
+    schedule_pending(*client);
 }
 
 /// Detaches the client from its session, so that its output no longer waits for confirmations.
@@ -139,7 +139,7 @@ bool Server::is_confirmed(const Client& client, base::Nanos now) const {
 /// too long. A client abandons a server after two thirds of its session timeout without a response,
 /// so the connection is closed that long after the last confirmation. A client that was itself idle
 /// until now still gets a third of the timeout for its response.
-void Server::look_at_held(base::Nanos now) {
+void Server::check_held_output(base::Nanos now) {
     held_until_ = base::never;
     std::erase_if(held_, [&](ConnectionId id) {
         Client* client = find(id);
@@ -158,7 +158,7 @@ void Server::look_at_held(base::Nanos now) {
     });
 }
 
-void Server::end_those_gone() {
+void Server::close_gone_sessions() {
     for (const SessionId session : store_.gone()) {
         const auto of = by_session_.find(session);
         Client* client = of == by_session_.end() ? nullptr : find(of->second);

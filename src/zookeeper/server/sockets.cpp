@@ -233,7 +233,7 @@ void Sockets::read(ConnectionId id, Connection& connection, base::Nanos now) {
     if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
     // A client that sent a four-letter command may half-close the connection and await the
     // response.
-    connection.says_no_more = true;
+    connection.is_half_closed = true;
     if (got < 0 || !server_.output(id, now).ends) return close(id);
     write(id, now);
 }
@@ -271,7 +271,7 @@ void Sockets::write(ConnectionId id, base::Nanos now) {
         }
     }
     const std::uint32_t reads =
-        server_.wants_more(id) && !connection.says_no_more ? std::uint32_t{EPOLLIN} : 0;
+        server_.wants_more(id) && !connection.is_half_closed ? std::uint32_t{EPOLLIN} : 0;
     const std::uint32_t wanted = reads | (is_full ? std::uint32_t{EPOLLOUT} : 0);
     if (std::exchange(connection.wanted, wanted) != wanted) {
         watch(connection.socket.get(), id, wanted, false);
@@ -281,7 +281,7 @@ void Sockets::write(ConnectionId id, base::Nanos now) {
 void Sockets::close(ConnectionId id) {
     const auto connection = connections_.find(id);
     if (TlsStream* tls = connection->second.tls.get()) {
-        tls->say_farewell();
+        tls->send_close_notify();
         // Send the close_notify alert on a best-effort basis, without blocking.
         const std::string_view last = tls->waiting();
         (void)!send(connection->second.socket.get(), last.data(), last.size(),

@@ -53,8 +53,8 @@ private:
         io::Descriptor socket;
         std::unique_ptr<TlsStream> tls;  ///< Null for a plaintext connection.
         std::string address;
-        std::uint32_t wanted = 0;   ///< The events currently registered with epoll.
-        bool says_no_more = false;  ///< True once the client has shut down its sending side.
+        std::uint32_t wanted = 0;     ///< The events currently registered with epoll.
+        bool is_half_closed = false;  ///< True once the client has shut down its sending side.
     };
 
     void accept(const Listener& listener, base::Nanos now);

@@ -68,7 +68,7 @@ std::optional<Bag> open_bag(const std::string& file, const std::string& password
     return bag;
 }
 
-int tell_password(char* into, int size, int /*writes*/, void* password) {
+int password_callback(char* into, int size, int /*writes*/, void* password) {
     const auto& text = *static_cast<const std::string*>(password);
     return static_cast<int>(text.copy(into, static_cast<std::size_t>(size)));
 }
@@ -82,7 +82,7 @@ bool take_key(SSL_CTX* context, const ServeTls& settings) {
                                         1) == 1;
     }
     std::string password = settings.key_password;
-    SSL_CTX_set_default_passwd_cb(context, tell_password);
+    SSL_CTX_set_default_passwd_cb(context, password_callback);
     SSL_CTX_set_default_passwd_cb_userdata(context, &password);
     const bool taken = SSL_CTX_use_certificate_chain_file(context, file) == 1 &&
                        SSL_CTX_use_PrivateKey_file(context, file, SSL_FILETYPE_PEM) == 1 &&
@@ -174,7 +174,7 @@ void TlsStream::seal(std::string_view bytes) {
     collect();
 }
 
-void TlsStream::say_farewell() {
+void TlsStream::send_close_notify() {
     if (!is_open()) return;
     SSL_shutdown(stream_.get());
     collect();
@@ -214,7 +214,7 @@ bool TlsStream::is_open() const {
     return false;
 }
 void TlsStream::seal(std::string_view) {}
-void TlsStream::say_farewell() {}
+void TlsStream::send_close_notify() {}
 void TlsStream::collect() {}
 std::optional<std::string> TlsStream::find_client() const {
     return std::nullopt;

@@ -50,7 +50,7 @@ public:
     bool is_open() const;
     void seal(std::string_view bytes);
     /// Queues the TLS close_notify alert, which must be the last output.
-    void say_farewell();
+    void send_close_notify();
 
     std::string_view waiting() const { return std::string_view(out_).substr(written_); }
     void written(std::size_t bytes);

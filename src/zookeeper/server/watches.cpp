@@ -8,7 +8,7 @@ namespace quorate::zookeeper {
 
 namespace {
 
-constexpr std::uint8_t told_once = Watches::data | Watches::children;
+constexpr std::uint8_t one_shot = Watches::data | Watches::children;
 
 }  // namespace
 
@@ -82,33 +82,33 @@ void Watches::forget(ConnectionId who) {
     }
 }
 
-void Watches::trigger(const registry::Recorded& change, const Tell& tell) {
+void Watches::trigger(const registry::Recorded& change, const Notify& notify) {
     using What = registry::Recorded::What;
     const std::string_view path = change.path;
     const Event event = change.what == What::created        ? Event::created
                         : change.what == What::data_changed ? Event::data_changed
                                                             : Event::removed;
-    told_.clear();
+    notified_.clear();
     const auto kinds = static_cast<std::uint8_t>(
         change.what == What::removed ? all_of_data | all_of_children : all_of_data);
-    tell_of(path, kinds, event, path, tell);
-    if (recursive_ > 0) tell_those_above(path, kinds & recursive, event, tell);
+    fire(path, kinds, event, path, notify);
+    if (recursive_ > 0) fire_on_ancestors(path, kinds & recursive, event, notify);
     if (change.what == What::data_changed) return;
-    told_.clear();
+    notified_.clear();
     const std::string_view above = registry::parent_of(path);
-    tell_of(above, children | persistent_children, Event::children_changed, above, tell);
+    fire(above, children | persistent_children, Event::children_changed, above, notify);
 }
 
-void Watches::tell_those_above(std::string_view path, std::uint8_t kinds, Event event,
-                               const Tell& tell) {
+void Watches::fire_on_ancestors(std::string_view path, std::uint8_t kinds, Event event,
+                                const Notify& notify) {
     for (std::string_view above = path; above != "/";) {
         above = registry::parent_of(above);
-        tell_of(above, kinds, event, path, tell);
+        fire(above, kinds, event, path, notify);
     }
 }
 
-void Watches::tell_of(std::string_view path, std::uint8_t kinds, Event event,
-                      std::string_view about, const Tell& tell) {
+void Watches::fire(std::string_view path, std::uint8_t kinds, Event event, std::string_view about,
+                   const Notify& notify) {
     const auto entry = at_.find(path);
     if (entry == at_.end()) return;
     std::vector<Watcher>& watchers = entry->second;
@@ -117,10 +117,10 @@ void Watches::tell_of(std::string_view path, std::uint8_t kinds, Event event,
         Watcher& watcher = watchers[i - 1];
         if (!(watcher.kinds & kinds)) continue;
         const ConnectionId who = watcher.who;
-        watcher.kinds &= static_cast<std::uint8_t>(~(kinds & told_once));
+        watcher.kinds &= static_cast<std::uint8_t>(~(kinds & one_shot));
         const bool over = watcher.kinds == 0;
         // With recursive watches, several watches of a connection can match. Notify it only once.
-        if (recursive_ == 0 || told_.insert(who).second) tell(who, event, about);
+        if (recursive_ == 0 || notified_.insert(who).second) notify(who, event, about);
         if (!over) continue;
         let_go(&*entry, who);
         watchers[i - 1] = watchers.back();

@@ -35,7 +35,7 @@ public:
         all_of_data = data | persistent_data | recursive_data,
         all_of_children = children | persistent_children | recursive_children,
     };
-    using Tell = std::function<void(ConnectionId who, Event event, std::string_view path)>;
+    using Notify = std::function<void(ConnectionId who, Event event, std::string_view path)>;
 
     void add(std::string_view path, ConnectionId who, Kind kind);
     /// has() and remove() return true if the connection had a watch of one of `kinds` on `path`.
@@ -44,8 +44,8 @@ public:
     /// Removes all watches of a closed connection.
     void forget(ConnectionId who);
 
-    /// Fires the watches that match `change`. Calls `tell` at most once per connection and path.
-    void trigger(const registry::Recorded& change, const Tell& tell);
+    /// Fires the watches that match `change`. Calls `notify` at most once per connection and path.
+    void trigger(const registry::Recorded& change, const Notify& notify);
 
     std::size_t paths() const { return at_.size(); }
     std::size_t connections() const { return of_.size(); }
@@ -72,9 +72,10 @@ private:
 
     /// Fires the watches of `kinds` on `path` with an event for the path `about`, and removes the
     /// one-shot watches among them.
-    void tell_of(std::string_view path, std::uint8_t kinds, Event event, std::string_view about,
-                 const Tell& tell);
-    void tell_those_above(std::string_view path, std::uint8_t kinds, Event event, const Tell& tell);
+    void fire(std::string_view path, std::uint8_t kinds, Event event, std::string_view about,
+              const Notify& notify);
+    void fire_on_ancestors(std::string_view path, std::uint8_t kinds, Event event,
+                           const Notify& notify);
     Watcher* find(std::string_view path, ConnectionId who);
     void drop(ByPath::iterator entry, std::size_t index);
     void let_go(const Entry* entry, ConnectionId who);
@@ -85,7 +86,7 @@ private:
     std::size_t recursive_ = 0;  ///< The number of pairs with a recursive watch.
     /// The connections already notified of the current event. Used only while recursive watches
     /// exist.
-    std::unordered_set<ConnectionId> told_;
+    std::unordered_set<ConnectionId> notified_;
 };
 
 }  // namespace quorate::zookeeper

@@ -11,9 +11,9 @@ namespace quorate::zookeeper {
 
 namespace {
 
-constexpr std::array<std::string_view, 14> known_words = {"ruok", "srvr", "stat", "mntr", "isro",
-                                                          "envi", "conf", "cons", "wchs", "wchc",
-                                                          "wchp", "dump", "srst", "crst"};
+constexpr std::array<std::string_view, 14> known_commands = {"ruok", "srvr", "stat", "mntr", "isro",
+                                                             "envi", "conf", "cons", "wchs", "wchc",
+                                                             "wchp", "dump", "srst", "crst"};
 /// The ZooKeeper version that the server reports. Clients use it to decide which features to use.
 constexpr std::string_view like_version = "3.8.4-quorate, built on 2026-12-20 00:00 UTC";
 
@@ -29,10 +29,9 @@ std::string ms_text(base::Nanos time) {
 }
 
 /// Formats the average latency in milliseconds, with one decimal place.
-std::string average_ms(const Figures& figures) {
-    const auto ns = figures.answered == 0
-                        ? 0
-                        : figures.total.count() / static_cast<std::int64_t>(figures.answered);
+std::string average_ms(const TrafficStats& stats) {
+    const auto ns =
+        stats.answered == 0 ? 0 : stats.total.count() / static_cast<std::int64_t>(stats.answered);
     const std::string tenths = std::to_string(ns / 100'000);
     return (tenths.size() > 1 ? tenths.substr(0, tenths.size() - 1) : "0") + '.' + tenths.back();
 }
@@ -46,11 +45,11 @@ std::string with_fraction(double value) {
 
 }  // namespace
 
-bool Words::is_word(std::string_view text) {
-    return std::find(known_words.begin(), known_words.end(), text) != known_words.end();
+bool FourLetterCommands::is_command(std::string_view text) {
+    return std::find(known_commands.begin(), known_commands.end(), text) != known_commands.end();
 }
 
-std::string Words::answer(std::string_view word) const {
+std::string FourLetterCommands::answer(std::string_view word) const {
     // "ruok" only reports that the process is alive, even without a quorum. Health checks restart a
     // server that fails it, and may not start a second server until the first has passed.
     if (word == "ruok") return "imok";
@@ -79,15 +78,15 @@ std::string Words::answer(std::string_view word) const {
     if (word == "wchc") return watches_by_session() + '\n';
     if (word == "wchp") return watches_by_path() + '\n';
     if (word == "dump") return sessions();
-    forget_figures(word == "crst");
+    reset_stats(word == "crst");
     return word == "crst" ? "Connection stats reset.\n" : "Server stats reset.\n";
 }
 
-std::string Words::version() const {
+std::string FourLetterCommands::version() const {
     return std::string(like_version);
 }
 
-std::string Words::mode() const {
+std::string FourLetterCommands::mode() const {
     switch (server_.store_.mode().value_or(Store::Mode::standalone)) {
         case Store::Mode::leader:
             return "leader";
@@ -101,25 +100,25 @@ std::string Words::mode() const {
     return "standalone";
 }
 
-std::string Words::latencies() const {
-    const Figures& figures = server_.figures_;
-    return ms_text(figures.least) + '/' + average_ms(figures) + '/' + ms_text(figures.most);
+std::string FourLetterCommands::latencies() const {
+    const TrafficStats& stats = server_.stats_;
+    return ms_text(stats.least) + '/' + average_ms(stats) + '/' + ms_text(stats.most);
 }
 
-std::string Words::state() const {
+std::string FourLetterCommands::state() const {
     std::size_t under_way = 0;
     for (const auto& [id, client] : server_.clients_) under_way += client->under_way.size();
     const registry::Node& root = server_.store_.tree().root();
     return "Latency min/avg/max: " + latencies() +
-           "\nReceived: " + std::to_string(server_.figures_.received) +
-           "\nSent: " + std::to_string(server_.figures_.sent) +
+           "\nReceived: " + std::to_string(server_.stats_.received) +
+           "\nSent: " + std::to_string(server_.stats_.sent) +
            "\nConnections: " + std::to_string(server_.clients_.size()) +
            "\nOutstanding: " + std::to_string(under_way) +
            "\nZxid: " + hexadecimal(server_.store_.changed_at()) + "\nMode: " + mode() +
            "\nNode count: " + std::to_string(server_.seen_.count_below(root, "/") + 1) + '\n';
 }
 
-std::string Words::metrics() const {
+std::string FourLetterCommands::metrics() const {
     std::string text = "zk_version\t" + version() + "\nzk_server_state\t" + mode() + '\n';
     // Metric collectors expect a decimal fraction in every average, and integers everywhere else.
     const auto add = [&](const std::string& name, double value) {
@@ -141,7 +140,7 @@ std::string Words::metrics() const {
     return text;
 }
 
-std::string Words::environment() const {
+std::string FourLetterCommands::environment() const {
     std::string text = "Environment:\nzookeeper.version=" + version() + '\n';
     for (const auto& [name, value] : server_.settings_.environment) {
         text += name + '=' + value + '\n';
@@ -149,7 +148,7 @@ std::string Words::environment() const {
     return text;
 }
 
-std::string Words::settings() const {
+std::string FourLetterCommands::settings() const {
     const Settings& settings = server_.settings_;
     std::string text;
     for (const auto& [name, value] : settings.shown) text += name + '=' + value + '\n';
@@ -158,37 +157,36 @@ std::string Words::settings() const {
            "\nmaxSessionTimeout=" + ms_text(settings.longest()) + '\n';
 }
 
-std::string Words::connections(bool in_detail) const {
+std::string FourLetterCommands::connections(bool in_detail) const {
     std::string text;
     for (const auto& [id, client] : server_.clients_) {
-        const Figures& figures = client->figures;
+        const TrafficStats& stats = client->stats;
         const bool has_session = client->session.id != 0;
         text += " /" + client->address + ':' + std::to_string(client->port) + '[' +
                 (has_session ? '1' : '0') + "](queued=" + std::to_string(client->under_way.size()) +
-                ",recved=" + std::to_string(figures.received) +
-                ",sent=" + std::to_string(figures.sent);
+                ",recved=" + std::to_string(stats.received) + ",sent=" + std::to_string(stats.sent);
         if (in_detail && has_session) {
             text += ",sid=" + hexadecimal(client->session.id) +
                     ",lop=" + std::to_string(static_cast<int>(client->last_operation)) +
                     ",to=" + ms_text(client->session.timeout) +
                     ",lcxid=" + hexadecimal(static_cast<std::uint32_t>(client->last_xid)) +
                     ",lzxid=" + hexadecimal(client->last_zxid) +
-                    ",llat=" + ms_text(client->last_took) + ",minlat=" + ms_text(figures.least) +
-                    ",avglat=" + average_ms(figures) + ",maxlat=" + ms_text(figures.most);
+                    ",llat=" + ms_text(client->last_took) + ",minlat=" + ms_text(stats.least) +
+                    ",avglat=" + average_ms(stats) + ",maxlat=" + ms_text(stats.most);
         }
         text += ")\n";
     }
     return text;
 }
 
-std::string Words::watches() const {
+std::string FourLetterCommands::watches() const {
     const Watches& watches = server_.watches_;
     return std::to_string(watches.connections()) + " connections watching " +
            std::to_string(watches.paths()) +
            " paths\nTotal watches:" + std::to_string(watches.size()) + '\n';
 }
 
-std::string Words::watches_by_session() const {
+std::string FourLetterCommands::watches_by_session() const {
     std::string text;
     for (const ConnectionId id : server_.watches_.watching()) {
         text += hexadecimal(server_.clients_.at(id)->session.id) + '\n';
@@ -199,7 +197,7 @@ std::string Words::watches_by_session() const {
     return text;
 }
 
-std::string Words::watches_by_path() const {
+std::string FourLetterCommands::watches_by_path() const {
     std::string text;
     server_.watches_.each([&](std::string_view path, const std::vector<ConnectionId>& watching) {
         text += std::string(path) + '\n';
@@ -210,7 +208,7 @@ std::string Words::watches_by_path() const {
     return text;
 }
 
-std::string Words::sessions() const {
+std::string FourLetterCommands::sessions() const {
     std::string text =
         "Sessions on this server (" + std::to_string(server_.by_session_.size()) + "):\n";
     for (const auto& [session, id] : server_.by_session_) text += hexadecimal(session) + '\n';
@@ -232,12 +230,12 @@ std::string Words::sessions() const {
     return text;
 }
 
-void Words::forget_figures(bool of_connections) const {
+void FourLetterCommands::reset_stats(bool of_connections) const {
     if (!of_connections) {
-        server_.figures_ = {};
+        server_.stats_ = {};
         return;
     }
-    for (const auto& [id, client] : server_.clients_) client->figures = {};
+    for (const auto& [id, client] : server_.clients_) client->stats = {};
 }
 
 }  // namespace quorate::zookeeper

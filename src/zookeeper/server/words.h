@@ -10,11 +10,11 @@ namespace quorate::zookeeper {
 class Server;
 struct Client;
 
-class Words {
+class FourLetterCommands {
 public:
-    explicit Words(Server& server) : server_(server) {}
+    explicit FourLetterCommands(Server& server) : server_(server) {}
 
-    static bool is_word(std::string_view text);
+    static bool is_command(std::string_view text);
     /// Executes a command and returns its response, or a rejection if it is not in the whitelist.
     std::string answer(std::string_view word) const;
 
@@ -31,7 +31,7 @@ private:
     std::string watches_by_session() const;         ///< wchc
     std::string watches_by_path() const;            ///< wchp
     std::string sessions() const;                   ///< dump, which scans the whole tree
-    void forget_figures(bool of_connections) const;
+    void reset_stats(bool of_connections) const;
 
     Server& server_;
 };

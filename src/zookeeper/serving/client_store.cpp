@@ -64,7 +64,7 @@ void ClientStore::open(const zookeeper::Session& wanted,
         consensus::OpenClient{{},
                               request,
                               wanted.id,
-                              wanted.id == 0 ? backend_.draw_password() : wanted.password,
+                              wanted.id == 0 ? backend_.generate_password() : wanted.password,
                               static_cast<std::uint32_t>(std::max<std::int64_t>(ms, 1))});
 }
 
@@ -77,10 +77,10 @@ void ClientStore::heard(std::span<const zookeeper::SessionId> sessions) {
     for (const zookeeper::SessionId session : sessions) {
         const auto link = links_.find(session);
         if (link == links_.end() ||
-            now - link->second.told_at < io::keepalive_interval(link->second.timeout)) {
+            now - link->second.reported_at < io::keepalive_interval(link->second.timeout)) {
             continue;
         }
-        link->second.told_at = now;
+        link->second.reported_at = now;
         requests_.heard.push_back(session);
     }
 }
@@ -112,7 +112,7 @@ bool ClientStore::follow(std::vector<registry::Recorded>& changes) {
 }
 
 void ClientStore::take(const io::ClientNews& news) {
-    if (news.is_reset) begin_anew();
+    if (news.is_reset) detach_all();
     for (const consensus::ClientOpened& opened : news.opened) take(opened);
     for (const consensus::ClientChanged& changed : news.changed) take(changed);
     for (const io::ClientNews::Gone& gone : news.gone) take(gone);
@@ -135,7 +135,7 @@ void ClientStore::take(const consensus::ClientOpened& opened) {
     Link link;
     link.index = opened.link;
     link.timeout = timeout;
-    link.confirmed_at = link.told_at = asked_at;
+    link.confirmed_at = link.reported_at = asked_at;
     // Replace any earlier link of this session. Its pending requests will not be applied, and the
     // server closes its connection.
     links_.insert_or_assign(opened.session, std::move(link));
@@ -156,22 +156,22 @@ void ClientStore::take(const consensus::ClientChanged& changed) {
 void ClientStore::take(const io::ClientNews::Gone& gone) {
     const auto link = links_.find(gone.session);
     if (link == links_.end() || link->second.index > gone.link) return;
-    part_with(gone.session, gone.is_over ? zookeeper::Changed::Fate::session_over
-                                         : zookeeper::Changed::Fate::unknown);
+    detach(gone.session, gone.is_over ? zookeeper::Changed::Fate::session_over
+                                      : zookeeper::Changed::Fate::unknown);
 }
 
-void ClientStore::part_with(zookeeper::SessionId session, zookeeper::Changed::Fate fate) {
+void ClientStore::detach(zookeeper::SessionId session, zookeeper::Changed::Fate fate) {
     const auto link = links_.extract(session);
     for (const Done& done : link.mapped().waiting) done({.fate = fate, .at = changed_at()});
     gone_.push_back(session);
 }
 
-void ClientStore::begin_anew() {
+void ClientStore::detach_all() {
     for (auto& [request, opening] : std::exchange(openings_, {})) opening.done(std::nullopt);
     std::vector<zookeeper::SessionId> known;
     for (const auto& [session, link] : links_) known.push_back(session);
     for (const zookeeper::SessionId session : known)
-        part_with(session, zookeeper::Changed::Fate::unknown);
+        detach(session, zookeeper::Changed::Fate::unknown);
 }
 
 }  // namespace quorate::serving

@@ -31,7 +31,7 @@ public:
         std::function<std::optional<Mode>()> mode;
         /// Returns Moment::elapsed, the clock that the server also uses.
         std::function<base::Nanos()> now;
-        std::function<zookeeper::Password()> draw_password;
+        std::function<zookeeper::Password()> generate_password;
     };
     explicit ClientStore(Backend backend) : backend_(std::move(backend)) {}
 
@@ -65,7 +65,7 @@ private:
         std::deque<Done> waiting;  ///< The callbacks of the unfinished requests, oldest first.
         base::Nanos timeout{};
         base::Nanos confirmed_at{};
-        base::Nanos told_at{};  ///< When the client's activity was last reported to the group.
+        base::Nanos reported_at{};  ///< When the client's activity was last reported to the group.
     };
     struct Opening {
         std::function<void(std::optional<zookeeper::Session>)> done;
@@ -79,8 +79,8 @@ private:
     void take(const consensus::ClientOpened& opened);
     void take(const consensus::ClientChanged& changed);
     void take(const io::ClientNews::Gone& gone);
-    void begin_anew();
-    void part_with(zookeeper::SessionId session, zookeeper::Changed::Fate fate);
+    void detach_all();
+    void detach(zookeeper::SessionId session, zookeeper::Changed::Fate fate);
 
     const Backend backend_;
     io::ClientRequests requests_;  ///< Requests that send() has not yet passed on.

@@ -19,7 +19,7 @@ namespace {
 
 /// Generates a session password. It must be unpredictable, because it suffices to resume the
 /// session.
-zookeeper::Password draw_password() {
+zookeeper::Password generate_password() {
     zookeeper::Password password{};
     const ssize_t drawn = getrandom(password.data(), password.size(), 0);
     QUORATE_CHECK(drawn == static_cast<ssize_t>(password.size()),
@@ -64,7 +64,7 @@ ServedRegistry::ServedRegistry(group::ServingBackend group, std::string name, st
               .sync = [this](const std::function<void(bool)>& done) { sync(done); },
               .mode = [this] { return mode(); },
               .now = group::read_elapsed,
-              .draw_password = draw_password}),
+              .generate_password = generate_password}),
       server_(store_, settings_of(options)),
       sockets_(server_, options.most_per_address) {
     store_.begin();
@@ -152,10 +152,10 @@ void ServedRegistry::notice_status(base::Nanos now) {
     ServeStatus fresh{serves_as.has_value(), describe_serving(serves_as, *status)};
     seen_status_ = std::move(status);
     seen_mode_ = serves_as;
-    if (fresh == told_) return;
-    told_ = std::move(fresh);
-    log(LogModule::group, LogLevel::info, told_.sentence);
-    if (on_status_) on_status_(told_);
+    if (fresh == reported_) return;
+    reported_ = std::move(fresh);
+    log(LogModule::group, LogLevel::info, reported_.sentence);
+    if (on_status_) on_status_(reported_);
 }
 
 void ServedRegistry::add_metrics(std::vector<ServerMetric>& rows) {

@@ -48,11 +48,11 @@ private:
     const LogOptions log_;
     const std::function<void(const ServeStatus&)> on_status_;
     const base::Nanos began_;
-    /// The group status and serving mode as of the last turn. The status message in `told_` is
+    /// The group status and serving mode as of the last turn. The status message in `reported_` is
     /// rebuilt only when one of these two changes.
     std::shared_ptr<const GroupStatus> seen_status_;
     std::optional<ServingMode::Mode> seen_mode_;
-    ServeStatus told_;
+    ServeStatus reported_;
     std::uint64_t led_term_ = 0;  ///< The last term in which this member was seen as leader.
     base::Nanos leads_since_{};
     ServingMode mode_;

@@ -38,7 +38,7 @@ serving::ClientStore* OutsideClients::store_of(Life life) {
         .sync = [](const std::function<void(bool)>& done) { done(false); },
         .mode = [] { return std::optional(zookeeper::Store::Mode::follower); },
         .now = [process] { return process->clock.now().elapsed; },
-        .draw_password =
+        .generate_password =
             [this] {
                 zookeeper::Password password{};
                 for (char& each : password) each = static_cast<char>(random_.next());

@@ -172,7 +172,7 @@ TEST(TreeCopy, shows_a_node_whose_data_may_not_be_read) {
     EXPECT_EQ(copy.tree().find("/secret")->created_at, 5u);
     EXPECT_EQ(copy.tree().find("/secret")->session, 7u);
     EXPECT_TRUE(copy.is_settled());
-    copy.look_again_at_refused();
+    copy.retry_denied_reads();
     EXPECT_FALSE(copy.is_settled()) << "this component has said who it is";
 }
 

@@ -381,7 +381,7 @@ struct Store {
                        .sync = [this](auto done) { syncs.push_back(std::move(done)); },
                        .mode = [] { return std::optional(zookeeper::Store::Mode::follower); },
                        .now = [this] { return now; },
-                       .draw_password = [] { return zookeeper::Password{'p'}; }}};
+                       .generate_password = [] { return zookeeper::Password{'p'}; }}};
 
     std::vector<io::ClientRequests> asked() {
         store.send();
