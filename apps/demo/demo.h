@@ -40,13 +40,13 @@ public:
     /// Returns all events in the order printed. Each event has this member's name in `member`.
     const std::vector<Json>& events() const { return events_; }
     /// Returns the latest event that matches all of `fields`, or null if there is none.
-    const Json* told(const Json& fields) const;
+    const Json* reported(const Json& fields) const;
 
     void command(const std::string& line);
     /// Sends the last command again.
     void repeat() { command(command_); }
     /// Returns the reply to the last command, or null if it has not arrived yet.
-    const Json* reply() const { return told({{"event", "reply"}, {"seq", commands_}}); }
+    const Json* reply() const { return reported({{"event", "reply"}, {"seq", commands_}}); }
 
     void kill();
     /// Returns true if the process is expected to exit: it was killed or sent `leave`.
@@ -73,10 +73,10 @@ inline std::int64_t demo_now_ns() {
     return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
 }
 
-using Crowd = std::vector<DemoMember*>;
+using MemberList = std::vector<DemoMember*>;
 
 /// Thrown when a step of the scenario fails. `sentence` names the step and the reason.
-struct NotSeen {
+struct StepFailed {
     std::string sentence;
 };
 
@@ -91,17 +91,17 @@ struct DemoPage {
 
 /// Starts the members, waits for their events and prints the narration. Single-threaded; every wait
 /// has a timeout.
-class DemoStage {
+class DemoHarness {
 public:
     /// `signals` is a signalfd for the signals that abort the demo. If `raw` is true, the members'
     /// events are printed as they arrive, instead of the narration. `page` may be null; otherwise
     /// it must outlive this object.
-    DemoStage(std::size_t size, int signals, bool raw, DemoPage* page);
+    DemoHarness(std::size_t size, int signals, bool raw, DemoPage* page);
 
     bool has_page() const { return page_ != nullptr; }
     /// Prints the page's URL, and waits up to 30 s for a browser to load it. Does nothing without a
     /// page.
-    void await_audience();
+    void await_browser();
     /// Makes the page show the group of the member at `endpoint`. Does nothing without a page.
     void show_group_at(const std::string& endpoint);
 
@@ -109,38 +109,38 @@ public:
     std::size_t size() const { return size_; }
     /// Starts a member. It replaces any earlier member of the same name.
     DemoMember& start(const std::string& name);
-    DemoMember& member(const std::string& name) { return cast_.at(name); }
+    DemoMember& member(const std::string& name) { return members_.at(name); }
     /// Returns the members that have not been killed or sent `leave`, sorted by name.
-    Crowd members();
+    MemberList members();
 
     /// Begins a step of the scenario with this heading, and returns members().
-    Crowd step(const std::string& heading);
+    MemberList step(const std::string& heading);
     /// Prints a narration entry with the elapsed time and the current step's heading. With a page,
     /// also shows the entry there and pauses.
-    void tell(const std::string& text, Colour colour = Colour::cyan);
+    void narrate(const std::string& text, Colour colour = Colour::cyan);
     /// Prints a paragraph without time or heading. An empty `text` prints an empty line.
-    void say(const std::string& text);
+    void print_paragraph(const std::string& text);
     /// Flushes standard output for up to 1 s. Returns the errno value of a failed write, or 0.
     int finish();
 
-    /// Waits until `seen` returns true for every member of `crowd`. Throws NotSeen after 15 s.
-    void await(const Crowd& crowd, const std::string& expected,
+    /// Waits until `seen` returns true for every member of `targets`. Throws StepFailed after 15 s.
+    void await(const MemberList& targets, const std::string& expected,
                const std::function<bool(DemoMember&)>& seen);
-    /// Waits until every member of `crowd` has printed an event that matches `fields`, and returns
-    /// those events.
-    std::vector<Json> hear(const Crowd& crowd, const Json& fields);
-    /// Sends `command` to every member of `crowd`, and waits until it has succeeded on all.
-    void ask(const Crowd& crowd, const std::string& command);
+    /// Waits until every member of `targets` has printed an event that matches `fields`, and
+    /// returns those events.
+    std::vector<Json> await_event(const MemberList& targets, const Json& fields);
+    /// Sends `command` to every member of `targets`, and waits until it has succeeded on all.
+    void run_on_each(const MemberList& targets, const std::string& command);
     /// Waits until each member's last command has succeeded. Retries a command that failed with
     /// no_leader or no_quorum, because such a command had no effect.
-    void await_replies(const Crowd& crowd);
+    void await_replies(const MemberList& targets);
 
 private:
     void write(const std::string& text);
     void wait();
     void wait_for(Duration time, const std::function<bool()>& is_over);
     void show_story(bool has_ended);
-    NotSeen not_seen(const std::string& why) const;
+    StepFailed step_failed(const std::string& why) const;
 
     const std::size_t size_;
     const int signals_;
@@ -149,12 +149,12 @@ private:
     std::int64_t begin_ns_ = demo_now_ns();
     const std::vector<std::string> group_;  ///< the options that all members share
     LineWriter output_{1};
-    std::map<std::string, DemoMember> cast_;
+    std::map<std::string, DemoMember> members_;
     std::string step_;
 };
 
-/// Runs the whole scenario, from starting the members to their exit. Throws NotSeen if a step
+/// Runs the whole scenario, from starting the members to their exit. Throws StepFailed if a step
 /// fails.
-void tell_story(DemoStage& stage);
+void run_scenario(DemoHarness& demo);
 
 }  // namespace quorate::apps

@@ -64,14 +64,14 @@ int play(const DemoOptions& options) {
         page.server = std::move(*server);
         page.pause = options.pause;
     }
-    DemoStage stage(options.members, signals, options.raw, options.page ? &page : nullptr);
+    DemoHarness demo(options.members, signals, options.raw, options.page ? &page : nullptr);
     std::string problem;
     try {
-        tell_story(stage);
-    } catch (const NotSeen& not_seen) {
-        problem = not_seen.sentence;
+        run_scenario(demo);
+    } catch (const StepFailed& step_failed) {
+        problem = step_failed.sentence;
     }
-    if (const int failure = stage.finish(); failure != 0) {
+    if (const int failure = demo.finish(); failure != 0) {
         complain("demo",
                  "cannot write to standard output: " + std::generic_category().message(failure));
         return exit_output;

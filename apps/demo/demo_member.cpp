@@ -72,7 +72,7 @@ std::vector<Json> DemoMember::read() {
     return fresh;
 }
 
-const Json* DemoMember::told(const Json& fields) const {
+const Json* DemoMember::reported(const Json& fields) const {
     const auto has_them = [&](const Json& event) {
         return std::ranges::all_of(fields.items(), [&](const auto& field) {
             return event.value(field.key(), Json()) == field.value();

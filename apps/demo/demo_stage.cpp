@@ -48,7 +48,7 @@ std::string last_of(const DemoMember& member) {
 }  // namespace
 
 // The group gets a random name and beacon port, so that concurrent demos do not interfere.
-DemoStage::DemoStage(std::size_t size, int signals, bool raw, DemoPage* page)
+DemoHarness::DemoHarness(std::size_t size, int signals, bool raw, DemoPage* page)
     : size_(size),
       signals_(signals),
       raw_(raw),
@@ -57,66 +57,66 @@ DemoStage::DemoStage(std::size_t size, int signals, bool raw, DemoPage* page)
               "127.255.255.255:" + unused_port(), "--size", std::to_string(size), "--vote", "ask",
               "--clock", "monotonic"}) {}
 
-DemoMember& DemoStage::start(const std::string& name) {
+DemoMember& DemoHarness::start(const std::string& name) {
     std::vector<std::string> options = group_;
     // Pass a running member as a seed, so that discovery works even if the beacon does not.
-    const Crowd others = members();
-    const Json* met = others.empty() ? nullptr : others[0]->told({{"event", "started"}});
+    const MemberList others = members();
+    const Json* met = others.empty() ? nullptr : others[0]->reported({{"event", "started"}});
     if (met != nullptr) options.insert(options.end(), {"--seed", met->at("endpoint")});
-    cast_.erase(name);
-    return cast_.try_emplace(name, name, options).first->second;
+    members_.erase(name);
+    return members_.try_emplace(name, name, options).first->second;
 }
 
-Crowd DemoStage::members() {
-    Crowd running;
-    for (auto& [name, member] : cast_) {
+MemberList DemoHarness::members() {
+    MemberList running;
+    for (auto& [name, member] : members_) {
         if (!member.may_end()) running.push_back(&member);
     }
     return running;
 }
 
-Crowd DemoStage::step(const std::string& heading) {
+MemberList DemoHarness::step(const std::string& heading) {
     step_ = heading;
     return members();
 }
 
-void DemoStage::await(const Crowd& crowd, const std::string& expected,
-                      const std::function<bool(DemoMember&)>& seen) {
+void DemoHarness::await(const MemberList& targets, const std::string& expected,
+                        const std::function<bool(DemoMember&)>& seen) {
     const std::int64_t deadline_ns = demo_now_ns() + longest_step_ns;
-    while (!std::ranges::all_of(crowd, [&](DemoMember* member) { return seen(*member); })) {
+    while (!std::ranges::all_of(targets, [&](DemoMember* member) { return seen(*member); })) {
         for (const DemoMember* member : members()) {
-            if (!member->end().empty()) throw not_seen(last_of(*member));
+            if (!member->end().empty()) throw step_failed(last_of(*member));
         }
         if (demo_now_ns() >= deadline_ns) {
             std::string instead;
-            for (DemoMember* member : crowd) {
+            for (DemoMember* member : targets) {
                 if (!seen(*member)) instead += (instead.empty() ? " " : "; ") + last_of(*member);
             }
-            throw not_seen("timed out after 15 s waiting until " + expected + ";" + instead);
+            throw step_failed("timed out after 15 s waiting until " + expected + ";" + instead);
         }
         wait();
     }
 }
 
-std::vector<Json> DemoStage::hear(const Crowd& crowd, const Json& fields) {
-    await(crowd, "each member reports " + fields.dump(),
-          [&](const DemoMember& member) { return member.told(fields) != nullptr; });
+std::vector<Json> DemoHarness::await_event(const MemberList& targets, const Json& fields) {
+    await(targets, "each member reports " + fields.dump(),
+          [&](const DemoMember& member) { return member.reported(fields) != nullptr; });
     std::vector<Json> events;
-    for (const DemoMember* member : crowd) events.push_back(*member->told(fields));
+    for (const DemoMember* member : targets) events.push_back(*member->reported(fields));
     return events;
 }
 
-void DemoStage::ask(const Crowd& crowd, const std::string& command) {
-    for (DemoMember* member : crowd) member->command(command);
-    await_replies(crowd);
+void DemoHarness::run_on_each(const MemberList& targets, const std::string& command) {
+    for (DemoMember* member : targets) member->command(command);
+    await_replies(targets);
 }
 
-void DemoStage::await_replies(const Crowd& crowd) {
-    await(crowd, "the members' commands succeed", [&](DemoMember& member) {
+void DemoHarness::await_replies(const MemberList& targets) {
+    await(targets, "the members' commands succeed", [&](DemoMember& member) {
         const Json* reply = member.reply();
         if (reply == nullptr || reply->at("ok") == true) return reply != nullptr;
         if (reply->at("error") != "no_leader" && reply->at("error") != "no_quorum") {
-            throw not_seen(last_of(member));
+            throw step_failed(last_of(member));
         }
         const std::int64_t refused_ns = reply->at("t_ns");
         if (demo_now_ns() - refused_ns >= until_asked_again_ns) member.repeat();
@@ -124,34 +124,35 @@ void DemoStage::await_replies(const Crowd& crowd) {
     });
 }
 
-NotSeen DemoStage::not_seen(const std::string& why) const {
+StepFailed DemoHarness::step_failed(const std::string& why) const {
     return {"step \"" + step_ + "\" failed: " + why};
 }
 
-void DemoStage::await_audience() {
+void DemoHarness::await_browser() {
     if (!has_page()) return;
     show_story(false);
     // With --json, standard output carries only events, so print the URL to standard error.
     if (raw_) std::cerr << page_->server->url() << '\n';
     write(page_->server->url() + '\n');
-    say("Open this URL in a browser. The demo starts when the page loads, or after 30 s.");
-    say("");
+    print_paragraph(
+        "Open this URL in a browser. The demo starts when the page loads, or after 30 s.");
+    print_paragraph("");
     wait_for(until_played_anyway, [this] { return page_->board.was_read(); });
     begin_ns_ = demo_now_ns();
 }
 
-void DemoStage::show_group_at(const std::string& endpoint) {
+void DemoHarness::show_group_at(const std::string& endpoint) {
     // Use a short timeout, because the demo waits for pending queries when it exits.
     const InspectorOptions options{.endpoint = endpoint, .timeout = std::chrono::milliseconds(500)};
     if (has_page()) page_->watch.emplace(options, page_->board);
 }
 
-void DemoStage::show_story(bool has_ended) {
+void DemoHarness::show_story(bool has_ended) {
     page_->board.show("story",
                       {{"story", {{"sentences", page_->sentences}, {"ended", has_ended}}}});
 }
 
-void DemoStage::tell(const std::string& text, Colour colour) {
+void DemoHarness::narrate(const std::string& text, Colour colour) {
     const Screen screen = Screen::of(STDOUT_FILENO);  // the terminal may have been resized
     char time[32];
     std::snprintf(time, sizeof time, "%6lld ms",
@@ -173,44 +174,44 @@ void DemoStage::tell(const std::string& text, Colour colour) {
     wait_for(page_->pause, [] { return false; });
 }
 
-void DemoStage::say(const std::string& text) {
+void DemoHarness::print_paragraph(const std::string& text) {
     write(Screen::of(STDOUT_FILENO).wrap(text));
 }
 
-void DemoStage::wait_for(Duration time, const std::function<bool()>& is_over) {
+void DemoHarness::wait_for(Duration time, const std::function<bool()>& is_over) {
     const std::int64_t until_ns = demo_now_ns() + time.count();
     while (demo_now_ns() < until_ns && !is_over()) wait();
 }
 
-void DemoStage::write(const std::string& text) {
+void DemoHarness::write(const std::string& text) {
     if (raw_) return;
     output_.add(text);
     output_.flush();
 }
 
-int DemoStage::finish() {
+int DemoHarness::finish() {
     output_.flush_for(1000);
     return output_.failure();
 }
 
-void DemoStage::wait() {
+void DemoHarness::wait() {
     std::vector<pollfd> fds = {{signals_, POLLIN, 0}, {output_.waits_for(), POLLOUT, 0}};
-    for (const auto& [name, member] : cast_) {
+    for (const auto& [name, member] : members_) {
         // Backpressure: while standard output is full, leave the members' events in their pipes.
         const bool heard = member.end().empty() && !output_.full();
         fds.push_back({heard ? member.output() : -1, POLLIN, 0});
     }
     if (poll(fds.data(), fds.size(), longest_wait_ms) < 0) return;  // EINTR
-    if (fds[0].revents != 0) throw NotSeen{"interrupted by a signal before the last step"};
+    if (fds[0].revents != 0) throw StepFailed{"interrupted by a signal before the last step"};
     auto fd = fds.begin() + 2;
-    for (auto& [name, member] : cast_) {
+    for (auto& [name, member] : members_) {
         if ((fd++)->revents == 0) continue;
         for (const Json& event : member.read()) {
             if (raw_) output_.add(event.dump() + '\n');
         }
     }
     output_.flush();
-    if (output_.broken()) throw NotSeen{"cannot write to standard output"};
+    if (output_.broken()) throw StepFailed{"cannot write to standard output"};
 }
 
 }  // namespace quorate::apps

@@ -11,7 +11,7 @@ namespace {
 
 /// The page shows up to this many votes, and up to this many timed actions.
 constexpr std::size_t shown_polls = 16;
-constexpr std::int64_t worrying_ms = 600'000;
+constexpr std::int64_t warning_window_ms = 600'000;
 constexpr std::int64_t ns_per_ms = 1'000'000;
 
 std::int64_t in_us(Duration duration) {
@@ -98,11 +98,11 @@ ActionFate History::Poll::fate() const {
     return ActionFate::none;
 }
 
-void History::take(const InspectedElections& told) {
-    for (const ElectionRecord& record : told.elections) {
+void History::take(const InspectedElections& response) {
+    for (const ElectionRecord& record : response.elections) {
         if (record.outcome == ElectionOutcome::kept) continue;
-        const int worth =
-            1 + (record.trigger != ElectionTrigger::unknown ? 2 : 0) + (record.leader == told.id);
+        const int worth = 1 + (record.trigger != ElectionTrigger::unknown ? 2 : 0) +
+                          (record.leader == response.id);
         Election& known = elections_[{record.leader ? record.leader : record.previous_leader,
                                       record.term, record.outcome}];
         if (worth > known.worth) known = {record, worth};
@@ -114,9 +114,9 @@ void History::take(const InspectedElections& told) {
     ++version_;
 }
 
-void History::take(const InspectedPolls& told, bool is_latest) {
+void History::take(const InspectedPolls& response, bool is_latest) {
     std::vector<std::pair<PollId, ActionFate>> agreed;
-    for (const PollRecord& record : told.polls) {
+    for (const PollRecord& record : response.polls) {
         const auto [at, is_new] = polls_.try_emplace(record.poll, Poll{record, {}});
         Poll& known = at->second;
         if (progress_of(record) > progress_of(known.record) ||
@@ -124,15 +124,15 @@ void History::take(const InspectedPolls& told, bool is_latest) {
             known.record = record;
         }
         if (record.subject != Subject::action) continue;
-        known.parts[told.id] = {name_of(told.name, told.id), !record.outcome, record.fate,
-                                record.lateness, as_text(record.reason)};
+        known.parts[response.id] = {name_of(response.name, response.id), !record.outcome,
+                                    record.fate, record.lateness, as_text(record.reason)};
         if (record.outcome == Outcome::yes) agreed.emplace_back(record.poll, record.fate);
     }
     if (is_latest) {
         if (std::exchange(agreed_, agreed) != agreed) ++actions_version_;
         // A pending poll that the group no longer knows was lost with the members that knew it.
         for (auto& [id, known] : polls_) {
-            if (std::ranges::count(told.polls, id, &PollRecord::poll) > 0) continue;
+            if (std::ranges::count(response.polls, id, &PollRecord::poll) > 0) continue;
             if (!known.record.outcome) known.record.outcome = Outcome::lost;
             std::erase_if(known.parts, [](const auto& part) {
                 return part.second.open || part.second.fate == ActionFate::armed;
@@ -208,12 +208,12 @@ Json History::describe() const {
     return all;
 }
 
-std::vector<std::string> History::worries(std::int64_t now_ms) const {
+std::vector<std::string> History::warnings(std::int64_t now_ms) const {
     std::vector<std::string> sentences;
     const auto unheard = std::ranges::count_if(elections_, [now_ms](const auto& each) {
         const ElectionRecord& election = each.second.record;
         return election.trigger == ElectionTrigger::timeout &&
-               election.began_ns / ns_per_ms > now_ms - worrying_ms;
+               election.began_ns / ns_per_ms > now_ms - warning_window_ms;
     });
     if (unheard >= 3) {
         sentences.push_back(
@@ -223,7 +223,7 @@ std::vector<std::string> History::worries(std::int64_t now_ms) const {
     // Warn only about the most recent action that has finished.
     for (const Poll* poll : polls_about(Subject::action)) {
         if (!poll->record.outcome || poll->fate() == ActionFate::armed) continue;
-        if (moment_ms(poll->record) < now_ms - worrying_ms) break;
+        if (moment_ms(poll->record) < now_ms - warning_window_ms) break;
         const std::string topic = '"' + as_text(poll->record.topic, 40) + '"';
         std::vector<std::string> late;
         for (const auto& [id, part] : poll->parts) {

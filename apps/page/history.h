@@ -16,9 +16,9 @@ namespace quorate::apps::page {
 
 class History {
 public:
-    void take(const InspectedElections& told);
+    void take(const InspectedElections& response);
     /// Merges one member's polls. `is_latest` is true if that member has the most recent state.
-    void take(const InspectedPolls& told, bool is_latest);
+    void take(const InspectedPolls& response, bool is_latest);
 
     /// Returns a counter that increases when an action is agreed on or becomes due. Every member
     /// then has new data to report.
@@ -31,7 +31,7 @@ public:
     /// Returns the fields `elections`, `votes` and `actions` of /data, each sorted newest first.
     Json describe() const;
     /// Returns warnings about the ten minutes before `now_ms` (CLOCK_REALTIME).
-    std::vector<std::string> worries(std::int64_t now_ms) const;
+    std::vector<std::string> warnings(std::int64_t now_ms) const;
 
 private:
     struct Election {

@@ -46,41 +46,41 @@ private:
 
 /// The status from the member with the most recent state, and the latest responses of all members.
 struct View {
-    const std::vector<Sighting>& sightings;
+    const std::vector<StatusSample>& samples;
     const GroupStatus& status;
 
     bool is_formed() const { return status.state != State::outside; }
     bool is_coordinated() const { return !is_formed() || static_cast<bool>(status.incarnation); }
-    const Sighting* answer_of(MemberId id) const {
-        const auto found = std::ranges::find_if(sightings, [id](const Sighting& each) {
-            return each.told && each.told->status.id == id;
+    const StatusSample* answer_of(MemberId id) const {
+        const auto found = std::ranges::find_if(samples, [id](const StatusSample& each) {
+            return each.response && each.response->status.id == id;
         });
-        return found == sightings.end() ? nullptr : &*found;
+        return found == samples.end() ? nullptr : &*found;
     }
     /// Returns the error from querying `member`, or an empty string if it responded or was not
     /// queried.
     std::string why_no_answer(const MemberInfo& member) const {
-        const auto at = std::ranges::find(sightings, member.endpoint, &Sighting::endpoint);
-        return at == sightings.end() || answer_of(member.id) != nullptr ? "" : at->why_not;
+        const auto at = std::ranges::find(samples, member.endpoint, &StatusSample::endpoint);
+        return at == samples.end() || answer_of(member.id) != nullptr ? "" : at->why_not;
     }
     /// Returns the group's members or, before the group is founded, the responding members that
     /// wait for it.
     std::vector<MemberInfo> members() const {
         if (is_formed()) return status.members;
         std::vector<MemberInfo> waiting;
-        for (const Sighting& each : sightings) {
-            if (!each.told || answer_of(each.told->status.id) != &each) continue;
-            waiting.push_back({.id = each.told->status.id,
-                               .name = each.told->name,
-                               .endpoint = each.told->status.endpoint});
+        for (const StatusSample& each : samples) {
+            if (!each.response || answer_of(each.response->status.id) != &each) continue;
+            waiting.push_back({.id = each.response->status.id,
+                               .name = each.response->name,
+                               .endpoint = each.response->status.endpoint});
         }
         return waiting;
     }
     /// Returns whether the leader holds its lease, or null if it has not responded recently.
     Json may_act() const {
-        const Sighting* leader = answer_of(status.leader);
+        const StatusSample* leader = answer_of(status.leader);
         if (leader == nullptr || leader->age > lease_is_known) return nullptr;
-        return leader->told->status.lease;
+        return leader->response->status.lease;
     }
 };
 
@@ -88,7 +88,7 @@ std::string with_verb(const std::vector<std::string>& names, const char* one, co
     return some_of(names) + ' ' + (names.size() == 1 ? one : several);
 }
 
-void find_what_stops_it(const View& view, bool was_formed, Findings& findings) {
+void find_outages(const View& view, bool was_formed, Findings& findings) {
     const GroupStatus& status = view.status;
     if (!view.is_formed()) {
         return findings.critical(was_formed ? "No quorum" : "No group yet",
@@ -105,10 +105,10 @@ void find_what_stops_it(const View& view, bool was_formed, Findings& findings) {
         findings.critical("No leader", "An election is in progress.");
     }
     std::vector<std::string> apart;
-    for (const Sighting& each : view.sightings) {
-        if (!each.told || !each.told->status.quorum) continue;
-        if (each.told->status.incarnation == status.incarnation) continue;
-        apart.push_back(as_text(each.told->name));
+    for (const StatusSample& each : view.samples) {
+        if (!each.response || !each.response->status.quorum) continue;
+        if (each.response->status.incarnation == status.incarnation) continue;
+        apart.push_back(as_text(each.response->name));
     }
     if (!apart.empty()) {
         findings.critical(
@@ -118,8 +118,8 @@ void find_what_stops_it(const View& view, bool was_formed, Findings& findings) {
     }
 }
 
-void find_who_is_amiss(const View& view, const std::vector<Present::Gone>& gone,
-                       std::size_t missing, Findings& findings) {
+void find_absent_members(const View& view, const std::vector<Present::Gone>& gone,
+                         std::size_t missing, Findings& findings) {
     std::vector<std::string> names;
     names.reserve(gone.size());
     for (const Present::Gone& each : gone) names.push_back(as_text(each.member.name));
@@ -151,20 +151,20 @@ void find_who_is_amiss(const View& view, const std::vector<Present::Gone>& gone,
     }
 }
 
-void find_what_members_say(const View& view, Findings& findings) {
+void find_member_problems(const View& view, Findings& findings) {
     std::vector<std::string> outside;
     std::vector<std::string> full;
     std::map<std::string, std::vector<std::string>> beacons;
     std::set<MemberId> seen;
-    for (const Sighting& each : view.sightings) {
-        if (!each.told || !seen.insert(each.told->status.id).second) continue;
-        const GroupStatus& its = each.told->status;
+    for (const StatusSample& each : view.samples) {
+        if (!each.response || !seen.insert(each.response->status.id).second) continue;
+        const GroupStatus& its = each.response->status;
         if (view.is_formed() && its.state == State::outside) {
-            outside.push_back(as_text(each.told->name));
+            outside.push_back(as_text(each.response->name));
         }
-        if (its.disk_full) full.push_back(as_text(each.told->name));
+        if (its.disk_full) full.push_back(as_text(each.response->name));
         if (!its.beacon_problem.empty()) {
-            beacons[its.beacon_problem].push_back(as_text(each.told->name));
+            beacons[its.beacon_problem].push_back(as_text(each.response->name));
         }
     }
     if (!outside.empty()) {
@@ -181,7 +181,7 @@ void find_what_members_say(const View& view, Findings& findings) {
     }
 }
 
-void find_what_is_at_risk(const View& view, Findings& findings) {
+void find_risks(const View& view, Findings& findings) {
     const GroupStatus& status = view.status;
     if (!status.quorum || !status.leader) return;
     // A group of one or two members can never tolerate a failure, so a warning would be permanent.
@@ -209,17 +209,17 @@ Json describe_member(const MemberInfo& member, const char* condition, bool leads
 
 }  // namespace
 
-const Sighting* best_of(const std::vector<Sighting>& sightings, bool with_data) {
-    const auto worth = [](const Sighting& each) {
-        const GroupStatus& status = each.told->status;
+const StatusSample* best_of(const std::vector<StatusSample>& samples, bool with_data) {
+    const auto worth = [](const StatusSample& each) {
+        const GroupStatus& status = each.response->status;
         return std::tuple(status.state != State::outside, status.quorum, status.epoch, status.term,
                           status.state == State::leader, static_cast<bool>(status.leader),
                           status.members.size());
     };
-    const Sighting* best = nullptr;
-    for (const Sighting& each : sightings) {
-        if (!each.told || (best != nullptr && worth(each) <= worth(*best))) continue;
-        const GroupStatus& status = each.told->status;
+    const StatusSample* best = nullptr;
+    for (const StatusSample& each : samples) {
+        if (!each.response || (best != nullptr && worth(each) <= worth(*best))) continue;
+        const GroupStatus& status = each.response->status;
         const auto self = std::ranges::find(status.members, status.id, &MemberInfo::id);
         if (!with_data || self == status.members.end() || self->role != Role::witness) best = &each;
     }
@@ -240,9 +240,9 @@ void Present::remember(const std::vector<MemberInfo>& members, std::size_t missi
     members_ = members;
 }
 
-Json Present::describe(const std::string& group, const std::vector<Sighting>& sightings,
-                       const std::vector<std::string>& worries, std::int64_t now_ms) {
-    const Sighting* best = best_of(sightings);
+Json Present::describe(const std::string& group, const std::vector<StatusSample>& samples,
+                       const std::vector<std::string>& warnings, std::int64_t now_ms) {
+    const StatusSample* best = best_of(samples);
     // Round to whole seconds, so that the data of an idle group changes once per second.
     Json now{{"updated_ms", now_ms / 1000 * 1000},
              {"group", as_text(group)},
@@ -251,20 +251,20 @@ Json Present::describe(const std::string& group, const std::vector<Sighting>& si
     Findings findings;
     Json members = Json::array();
     if (best == nullptr) {
-        if (sightings.empty() || (members_.empty() && sightings.front().why_not.empty())) {
+        if (samples.empty() || (members_.empty() && samples.front().why_not.empty())) {
             findings.add("unknown", "Looking for the group", "No member has responded yet.");
         } else {
             findings.critical("No member responds",
                               "The group is down or unreachable from this page's server, which "
                               "keeps retrying. The data below is out of date.");
-            const std::string& why = sightings.front().why_not;
+            const std::string& why = samples.front().why_not;
             if (!why.empty()) findings.critical("", as_text(why, longest_sentence));
         }
         for (const MemberInfo& each : members_) {
             members.push_back(describe_member(each, "unknown", false));
         }
     } else {
-        const View view{sightings, best->told->status};
+        const View view{samples, best->response->status};
         const GroupStatus& status = view.status;
         const std::vector<MemberInfo> all = view.members();
         std::size_t in = 0;
@@ -288,11 +288,11 @@ Json Present::describe(const std::string& group, const std::vector<Sighting>& si
             members.push_back(describe_member(each.member, "gone", false));
             members.back()["gone_ms"] = each.since_ms;
         }
-        find_what_stops_it(view, was_formed_, findings);
-        find_who_is_amiss(view, gone_, missing, findings);
-        find_what_is_at_risk(view, findings);
-        find_what_members_say(view, findings);
-        for (const std::string& sentence : worries) findings.warning(sentence);
+        find_outages(view, was_formed_, findings);
+        find_absent_members(view, gone_, missing, findings);
+        find_risks(view, findings);
+        find_member_problems(view, findings);
+        for (const std::string& sentence : warnings) findings.warning(sentence);
         now.update({{"term", status.term},
                     {"epoch", status.epoch},
                     {"quorum", status.quorum},

@@ -15,10 +15,10 @@
 namespace quorate::apps::page {
 
 /// The result of the latest status query to one endpoint.
-struct Sighting {
+struct StatusSample {
     std::string endpoint;
     /// The response; null if there is none or it is too old.
-    std::shared_ptr<const InspectedStatus> told;
+    std::shared_ptr<const InspectedStatus> response;
     Duration age{};       ///< the age of the response
     std::string why_not;  ///< the error if there is no response; empty during the first query
 };
@@ -26,14 +26,14 @@ struct Sighting {
 /// Returns the most authoritative response, preferring a member with a quorum, then the latest
 /// epoch and term, then the leader. Returns null if there is no response. If `with_data` is true,
 /// skips witnesses, which store no data.
-const Sighting* best_of(const std::vector<Sighting>& sightings, bool with_data = false);
+const StatusSample* best_of(const std::vector<StatusSample>& samples, bool with_data = false);
 
 class Present {
 public:
-    /// Returns the fields of /data, except those of the history and the registry. `sightings`
-    /// begins with the endpoint that the user specified. `worries` holds additional warnings.
-    Json describe(const std::string& group, const std::vector<Sighting>& sightings,
-                  const std::vector<std::string>& worries, std::int64_t now_ms);
+    /// Returns the fields of /data, except those of the history and the registry. `samples`
+    /// begins with the endpoint that the user specified. `warnings` holds additional warnings.
+    Json describe(const std::string& group, const std::vector<StatusSample>& samples,
+                  const std::vector<std::string>& warnings, std::int64_t now_ms);
 
     struct Gone {
         MemberInfo member;

@@ -123,7 +123,7 @@ Server::~Server() {
 /// Returns false if the server listens on loopback and the Host header names another host. This
 /// prevents DNS rebinding, in which a malicious site resolves its own name to 127.0.0.1 and reads
 /// this page through a visitor's browser.
-bool Server::is_meant(const char* host_header) const {
+bool Server::is_allowed_host(const char* host_header) const {
     if (!on_loopback_ || host_header == nullptr) return true;
     std::string host = host_header;
     if (!host.ends_with(']')) host = host.substr(0, host.rfind(':'));
@@ -133,7 +133,7 @@ bool Server::is_meant(const char* host_header) const {
 
 int Server::answer(mg_connection* connection) {
     const mg_request_info& request = *mg_get_request_info(connection);
-    if (!is_meant(mg_get_header(connection, "Host"))) {
+    if (!is_allowed_host(mg_get_header(connection, "Host"))) {
         return respond(connection, 403,
                        "Invalid Host header: this server listens on loopback, so use localhost or "
                        "a loopback address.\n");

@@ -35,7 +35,7 @@ public:
 private:
     explicit Server(Board& board) : board_(board) {}
     int answer(mg_connection* connection);
-    bool is_meant(const char* host_header) const;
+    bool is_allowed_host(const char* host_header) const;
 
     Board& board_;
     std::string host_;  ///< the host part of the address, unresolved

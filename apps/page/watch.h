@@ -37,18 +37,18 @@ private:
     using Lock = std::unique_lock<std::mutex>;
 
     /// The threads and state for polling one endpoint. Guarded by mutex_.
-    struct Lookout {
+    struct Poller {
         std::string endpoint;  ///< constant; if empty, a member is found by discovery
-        Sighting last;
+        StatusSample last;
         Clock::time_point heard_at;
-        bool is_near = true;  ///< true if polled at the short interval
+        bool is_polled_often = true;  ///< true if polled at the short interval
         /// True if this member has the most recent state, and so is the source of the votes and the
         /// registry.
-        bool is_teller = false;
+        bool is_source = false;
         bool is_retired = false;
         int running = 0;  ///< how many of the two threads below are running
         std::jthread thread;
-        std::jthread reader;  ///< reads the registry; started when `is_teller` is first set
+        std::jthread reader;  ///< reads the registry; started when `is_source` is first set
     };
     /// The member's state at a polling thread's last history queries, used to skip redundant
     /// queries.
@@ -68,21 +68,21 @@ private:
         std::pair<MemberId, std::uint64_t> seen_at;
     };
 
-    using Task = void (Watch::*)(const std::stop_token&, Lookout&);
-    std::jthread start(Task task, Lookout& lookout);
-    void add_lookout(const std::string& endpoint);
-    void keep_lookout(const std::stop_token& stop, Lookout& lookout);
+    using Task = void (Watch::*)(const std::stop_token&, Poller&);
+    std::jthread start(Task task, Poller& poller);
+    void add_poller(const std::string& endpoint);
+    void poll_status(const std::stop_token& stop, Poller& poller);
     Result<InspectedStatus> ask_status(std::unique_ptr<Inspector>& inspector,
                                        const std::string& endpoint);
-    void ask_history(Inspector& inspector, const Lookout& lookout, const GroupStatus& status,
+    void ask_history(Inspector& inspector, const Poller& poller, const GroupStatus& status,
                      Asked& asked);
-    void keep_registry(const std::stop_token& stop, Lookout& lookout);
-    Result<> read_registry(const std::stop_token& stop, const Lookout& lookout,
-                           const Sighting& teller, std::unique_ptr<Inspector>& inspector);
+    void poll_registry(const std::stop_token& stop, Poller& poller);
+    Result<> read_registry(const std::stop_token& stop, const Poller& poller,
+                           const StatusSample& source, std::unique_ptr<Inspector>& inspector);
     void show_no_registry(const std::string& why);
     void compose();
-    std::vector<Sighting> sightings() const;
-    void assign_lookouts(const std::vector<Sighting>& all);
+    std::vector<StatusSample> samples() const;
+    void assign_pollers(const std::vector<StatusSample>& all);
     Result<std::unique_ptr<Inspector>> open(const std::string& endpoint);
 
     const InspectorOptions first_;
@@ -97,7 +97,7 @@ private:
     /// Empty while the page shows a message instead of the registry.
     std::optional<ShownRegistry> shown_registry_;
     /// The first element polls the target of `first_`, and is never removed.
-    std::list<Lookout> lookouts_;
+    std::list<Poller> pollers_;
     std::jthread composer_;
 };
 

@@ -42,18 +42,18 @@ constexpr Duration before_warm_restart = 50ms;
 /// processes the member's orders, exited children and watchdog messages.
 class Guard {
 public:
-    Guard(GuardLine line, ProgramPlan plan, int priority)
+    Guard(GuardChannel line, ProgramPlan plan, int priority)
         : line_(std::move(line)), plan_(std::move(plan)), priority_(priority) {}
 
     void run() {
-        set_fuse();
+        set_kill_timers();
         if (!plan_.command.empty()) report_limits();
         if ((plan_.owes_standby || plan_.cleans_up) && !plan_.on_standby.empty())
             await_on_standby(start_hook(plan_.on_standby), !plan_.owes_standby);
         report(Report::ready);
         while (!exits_ && line_.is_open()) {
-            if (next_turn_) {
-                take_turn();
+            if (next_activation_) {
+                run_activation();
                 report(Report::ready);
             } else if (program_ && program_->status) {
                 end_everything();
@@ -63,7 +63,7 @@ public:
                 wait(plan_.warm && !program_ ? restart_at_ : no_deadline);
             }
         }
-        if (next_turn_) report(Report::released);
+        if (next_activation_) report(Report::released);
         if (program_) stop_program();
         end_everything();
     }
@@ -89,11 +89,11 @@ private:
 
     // ---- one activation ----
 
-    void take_turn() {
-        turn_ = *std::exchange(next_turn_, std::nullopt);
+    void run_activation() {
+        activation_ = *std::exchange(next_activation_, std::nullopt);
         if (!may_act()) return report(Report::released);
         resets_connections_ = false;
-        kill_timer_.aim_at(0);  // the kernel may have reused an earlier job's process group id
+        kill_timer_.set_target(0);  // the kernel may have reused an earlier job's process group id
         set_in_charge(true);
         const bool prepared = prepare();
         if (prepared && may_act()) act();
@@ -127,8 +127,9 @@ private:
 
     void act() {
         if (!program_) start_program();
-        kill_timer_.aim_at(program_->pid());
-        tell_program("active " + std::to_string(turn_.epoch) + ' ' + std::to_string(turn_.term));
+        kill_timer_.set_target(program_->pid());
+        send_to_program("active " + std::to_string(activation_.epoch) + ' ' +
+                        std::to_string(activation_.term));
         report(Report::active);
         while (!program_->status && !hung_ && may_act()) wait(stop_at());
     }
@@ -136,7 +137,7 @@ private:
     /// Sends "standby" to a --warm program. Returns true if the program read the line in time and
     /// is still running; otherwise the caller must stop it.
     bool stands_down() {
-        tell_program("standby");
+        send_to_program("standby");
         if (exits_ || hung_) return false;
         // The program gets three quarters of the time to read the line. The last quarter is for
         // finishing its current work or, if it has not read the line, for handling SIGTERM.
@@ -190,16 +191,16 @@ private:
     Duration kill_at() const { return in_charge_ ? until_ - plan_.kill_within : no_deadline; }
     Duration grace() const { return exits_ ? plan_.exit_within : plan_.stop_within; }
 
-    /// Invariant: while the program or --on-active may act, `fuse_` is set to kill the guard before
-    /// the lease expires. `kill_timer_` has the same deadline and kills the program directly,
-    /// because a guard that gets no CPU time cannot even exit.
+    /// Invariant: while the program or --on-active may act, `self_kill_timer_` is set to kill the
+    /// guard before the lease expires. `kill_timer_` has the same deadline and kills the program
+    /// directly, because a guard that gets no CPU time cannot even exit.
     void set_in_charge(bool in_charge) {
         in_charge_ = in_charge;
-        set_fuse();
+        set_kill_timers();
     }
-    void set_fuse() {
+    void set_kill_timers() {
         const Duration latest = until_ - plan_.kill_within / 2;
-        fuse_.set(in_charge_ ? latest : boot_time() + longest_stall);
+        self_kill_timer_.set(in_charge_ ? latest : boot_time() + longest_stall);
         if (!in_charge_) return kill_timer_.cancel();
         const bool worked = kill_timer_.works();
         kill_timer_.set(latest);
@@ -213,8 +214,8 @@ private:
                            {"QUORATE_MEMBER", plan_.member},
                            {"QUORATE_ENDPOINT", plan_.endpoint}};
         if (with_token) {
-            all["QUORATE_EPOCH"] = std::to_string(turn_.epoch);
-            all["QUORATE_TERM"] = std::to_string(turn_.term);
+            all["QUORATE_EPOCH"] = std::to_string(activation_.epoch);
+            all["QUORATE_TERM"] = std::to_string(activation_.term);
         }
         return all;
     }
@@ -239,13 +240,13 @@ private:
         restart_at_ = boot_time() + between_starts;
         report(Report::started, program_->pid());
         if (in_charge_) return;
-        tell_program("standby");
+        send_to_program("standby");
         report(Report::standby);
     }
 
     /// Writes a line to a --warm program. The pipe never fills, because a program that does not
     /// read it is stopped at the end of its activation.
-    void tell_program(std::string line) {
+    void send_to_program(std::string line) {
         line += '\n';
         if (lines_) (void)!write(lines_->write.get(), line.data(), line.size());
     }
@@ -269,7 +270,7 @@ private:
         watchdog_.reset();
         hook_.reset();
         if (program_ && !program_->status) program_->signal(SIGKILL);
-        const Duration limit = boot_time() + longest_death;
+        const Duration limit = boot_time() + kill_timeout;
         bool left = descendants_.kill_all();
         set_in_charge(false);  // killing the guard now would only interrupt the cleanup
         while (left && boot_time() < limit) {
@@ -306,8 +307,8 @@ private:
         // thread's timeout does not.
         const timespec timeout = to_timespec(deadline - now);
         ppoll(all.data(), all.size(), &timeout, nullptr);
-        while (const auto order = line_.hear<GuardOrder>()) take(*order);
-        set_fuse();
+        while (const auto order = line_.receive<GuardOrder>()) take(*order);
+        set_kill_timers();
         reap();
         if (watchdog_ && !program_->status) watch();
     }
@@ -315,7 +316,7 @@ private:
     void take(const GuardOrder& order) {
         switch (order.kind) {
             case GuardOrder::Kind::begin:
-                next_turn_ = order;
+                next_activation_ = order;
                 revoked_ = hands_over_ = false;
                 plan_.member = order.member.hex();
                 if (order.endpoint.front() != 0) plan_.endpoint = order.endpoint.data();
@@ -364,16 +365,16 @@ private:
             "--start-within), or it sent WATCHDOG=trigger");
     }
 
-    void report(Report kind, int number = 0) { line_.say(GuardReport{kind, number}); }
+    void report(Report kind, int number = 0) { line_.send_message(GuardReport{kind, number}); }
     /// Sends a message for the member to print. The guard does not print it, because a write to
     /// standard error may block.
     void trouble(std::string_view sentence) {
         GuardReport report{Report::trouble};
         sentence.copy(report.sentence.data(), report.sentence.size() - 1);
-        line_.say(report);
+        line_.send_message(report);
     }
 
-    GuardLine line_;
+    GuardChannel line_;
     ProgramPlan plan_;
     const int priority_;  ///< the guard's real-time priority; 0 if it has none
     /// A signalfd for SIGCHLD. The guard inherits the member's termination signals blocked, and
@@ -383,13 +384,13 @@ private:
         or_throw(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC), "cannot create a timer")};
     Descendants descendants_;
     Connections connections_;
-    Fuse fuse_;
+    SelfKillTimer self_kill_timer_;
     KillTimer kill_timer_;
     bool warned_of_deadline_ = false;
 
     // State set by the member's orders:
-    std::optional<GuardOrder> next_turn_;
-    GuardOrder turn_;
+    std::optional<GuardOrder> next_activation_;
+    GuardOrder activation_;
     Duration until_{};
     bool revoked_ = false;
     bool hands_over_ = false;
@@ -411,9 +412,9 @@ StartedGuard start_guard(const ProgramPlan& plan, bool quiet) {
     std::array<int, 2> ends{};
     or_throw(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()),
              "cannot create a socket pair for the guard process");
-    GuardLine line{Descriptor(ends[0])};
+    GuardChannel line{Descriptor(ends[0])};
     const Descriptor theirs(ends[1]);
-    or_throw(line.say_plan(plan) ? 0 : -1,
+    or_throw(line.send_plan(plan) ? 0 : -1,
              "cannot send the program's arguments to the guard process");
     posix_spawn_file_actions_t actions;
     posix_spawn_file_actions_init(&actions);
@@ -433,19 +434,19 @@ void clean_up(ProgramPlan plan) {
     plan.command.clear();
     plan.warm = false;
     StartedGuard guard = start_guard(plan, false);
-    guard.line.say(GuardOrder{GuardOrder::Kind::exit});
+    guard.line.send_message(GuardOrder{GuardOrder::Kind::exit});
     while (guard.line.is_open()) {
         pollfd line{guard.line.descriptor(), POLLIN, 0};
         poll(&line, 1, -1);
-        const auto report = guard.line.hear<GuardReport>();
+        const auto report = guard.line.receive<GuardReport>();
         if (report && report->kind == GuardReport::Kind::trouble)
             complain("run", report->sentence.data());
     }
     waitpid(guard.pid, nullptr, 0);
 }
 
-int be_guard(GuardLine line) {
-    std::optional<ProgramPlan> plan = line.hear_plan();
+int guard_main(GuardChannel line) {
+    std::optional<ProgramPlan> plan = line.receive_plan();
     if (!plan) return exit_usage;
     fcntl(line.descriptor(), F_SETFD, FD_CLOEXEC);
     prctl(PR_SET_NAME, guard_name);

@@ -12,7 +12,7 @@ inline constexpr const char* guard_option = "--guard";
 
 struct StartedGuard {
     pid_t pid = 0;
-    GuardLine line;
+    GuardChannel line;
 };
 
 /// Starts a guard process and sends it `plan`. Called by the member. If `quiet` is true, the
@@ -23,6 +23,6 @@ StartedGuard start_guard(const ProgramPlan& plan, bool quiet);
 void clean_up(ProgramPlan plan);
 
 /// The main function of the guard process. Returns the exit status.
-int be_guard(GuardLine line);
+int guard_main(GuardChannel line);
 
 }  // namespace quorate::apps

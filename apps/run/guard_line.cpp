@@ -20,12 +20,12 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ProgramPlan, command, warm, on_active, on_sta
                                    member, endpoint, owes_standby, cleans_up, inheritance)
 
 /// The plan is encoded as CBOR, not JSON, because a program's arguments need not be UTF-8.
-bool GuardLine::say_plan(const ProgramPlan& plan) {
+bool GuardChannel::send_plan(const ProgramPlan& plan) {
     const std::vector<std::uint8_t> bytes = nlohmann::json::to_cbor(plan);
     return send(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
 }
 
-std::optional<ProgramPlan> GuardLine::hear_plan() {
+std::optional<ProgramPlan> GuardChannel::receive_plan() {
     const ssize_t size = recv(socket_.get(), nullptr, 0, MSG_PEEK | MSG_TRUNC | MSG_DONTWAIT);
     if (size <= 0) return std::nullopt;
     std::vector<std::uint8_t> bytes(static_cast<std::size_t>(size));

@@ -67,7 +67,7 @@ inline constexpr Duration between_starts = std::chrono::milliseconds(250);
 
 /// How long to wait for killed processes to exit. Giving up after that is safe, because a process
 /// that is stuck in the kernel no longer runs its own code.
-inline constexpr Duration longest_death = std::chrono::seconds(1);
+inline constexpr Duration kill_timeout = std::chrono::seconds(1);
 
 struct GuardOrder {
     enum class Kind : std::uint8_t {
@@ -107,9 +107,9 @@ struct GuardReport {
 
 /// One end of the socket pair between the member and the guard. Both run the same executable, so
 /// orders and reports are sent as raw structs.
-class GuardLine {
+class GuardChannel {
 public:
-    explicit GuardLine(Descriptor socket = Descriptor()) : socket_(std::move(socket)) {}
+    explicit GuardChannel(Descriptor socket = Descriptor()) : socket_(std::move(socket)) {}
 
     /// Returns the descriptor to poll, or -1 once the peer has closed the socket and all of its
     /// messages have been read.
@@ -117,31 +117,31 @@ public:
     bool is_open() const { return socket_.get() >= 0; }
 
     /// Sends the plan. Returns false if that fails, for example because the plan is too large.
-    bool say_plan(const ProgramPlan& plan);
+    bool send_plan(const ProgramPlan& plan);
     /// Receives the plan. Returns std::nullopt if no member has sent a plan on this socket.
-    std::optional<ProgramPlan> hear_plan();
+    std::optional<ProgramPlan> receive_plan();
 
     /// Sends an order or a report without blocking. If the socket is full (hundreds of unread
     /// messages), shuts the connection down, so that no message is lost silently.
-    template <class Word>
-    void say(const Word& word) {
-        static_assert(std::is_trivially_copyable_v<Word>);
-        if (send(socket_.get(), &word, sizeof word, MSG_DONTWAIT | MSG_NOSIGNAL) < 0) {
+    template <class Message>
+    void send_message(const Message& message) {
+        static_assert(std::is_trivially_copyable_v<Message>);
+        if (send(socket_.get(), &message, sizeof message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0) {
             shutdown(socket_.get(), SHUT_RDWR);
         }
     }
     /// Returns the next message without blocking, or std::nullopt if there is none. Closes this end
     /// if the peer has closed the connection.
-    template <class Word>
-    std::optional<Word> hear() {
-        Word word;
+    template <class Message>
+    std::optional<Message> receive() {
+        Message message;
         ssize_t size = 0;
         // If the peer exits with unread messages, recv() first fails with ECONNRESET. The messages
         // that the peer sent can still be read after that.
         do {
-            size = recv(socket_.get(), &word, sizeof word, MSG_DONTWAIT);
+            size = recv(socket_.get(), &message, sizeof message, MSG_DONTWAIT);
         } while (size < 0 && errno == ECONNRESET);
-        if (size == sizeof word) return word;
+        if (size == sizeof message) return message;
         if (size >= 0 || errno != EAGAIN) socket_ = Descriptor();
         return std::nullopt;
     }

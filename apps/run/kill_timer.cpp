@@ -134,7 +134,7 @@ bool KillTimer::can_be_starved() {
     return threaded;
 }
 
-void KillTimer::aim_at(pid_t group) {
+void KillTimer::set_target(pid_t group) {
     group_ = group;
     for (const Slot& slot : slots_) fcntl(slot.socket.get(), F_SETOWN, -group);
 }

@@ -27,7 +27,7 @@ public:
 
     /// Sets the process group to kill, or none if `group` is 0. A forked child can call this before
     /// exec(2), so that it cannot starve its parent before the timer targets it.
-    void aim_at(pid_t group);
+    void set_target(pid_t group);
     /// Sets the deadline, a boot_time() value. The caller must call set() again by refresh_at(), or
     /// the timer may expire early by up to a quarter of the remaining time. Blocks for about 0.1 ms
     /// when it restarts the timer.

@@ -108,7 +108,7 @@ Job::Job(std::vector<std::string> command, const Variables& variables,
          const Inheritance& inheritance, KillTimer& timer, int lines)
     : pid_(or_throw(fork(), "cannot start a process")) {
     setpgid(pid_, 0);  // called in both parent and child, because either may run first
-    timer.aim_at(pid_ != 0 ? pid_ : getpid());
+    timer.set_target(pid_ != 0 ? pid_ : getpid());
     if (pid_ != 0) return;
     // When one end of a pipe closes, the kernel signals the owner of the other end. After exec(2)
     // only the parent holds the pipe, so the parent's death sends SIGKILL to the child's group.
@@ -138,18 +138,18 @@ bool Job::signal(int number) const {
     return kill(-pid_, number) == 0;
 }
 
-Fuse::Fuse() {
+SelfKillTimer::SelfKillTimer() {
     sigevent event{};
     event.sigev_notify = SIGEV_SIGNAL;
     event.sigev_signo = SIGKILL;
     or_throw(timer_create(CLOCK_BOOTTIME, &event, &timer_), "cannot create a timer");
 }
 
-Fuse::~Fuse() {
+SelfKillTimer::~SelfKillTimer() {
     timer_delete(timer_);
 }
 
-void Fuse::set(Duration deadline) {
+void SelfKillTimer::set(Duration deadline) {
     const itimerspec once{{}, to_timespec(deadline)};
     or_throw(timer_settime(timer_, TIMER_ABSTIME, &once, nullptr), "cannot set a timer");
 }

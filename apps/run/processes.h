@@ -50,12 +50,12 @@ private:
 
 /// A kernel timer that sends SIGKILL to this process at a deadline, which also kills its Jobs. It
 /// fires even while the process is stopped.
-class Fuse {
+class SelfKillTimer {
 public:
-    Fuse();
-    ~Fuse();
-    Fuse(const Fuse&) = delete;
-    Fuse& operator=(const Fuse&) = delete;
+    SelfKillTimer();
+    ~SelfKillTimer();
+    SelfKillTimer(const SelfKillTimer&) = delete;
+    SelfKillTimer& operator=(const SelfKillTimer&) = delete;
 
     /// Sets the deadline, a boot_time() value.
     void set(Duration deadline);

@@ -41,7 +41,7 @@ int run_command(const Arguments& arguments) try {
     if (arguments.size() == 2 && arguments[0] == guard_option) {
         int line = -1;
         std::from_chars(arguments[1].data(), arguments[1].data() + arguments[1].size(), line);
-        return be_guard(GuardLine(Descriptor(line)));
+        return guard_main(GuardChannel(Descriptor(line)));
     }
     const auto parsed = parse_run_options(arguments);
     if (const auto* bad = std::get_if<BadUsage>(&parsed)) {

@@ -19,7 +19,7 @@ namespace {
 constexpr Duration shortest_demotion = std::chrono::seconds(10);
 constexpr Duration longest_demotion = std::chrono::hours(1);
 /// An activation that lasts this long resets the count of consecutive failures.
-constexpr Duration sound_turn = std::chrono::minutes(1);
+constexpr Duration healthy_activation = std::chrono::minutes(1);
 constexpr Duration between_child_lists = std::chrono::milliseconds(100);
 
 }  // namespace
@@ -46,7 +46,7 @@ int RunSession::run() {
         take_events();
         if (groups_.leaving()) exit();  // the group refused this member, or its disk failed
         reap_orphans();
-        look_after_guard();
+        supervise_guard();
         follow_lease();
         if (exits_ && !guard_ && !plan_.owes_standby) groups_.stop();
         manager_.tell(groups_.all(), exits_);
@@ -70,7 +70,7 @@ void RunSession::wait() {
     const GroupOptions& options = session().options();
     Duration pause =
         std::min(timing_.heartbeat / (may_act() ? 5 : 1), options.member.component_timeout / 2);
-    if (turn_ == Turn::granted) {
+    if (state_ == LeaseState::granted) {
         // After a timing change, the guard's deadline may be less than a heartbeat away.
         const Duration until_stopped = granted_.until - granted_.stop_within - boot_time();
         pause =
@@ -100,15 +100,15 @@ void RunSession::take_events() {
 
 void RunSession::exit() {
     if (std::exchange(exits_, true)) return;
-    if (guard_) guard_->say(GuardOrder{GuardOrder::Kind::exit});
+    if (guard_) guard_->send_message(GuardOrder{GuardOrder::Kind::exit});
     if (!may_act()) decline();
 }
 
-void RunSession::look_after_guard() {
+void RunSession::supervise_guard() {
     if (guard_) {
         if (guard_->is_open()) guard_seen_at_ = boot_time();
         while (finish_draining()) {
-            const auto report = guard_->hear<GuardReport>();
+            const auto report = guard_->receive<GuardReport>();
             if (!report) break;
             take(*report);
         }
@@ -125,7 +125,7 @@ void RunSession::look_after_guard() {
     next_guard_at_ = boot_time() + between_starts;
     // If this guard dies before it reports `ready`, the next guard runs --on-standby again.
     plan_.cleans_up |= std::exchange(plan_.owes_standby, false);
-    if (exits_) guard_->say(GuardOrder{GuardOrder::Kind::exit});
+    if (exits_) guard_->send_message(GuardOrder{GuardOrder::Kind::exit});
 }
 
 /// Kills the processes that a dead guard left behind. The guard's death killed the program's
@@ -134,14 +134,14 @@ void RunSession::look_after_guard() {
 bool RunSession::clear_up_after_guard() {
     const bool some_are_left = descendants_.kill_all();
     if (may_act()) connections_.reset();
-    if (some_are_left && boot_time() < guard_seen_at_ + longest_death) return false;
+    if (some_are_left && boot_time() < guard_seen_at_ + kill_timeout) return false;
     guard_.reset();
     if (!exits_)
         output_.complain(
             "the guard process that supervises the program was killed or stalled: restarting it");
     if (program_ != 0) take({GuardReport::Kind::ended, SIGKILL});
-    plan_.owes_standby = may_act() || turn_ == Turn::released;
-    turn_ = Turn::no_guard;
+    plan_.owes_standby = may_act() || state_ == LeaseState::released;
+    state_ = LeaseState::no_guard;
     decline();
     return true;
 }
@@ -191,15 +191,16 @@ void RunSession::take(const GuardReport& report) {
     switch (report.kind) {
         case GuardReport::Kind::started:
             program_ = report.number;
-            return tell_program("started");
+            return print_program_event("started");
         case GuardReport::Kind::active:
-            return tell_program("active", {{"epoch", granted_.epoch}, {"term", granted_.term}});
+            return print_program_event("active",
+                                       {{"epoch", granted_.epoch}, {"term", granted_.term}});
         case GuardReport::Kind::standby:
-            return tell_program("standby");
+            return print_program_event("standby");
         case GuardReport::Kind::ended:
-            tell_program("ended", WIFEXITED(report.number)
-                                      ? Json{{"status", WEXITSTATUS(report.number)}}
-                                      : Json{{"signal", WTERMSIG(report.number)}});
+            print_program_event("ended", WIFEXITED(report.number)
+                                             ? Json{{"status", WEXITSTATUS(report.number)}}
+                                             : Json{{"signal", WTERMSIG(report.number)}});
             program_ = 0;
             program_succeeded_ = report.number == 0;
             return;
@@ -207,7 +208,7 @@ void RunSession::take(const GuardReport& report) {
             return begin_draining();
         case GuardReport::Kind::released:
             if (report.number != 0) note_failure();
-            turn_ = Turn::released;
+            state_ = LeaseState::released;
             return decline();
         case GuardReport::Kind::ready:
             plan_.cleans_up = false;
@@ -217,7 +218,7 @@ void RunSession::take(const GuardReport& report) {
     }
 }
 
-void RunSession::tell_program(const char* state, const Json& more) {
+void RunSession::print_program_event(const char* state, const Json& more) {
     Json line{{"event", "program"}, {"state", state}};
     if (program_ != 0) line["pid"] = program_;
     line.update(more);
@@ -234,7 +235,7 @@ void RunSession::follow_lease() {
     if (status.timing && *status.timing != timing_) follow_timing(*status.timing, left);
     granted_.stop_within = plan_.stop_within;
     granted_.kill_within = plan_.kill_within;
-    if (turn_ == Turn::granted) {
+    if (state_ == LeaseState::granted) {
         const bool same_term = status.epoch == granted_.epoch && status.term == granted_.term;
         const bool goes_on = status.lease && same_term;
         hands_over_ = !goes_on && same_term && status.quorum && status.leader == status.id &&
@@ -245,21 +246,21 @@ void RunSession::follow_lease() {
         // After a change to a faster timing, the status may show an earlier expiry. The member
         // still keeps the lease until the expiry that it reported before.
         if (goes_on) granted_.until = std::max(granted_.until, now + left);
-        guard_->say(granted_);
-        if (!goes_on) turn_ = Turn::revoked;
-    } else if (turn_ == Turn::ready && !exits_ && status.lease && left > plan_.stop_within) {
+        guard_->send_message(granted_);
+        if (!goes_on) state_ = LeaseState::revoked;
+    } else if (state_ == LeaseState::ready && !exits_ && status.lease && left > plan_.stop_within) {
         granted_ = {GuardOrder::Kind::begin, now + left,       status.epoch, status.term, status.id,
                     plan_.stop_within,       plan_.kill_within};
         if (status.endpoint.size() < granted_.endpoint.size()) {
             status.endpoint.copy(granted_.endpoint.data(), status.endpoint.size());
         }
-        guard_->say(granted_);
+        guard_->send_message(granted_);
         connections_.start(guard_pid_);
         hands_over_ = program_succeeded_ = false;
         granted_at_ = now;
-        turn_ = Turn::granted;
+        state_ = LeaseState::granted;
     }
-    if (preferred_again_at_ && (now >= *preferred_again_at_ || turn_ == Turn::granted)) {
+    if (preferred_again_at_ && (now >= *preferred_again_at_ || state_ == LeaseState::granted)) {
         preferred_again_at_.reset();
         (void)group.set_priority(session().options().member.priority);
     }
@@ -270,7 +271,7 @@ void RunSession::follow_lease() {
 /// stop the program at once.
 void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
     const StopTimes times = stop_times_by(timing, stop_within_);
-    const bool needs_room = turn_ == Turn::granted && times.stop_within > plan_.stop_within;
+    const bool needs_room = state_ == LeaseState::granted && times.stop_within > plan_.stop_within;
     const Duration usual_room = timing.election_min - timing.heartbeat - times.stop_within;
     const Duration room = std::max(timing.heartbeat, usual_room / 2);
     if (needs_room && lease_left <= times.stop_within + room) return;
@@ -290,13 +291,13 @@ void RunSession::decline() {
 }
 
 void RunSession::apply_for_lease() {
-    turn_ = Turn::applying;
+    state_ = LeaseState::applying;
     if (exits_) return;
     // This pause replaces the 24 h pause of decline(). Once the request completes, the member keeps
     // every lease that its status shows.
     const Duration pause = std::max(rests_until_ - boot_time(), Duration::zero());
     (void)session().group().resign(pause, [this, number = ++applications_](const RequestDone&) {
-        if (turn_ == Turn::applying && number == applications_) turn_ = Turn::ready;
+        if (state_ == LeaseState::applying && number == applications_) state_ = LeaseState::ready;
     });
 }
 
@@ -304,7 +305,7 @@ void RunSession::note_failure() {
     const GroupOptions& options = session().options();
     const Duration now = boot_time();
     rests_until_ = std::max(now + timing_.heartbeat, granted_at_ + between_starts);
-    if (now - granted_at_ >= sound_turn) not_preferred_for_ = {};
+    if (now - granted_at_ >= healthy_activation) not_preferred_for_ = {};
     not_preferred_for_ = std::clamp(2 * not_preferred_for_, shortest_demotion, longest_demotion);
     preferred_again_at_ = now + not_preferred_for_;
     (void)session().group().set_priority(std::min(options.member.priority, priority_of_run));

@@ -30,7 +30,7 @@ public:
 private:
     /// The states cycle from `applying` to `released`. Any state changes to `no_guard` if the guard
     /// dies.
-    enum class Turn : std::uint8_t {
+    enum class LeaseState : std::uint8_t {
         no_guard,  ///< no guard is ready yet, so the member declines to lead
         applying,  ///< the guard is ready, but the status may show a lease that was resigned
         ready,     ///< the next lease starts an activation
@@ -38,14 +38,14 @@ private:
         revoked,   ///< renewals have stopped, but the program may still be acting
         released,  ///< the program has stopped; the member declines to lead during --on-standby
     };
-    bool may_act() const { return turn_ == Turn::granted || turn_ == Turn::revoked; }
+    bool may_act() const { return state_ == LeaseState::granted || state_ == LeaseState::revoked; }
 
     GroupSession& session() { return *groups_.all().front(); }
     void wait();
     void take_events();
     void take(const GuardReport& report);
-    void tell_program(const char* state, const Json& more = Json::object());
-    void look_after_guard();
+    void print_program_event(const char* state, const Json& more = Json::object());
+    void supervise_guard();
     bool clear_up_after_guard();
     void reap_orphans();
     void begin_draining();
@@ -69,13 +69,13 @@ private:
 
     /// The connection to the guard. If it is closed, the guard has exited and its remaining
     /// descendants are being killed.
-    std::optional<GuardLine> guard_;
+    std::optional<GuardChannel> guard_;
     pid_t guard_pid_ = 0;
     Duration guard_seen_at_{};
     Duration list_children_at_{};
     Duration next_guard_at_{};
     pid_t program_ = 0;  ///< the program's process id; 0 if it is not running
-    Turn turn_ = Turn::no_guard;
+    LeaseState state_ = LeaseState::no_guard;
     std::uint64_t applications_ = 0;
     GuardOrder granted_;
     Duration granted_at_{};

@@ -22,7 +22,7 @@ EnsembleConfig servers_in(std::string_view text) {
 
 }  // namespace
 
-EnsembleKeeper::EnsembleKeeper(const ZooConfig& config)
+EnsembleManager::EnsembleManager(const ZooConfig& config)
     : config_(config),
       notes_(read_notes(config.member.data_dir)),
       role_(notes_ ? notes_->role : config.member.role) {
@@ -34,7 +34,7 @@ EnsembleKeeper::EnsembleKeeper(const ZooConfig& config)
     }
 }
 
-MemberOptions EnsembleKeeper::member_options() const {
+MemberOptions EnsembleManager::member_options() const {
     MemberOptions options = config_.member;
     options.role = role_;
     if (!notes_ || config_.ensemble.servers.empty()) return options;
@@ -48,7 +48,7 @@ MemberOptions EnsembleKeeper::member_options() const {
     return options;
 }
 
-bool EnsembleKeeper::look(Group& group) {
+bool EnsembleManager::advance(Group& group) {
     if (is_busy_ || config_.ensemble.servers.empty()) return false;
     const Node node = group.registry().find(config_node);
     const Step step = find_step(group.status(), node);
@@ -64,15 +64,15 @@ bool EnsembleKeeper::look(Group& group) {
     }
     // If a step fails, a later call finds the same step and retries it.
     switch (step.kind) {
-        case Step::Kind::tell_id:
+        case Step::Kind::publish_id:
             is_busy_ = bool(
                 group.set_property(server_id_property, std::to_string(config_.id), when_done()));
             break;
-        case Step::Kind::tell_file:
-            tell_file(group.registry(), node);
+        case Step::Kind::publish_file:
+            publish_file(group.registry(), node);
             break;
-        case Step::Kind::take_notes:
-            take_notes(node);
+        case Step::Kind::save_notes:
+            save_notes(node);
             break;
         case Step::Kind::resize:
             asked_size_ = step.size;
@@ -85,19 +85,20 @@ bool EnsembleKeeper::look(Group& group) {
     return step.kind == Step::Kind::change_role;
 }
 
-Completion EnsembleKeeper::when_done() {
+Completion EnsembleManager::when_done() {
     return [this](const RequestDone&) { is_busy_ = false; };
 }
 
-EnsembleKeeper::Step EnsembleKeeper::find_step(const GroupStatus& status, const Node& node) const {
+EnsembleManager::Step EnsembleManager::find_step(const GroupStatus& status,
+                                                 const Node& node) const {
     const auto own = std::find_if(status.members.begin(), status.members.end(),
                                   [&](const MemberInfo& member) { return member.id == status.id; });
     if (own == status.members.end() || !status.quorum) return {};
     // A server that first ran standalone keeps its old member name, so it publishes its id as a
     // property.
-    if (server_id_of(*own) != config_.id) return {Step::Kind::tell_id};
-    if (has_news(status, node)) return {Step::Kind::tell_file};
-    if (notes_ != notes_of(node)) return {Step::Kind::take_notes};
+    if (server_id_of(*own) != config_.id) return {Step::Kind::publish_id};
+    if (must_publish_file(status, node)) return {Step::Kind::publish_file};
+    if (notes_ != notes_of(node)) return {Step::Kind::save_notes};
     const EnsembleConfig wanted = servers_in(node.data());
     if (wanted.participants() == 0) return {};
     if (changes_role(wanted, status, config_.id, role_)) return {Step::Kind::change_role};
@@ -111,7 +112,7 @@ EnsembleKeeper::Step EnsembleKeeper::find_step(const GroupStatus& status, const 
 /// Returns true if this server has to write the servers of its zoo.cfg to /zookeeper/config. An
 /// existing server does so when its file has changed. A new server's file may be out of date, so it
 /// is written only if the ensemble was never reconfigured and has to grow for the new server.
-bool EnsembleKeeper::has_news(const GroupStatus& status, const Node& node) const {
+bool EnsembleManager::must_publish_file(const GroupStatus& status, const Node& node) const {
     const bool has_changed = notes_ && notes_->own_file != config_.serve.ensemble;
     const bool has_to_grow = !node && role_ == Role::member && config_.spec.size > status.size;
     if (!has_changed && !has_to_grow) return false;
@@ -121,13 +122,13 @@ bool EnsembleKeeper::has_news(const GroupStatus& status, const Node& node) const
 
 /// Returns the server list of `node`, with the changes from this server's zoo.cfg applied and the
 /// list's version unchanged. Returns the file's own list if there is no node or no saved state.
-EnsembleConfig EnsembleKeeper::with_own_file(const Node& node) const {
+EnsembleConfig EnsembleManager::with_own_file(const Node& node) const {
     EnsembleConfig file = servers_in(config_.serve.ensemble);
     if (!node || !notes_) return file;
     return with_changes_of_file(servers_in(node.data()), servers_in(notes_->own_file), file);
 }
 
-void EnsembleKeeper::tell_file(Registry& registry, const Node& node) {
+void EnsembleManager::publish_file(Registry& registry, const Node& node) {
     EnsembleConfig after = with_own_file(node);
     ++after.version;
     Transaction change;
@@ -142,18 +143,18 @@ void EnsembleKeeper::tell_file(Registry& registry, const Node& node) {
     is_busy_ = bool(registry.commit(std::move(change), when_done()));
 }
 
-ServerNotes EnsembleKeeper::notes_of(const Node& node) const {
+ServerNotes EnsembleManager::notes_of(const Node& node) const {
     return {role_, config_.serve.ensemble, std::string(node.data())};
 }
 
-void EnsembleKeeper::take_notes(const Node& node) {
+void EnsembleManager::save_notes(const Node& node) {
     const ServerNotes notes = notes_of(node);
     const auto problem = write_notes(config_.member.data_dir, notes);
     if (!problem) notes_ = notes;
     if (problem && !std::exchange(has_warned_, true)) complain("serve", problem->message);
 }
 
-std::optional<Error> EnsembleKeeper::take_other_role() {
+std::optional<Error> EnsembleManager::take_other_role() {
     const auto set_aside = repair_data(config_.member.data_dir);
     if (!set_aside) return set_aside.error();
     notes_->role = role_ == Role::observer ? Role::member : Role::observer;

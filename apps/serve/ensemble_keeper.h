@@ -2,9 +2,9 @@
 // desired list of servers. It is written by a client's `reconfig`, and by a server whose zoo.cfg
 // has changed. Each server then takes the steps that ensemble_plan.h computes.
 //
-//   EnsembleKeeper manager(config);
+//   EnsembleManager manager(config);
 //   Group& group = *coordinator.join_group(…, manager.member_options());
-//   if (manager.look(group)) coordinator.leave_group(group);   // every look_every
+//   if (manager.advance(group)) coordinator.leave_group(group);   // every check_interval
 //
 // Use it only on the component's thread, and create a new instance each time the server joins its
 // group.
@@ -19,11 +19,11 @@
 
 namespace quorate::apps {
 
-class EnsembleKeeper {
+class EnsembleManager {
 public:
-    static constexpr std::chrono::milliseconds look_every{250};
+    static constexpr std::chrono::milliseconds check_interval{250};
 
-    explicit EnsembleKeeper(const ZooConfig& config);
+    explicit EnsembleManager(const ZooConfig& config);
 
     /// Returns the member options from zoo.cfg, with the saved role and the saved servers as
     /// additional seeds.
@@ -31,7 +31,7 @@ public:
 
     /// Checks the ensemble and starts the next reconfiguration step, if any. Returns true if this
     /// server must leave the group, call take_other_role() and join again.
-    bool look(Group& group);
+    bool advance(Group& group);
     /// Moves the data directory aside and saves the other role (participant or observer). The
     /// server then rejoins under a new member id, so that another member can take the old id's
     /// seat. Errors: unusable_data.
@@ -39,18 +39,18 @@ public:
 
 private:
     struct Step {
-        enum class Kind { none, tell_id, tell_file, take_notes, resize, change_role };
+        enum class Kind { none, publish_id, publish_file, save_notes, resize, change_role };
         Kind kind = Kind::none;
         std::uint32_t size = 0;
         bool operator==(const Step&) const = default;
     };
 
     Step find_step(const GroupStatus& status, const Node& node) const;
-    bool has_news(const GroupStatus& status, const Node& node) const;
+    bool must_publish_file(const GroupStatus& status, const Node& node) const;
     EnsembleConfig with_own_file(const Node& node) const;
     ServerNotes notes_of(const Node& node) const;
-    void tell_file(Registry& registry, const Node& node);
-    void take_notes(const Node& node);
+    void publish_file(Registry& registry, const Node& node);
+    void save_notes(const Node& node);
     /// Returns a completion callback that clears `is_busy_`. No other step starts until it runs.
     Completion when_done();
 

@@ -36,7 +36,7 @@ OptionGroups serve_options() {
 }
 
 /// The command-line options of `quorate serve`.
-struct ServeWishes {
+struct ServeArguments {
     std::string file;
     std::optional<std::string> metrics;  ///< HOST:PORT, or off
     LogLevels log{};
@@ -47,7 +47,7 @@ constexpr unsigned long descriptors_for_clients = 65'536;
 
 /// How long to wait after a split for the other servers to rejoin. Servers that founded a second
 /// ensemble by mistake abandon it quickly, unless clients have used it.
-constexpr std::chrono::seconds patience_after_split{10};
+constexpr std::chrono::seconds split_timeout{10};
 
 /// Runs a server for one membership: from joining its group until leaving it.
 class Serving {
@@ -59,14 +59,14 @@ public:
         : config_(config),
           metrics_address_(std::move(metrics_address)),
           signals_(signals),
-          keeper_(config),
+          ensemble_(config),
           coordinator_({.component = config.component}) {}
 
     /// Returns the exit status, or std::nullopt if the server must rejoin in its other role.
     std::optional<int> run() {
         if (!manager_.problem().empty()) complain("serve", manager_.problem());
         auto joined = coordinator_.join_group("zookeeper", "ensemble", config_.spec,
-                                              keeper_.member_options());
+                                              ensemble_.member_options());
         if (!joined) return fail(joined.error());
         Group& group = *joined;
         group.on_refused([this](const Refused& refused) { end(exit_refused, refused.reason); });
@@ -79,7 +79,7 @@ public:
             complain(
                 "serve",
                 "warning: other servers in this configuration have formed a separate ensemble");
-            split_ends_at_ = Clock::now() + patience_after_split;
+            split_ends_at_ = Clock::now() + split_timeout;
         });
         if (const auto problem = listen(group)) return fail(*problem);
         while (!has_left_) {
@@ -89,10 +89,10 @@ public:
             manager_.tell_ready(status_, stops_);
             wait(group);
             coordinator_.dispatch();
-            if (Clock::now() >= look_at_) look_at_ensemble(group);
+            if (Clock::now() >= next_check_at_) check_ensemble(group);
         }
         if (!changes_role_ || code_ != exit_ok) return code_;
-        if (const auto problem = keeper_.take_other_role()) return fail(*problem);
+        if (const auto problem = ensemble_.take_other_role()) return fail(*problem);
         return stops_ ? std::optional(exit_ok) : std::nullopt;
     }
 
@@ -115,10 +115,10 @@ private:
         if (metrics_) std::cout << "serving metrics at " << metrics_->url() << std::endl;
         return std::nullopt;
     }
-    void look_at_ensemble(Group& group) {
-        look_at_ = Clock::now() + EnsembleKeeper::look_every;
+    void check_ensemble(Group& group) {
+        next_check_at_ = Clock::now() + EnsembleManager::check_interval;
         if (stops_ || changes_role_ || has_left_) return;
-        if (keeper_.look(group)) changes_role_ = bool(coordinator_.leave_group(group));
+        if (ensemble_.advance(group)) changes_role_ = bool(coordinator_.leave_group(group));
         if (Clock::now() < split_ends_at_) return;
         split_ends_at_ = Clock::time_point::max();
         if (group.status().members.size() > 1) return;
@@ -136,7 +136,7 @@ private:
                           {manager_.watchdog(), POLLIN, 0},
                           {manager_.waits_for(), POLLOUT, 0}};
         const bool is_alone = config_.ensemble.servers.empty();
-        poll(ready, std::size(ready), is_alone ? -1 : EnsembleKeeper::look_every.count());
+        poll(ready, std::size(ready), is_alone ? -1 : EnsembleManager::check_interval.count());
         if (ready[from_watchdog].revents != 0)
             manager_.show_life(std::vector<const Group*>{&group});
         if (ready[from_signals].revents != 0) {
@@ -159,8 +159,8 @@ private:
     const int signals_;
     ServiceManager manager_;
     std::string status_;  ///< the status line for the service manager
-    EnsembleKeeper keeper_;
-    Clock::time_point look_at_;
+    EnsembleManager ensemble_;
+    Clock::time_point next_check_at_;
     Clock::time_point split_ends_at_ = Clock::time_point::max();
     Coordinator coordinator_;
     std::unique_ptr<MetricsServer> metrics_;  ///< destroyed before the group
@@ -170,10 +170,10 @@ private:
     bool has_left_ = false;
 };
 
-int serve(const ServeWishes& wishes) {
+int serve(const ServeArguments& given) {
     // Read the file before taking over signals. It may be a pipe that blocks forever, and a signal
     // must still terminate the process then.
-    auto config = read_zoo_config(wishes.file);
+    auto config = read_zoo_config(given.file);
     if (!config) {
         complain("serve", config.error().message);
         return exit_code_of(config.error());
@@ -189,10 +189,10 @@ int serve(const ServeWishes& wishes) {
     for (const std::string& name : config->overridden) {
         complain("serve", "warning: " + name + " is set more than once; the last value is used");
     }
-    if (wishes.log != LogLevels{}) {
-        config->serve.log = config->member.log = {wishes.log, log_to_stderr()};
+    if (given.log != LogLevels{}) {
+        config->serve.log = config->member.log = {given.log, log_to_stderr()};
     }
-    const std::string metrics_address = wishes.metrics.value_or(config->metrics);
+    const std::string metrics_address = given.metrics.value_or(config->metrics);
     std::optional<int> code;
     while (!code) code = Serving(*config, metrics_address, signals).run();
     close(signals);
@@ -234,11 +234,11 @@ int serve_command(const Arguments& arguments) {
             complain("serve", "--log is invalid: " + levels.error().message);
             return exit_usage;
         }
-        ServeWishes wishes;
-        wishes.log = *levels;
-        if (map.count("metrics") > 0) wishes.metrics = map["metrics"].as<std::string>();
-        if (map.count("file") > 0) wishes.file = map["file"].as<std::string>();
-        if (!wishes.file.empty()) return serve(wishes);
+        ServeArguments given;
+        given.log = *levels;
+        if (map.count("metrics") > 0) given.metrics = map["metrics"].as<std::string>();
+        if (map.count("file") > 0) given.file = map["file"].as<std::string>();
+        if (!given.file.empty()) return serve(given);
         complain("serve", "the configuration file is missing: quorate serve FILE");
     } catch (const po::too_many_positional_options_error&) {
         complain("serve",

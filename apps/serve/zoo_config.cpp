@@ -103,8 +103,8 @@ std::string text_for_clients(EnsembleConfig ensemble) {
 
 /// Configures this server's id, role, listen address and seeds from `myid` and the server.N lines.
 /// Returns an error if `myid` is invalid or not listed, or if all servers are observers.
-std::optional<Error> take_place(const Result<std::string>& my_id, bool listens_anywhere,
-                                ZooConfig& config) {
+std::optional<Error> take_server_identity(const Result<std::string>& my_id, bool listens_anywhere,
+                                          ZooConfig& config) {
     const auto& servers = config.ensemble.servers;
     if (!my_id) {
         return wrong("myid in dataDir must hold the N of this server's server.N: " +
@@ -314,7 +314,7 @@ Result<ZooConfig> parse_settings(const std::string& text, const Result<std::stri
     config.ensemble = std::move(*ensemble);
     const bool listens_anywhere = settings.take_switch("quorumListenOnAllIPs");
     if (!config.ensemble.servers.empty()) {
-        if (auto problem = take_place(my_id, listens_anywhere, config)) return *problem;
+        if (auto problem = take_server_identity(my_id, listens_anywhere, config)) return *problem;
     }
     take_client_port(settings, config);
     take_tls(settings, config.serve.tls);

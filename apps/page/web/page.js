@@ -4,7 +4,7 @@ import {figures, members, story, verdict} from "./glance.js";
 import {actions, elections, votes} from "./history.js";
 import {registry} from "./registry.js";
 
-const betweenLooks = 80;  // the time between two requests, in ms
+const pollInterval = 80;  // the time between two requests, in ms
 /** The server's data changes every second, so data that is unchanged for this many ms is stale. */
 const longestSame = 3000;
 /** A state is announced to screen readers only after this many ms, which skips the transient steps of an election. */
@@ -15,7 +15,7 @@ let tag = null;  // the ETag of `data`
 let changedAt = performance.now();
 let failures = 0;
 
-async function look() {
+async function poll() {
   try {
     const headers = tag ? {"If-None-Match": tag} : {};
     const response = await fetch("data", {headers, cache: "no-store", signal: AbortSignal.timeout(10000)});
@@ -28,7 +28,7 @@ async function look() {
   } catch {
     ++failures;
   }
-  setTimeout(look, failures > 2 || document.hidden ? 1000 : betweenLooks);
+  setTimeout(poll, failures > 2 || document.hidden ? 1000 : pollInterval);
   render();
 }
 
@@ -101,5 +101,5 @@ button.addEventListener("click", () => {
 system.addEventListener("change", paint);
 
 paint();
-look();
+poll();
 setInterval(render, 250);  // detects stale data even while a request hangs

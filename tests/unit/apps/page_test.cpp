@@ -17,25 +17,25 @@ constexpr std::size_t bob = 1;
 constexpr std::size_t cleo = 2;
 
 InspectedStatus status_of(std::size_t member, std::size_t leader, std::uint64_t term) {
-    InspectedStatus told{"plant.A", three[member].name, {}};
-    told.status.id = three[member].id;
-    told.status.state = member == leader ? State::leader : State::follower;
-    told.status.leader = three[leader].id;
-    told.status.term = term;
-    told.status.incarnation = {0, 7};
-    told.status.members = three;
-    told.status.size = 3;
-    told.status.may_fail = 1;
-    told.status.quorum = true;
-    told.status.lease = member == leader;
-    return told;
+    InspectedStatus response{"plant.A", three[member].name, {}};
+    response.status.id = three[member].id;
+    response.status.state = member == leader ? State::leader : State::follower;
+    response.status.leader = three[leader].id;
+    response.status.term = term;
+    response.status.incarnation = {0, 7};
+    response.status.members = three;
+    response.status.size = 3;
+    response.status.may_fail = 1;
+    response.status.quorum = true;
+    response.status.lease = member == leader;
+    return response;
 }
 
-Sighting sighting_of(const InspectedStatus& told, Duration age = {}) {
-    return {told.name, std::make_shared<const InspectedStatus>(told), age, ""};
+StatusSample sighting_of(const InspectedStatus& response, Duration age = {}) {
+    return {response.name, std::make_shared<const InspectedStatus>(response), age, ""};
 }
 
-Json page_of(const std::vector<Sighting>& sightings) {
+Json page_of(const std::vector<StatusSample>& sightings) {
     return Present().describe("plant.A", sightings, {}, 0);
 }
 
@@ -83,19 +83,19 @@ TEST(PageHistory, asks_on_until_each_has_told_and_worries_about_a_miss_for_ten_m
     EXPECT_TRUE(history.awaits(three[bob].id));
     history.take(action_at(bob, ActionFate::missed), false);
     EXPECT_FALSE(history.awaits(three[bob].id));
-    EXPECT_EQ(history.worries(1'001'000), std::vector<std::string>{"bob missed \"close\"."});
-    EXPECT_TRUE(history.worries(1'601'000).empty());
+    EXPECT_EQ(history.warnings(1'001'000), std::vector<std::string>{"bob missed \"close\"."});
+    EXPECT_TRUE(history.warnings(1'601'000).empty());
 }
 
 TEST(PageHistory, leaves_no_vote_open_that_the_group_has_forgotten) {
-    InspectedPolls told = action_at(ada, ActionFate::none);
-    told.polls[0].subject = Subject::value;
-    told.polls[0].outcome.reset();
+    InspectedPolls response = action_at(ada, ActionFate::none);
+    response.polls[0].subject = Subject::value;
+    response.polls[0].outcome.reset();
     History history;
-    history.take(told, true);
+    history.take(response, true);
     EXPECT_EQ(history.describe()["votes"][0]["outcome"], "open");
-    told.polls.clear();
-    history.take(told, true);
+    response.polls.clear();
+    history.take(response, true);
     EXPECT_EQ(history.describe()["votes"][0]["outcome"], "lost");
 }
 
