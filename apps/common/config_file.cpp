@@ -252,7 +252,7 @@ void ConfigFile::store(po::variables_map& map, const po::options_description& al
 }
 
 std::string ConfigFile::locate(const std::string& said) const {
-    std::string sentence = in_options(said);
+    std::string sentence = translate_option_names(said);
     const std::size_t begin = sentence.find("--");
     if (begin == std::string::npos) return sentence;
     const std::size_t end =

@@ -184,7 +184,7 @@ Json describe(const ActionMissed& e) {
             {"poll", e.poll.hex()},
             {"topic", describe_bytes(e.topic)},
             {"scheduled_ns", e.scheduled.count()},
-            {"reason", in_options(e.reason)}};
+            {"reason", translate_option_names(e.reason)}};
 }
 Json describe(const ActionCancelled& e) {
     return {{"event", "action_cancelled"},
@@ -196,7 +196,9 @@ Json describe(const Replay& e) {
     return Json{{"event", "replay"}, {"from", e.from}};
 }
 Json describe(const DiskChanged& e) {
-    return {{"event", "disk"}, {"state", to_string(e.state)}, {"sentence", in_options(e.sentence)}};
+    return {{"event", "disk"},
+            {"state", to_string(e.state)},
+            {"sentence", translate_option_names(e.sentence)}};
 }
 Json describe(const Left&) {
     return {{"event", "left"}};
@@ -319,8 +321,9 @@ Json describe_success(const CommandName& command) {
 
 Json describe_failure(const CommandName& command, std::string_view error,
                       const std::string& message) {
-    return {{"event", "reply"}, {"command", command.word}, {"seq", command.seq},
-            {"ok", false},      {"error", error},          {"message", in_options(message)}};
+    return {{"event", "reply"},   {"command", command.word},
+            {"seq", command.seq}, {"ok", false},
+            {"error", error},     {"message", translate_option_names(message)}};
 }
 
 std::string_view error_word(ErrorCode code) {

@@ -36,8 +36,8 @@ ExitCode exit_code_of(const Error& error) {
 }
 
 void complain(const std::string& who, const std::string& sentence) {
-    std::cerr << "quorate" << (who.empty() ? "" : " ") << who << ": " << in_options(sentence)
-              << '\n';
+    std::cerr << "quorate" << (who.empty() ? "" : " ") << who << ": "
+              << translate_option_names(sentence) << '\n';
 }
 
 }  // namespace quorate::apps

@@ -58,7 +58,7 @@ constexpr Name names[] = {
 
 }  // namespace
 
-std::string in_options(std::string sentence) {
+std::string translate_option_names(std::string sentence) {
     for (const Name& name : names) {
         for (std::size_t at = 0; (at = sentence.find(name.in_library, at)) != std::string::npos;) {
             sentence.replace(at, name.in_library.size(), name.here);

@@ -7,6 +7,6 @@
 namespace quorate::apps {
 
 /// Returns `sentence` with each C++ option name replaced by its command-line or zoo.cfg name.
-std::string in_options(std::string sentence);
+std::string translate_option_names(std::string sentence);
 
 }  // namespace quorate::apps

@@ -4,7 +4,7 @@
 
 namespace quorate::apps {
 
-std::optional<std::string> bytes_meant(const std::string& text) {
+std::optional<std::string> decode_argument(const std::string& text) {
     // Only text that begins with {"base64" is parsed. Any other JSON is returned unchanged.
     const std::size_t key = text.find_first_not_of(blanks, 1);
     if (!text.starts_with('{') || key == std::string::npos ||
@@ -18,7 +18,7 @@ std::optional<std::string> bytes_meant(const std::string& text) {
 
 std::optional<std::string> read_data(Words words) {
     const std::string text = words.remaining_text();
-    return text.empty() ? std::nullopt : bytes_meant(text);
+    return text.empty() ? std::nullopt : decode_argument(text);
 }
 
 std::optional<std::string> read_text(Words words) {

@@ -58,9 +58,9 @@ private:
 
 /// Returns the decoded bytes if `text` is exactly {"base64": "…"}, the form in which events print
 /// binary data. Returns nullopt if that base64 is invalid. Any other text is returned unchanged.
-std::optional<std::string> bytes_meant(const std::string& text);
-/// Decodes the rest of the line as a TEXT or TOPIC argument, using bytes_meant(). Returns nullopt
-/// if the argument is missing, empty or invalid.
+std::optional<std::string> decode_argument(const std::string& text);
+/// Decodes the rest of the line as a TEXT or TOPIC argument, using decode_argument(). Returns
+/// nullopt if the argument is missing, empty or invalid.
 std::optional<std::string> read_text(Words words);
 /// Like read_text(), but also accepts empty data, written as {"base64": ""}.
 std::optional<std::string> read_data(Words words);

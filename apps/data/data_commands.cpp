@@ -148,7 +148,7 @@ bool agrees() {
     return std::getline(std::cin, answer) && answer == "yes";
 }
 
-std::string told_place(const std::string& aside) {
+std::string describe_moved_files(const std::string& aside) {
     return aside.empty() ? "The directory had no files to set aside.\n"
                          : "The old files were moved to " + aside + ".\n";
 }
@@ -220,7 +220,7 @@ int repair_command(const Arguments& arguments) {
     return with_options("repair", repair_manual, arguments, [](const DataOptions& options) -> int {
         const auto aside = repair_data(options.directory);
         if (!aside) return fail("repair", aside.error());
-        std::cout << told_place(*aside)
+        std::cout << describe_moved_files(*aside)
                   << "The member now has no data. Start it with the same options: it joins as a "
                      "new member\nand copies the data from the others.\n";
         return exit_ok;
@@ -241,7 +241,7 @@ int recover_command(const Arguments& arguments) {
             }
             const auto aside = recover_data(options.directory);
             if (!aside) return fail("recover", aside.error());
-            std::cout << "Done. " << told_place(*aside)
+            std::cout << "Done. " << describe_moved_files(*aside)
                       << "Start this member first. Run `quorate repair` on every "
                          "other member before you start it.\n";
             return exit_ok;

@@ -77,7 +77,7 @@ int doctor_command(const Arguments& arguments) {
         if (several && !options->json) std::cout << group << ":\n";
         for (Finding& finding : examinations.findings_of(examination)) {
             for (std::string* text : {&finding.what, &finding.why, &finding.advice}) {
-                *text = in_options(std::move(*text));
+                *text = translate_option_names(std::move(*text));
             }
             if (options->json) {
                 print_json(finding, several ? group : "");

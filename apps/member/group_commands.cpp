@@ -4,7 +4,7 @@
 
 namespace quorate::apps {
 
-void GroupSession::carry_out(const CommandName& name, const std::string& line) {
+void GroupSession::execute(const CommandName& name, const std::string& line) {
     const MemberCommand parsed = parse_command(line);
     const bool needs_group = !std::holds_alternative<command::Status>(parsed) &&
                              !std::holds_alternative<command::Help>(parsed) &&
@@ -12,19 +12,19 @@ void GroupSession::carry_out(const CommandName& name, const std::string& line) {
     if (leaving() && needs_group) {
         return fail(name, {ErrorCode::no_quorum, "this member is leaving the group"});
     }
-    std::visit([&](const auto& command) { carry_out(name, command); }, parsed);
+    std::visit([&](const auto& command) { execute(name, command); }, parsed);
 }
 
-void GroupSession::carry_out(const CommandName& name, const command::Send& command) {
+void GroupSession::execute(const CommandName& name, const command::Send& command) {
     expect(name, group_.send(command.text));
 }
-void GroupSession::carry_out(const CommandName& name, const command::SendOrdered& command) {
+void GroupSession::execute(const CommandName& name, const command::SendOrdered& command) {
     expect(name, group_.send_ordered(command.text));
 }
-void GroupSession::carry_out(const CommandName& name, const command::SendToLeader& command) {
+void GroupSession::execute(const CommandName& name, const command::SendToLeader& command) {
     expect(name, group_.send_to_leader(command.text));
 }
-void GroupSession::carry_out(const CommandName& name, const command::SendToMember& command) {
+void GroupSession::execute(const CommandName& name, const command::SendToMember& command) {
     if (!command.to) return expect(name, group_.send_to_member(MemberId{}, command.text));
     const auto to = find_member(*command.to, group_.members());
     if (!to) return fail(name, to.error());
@@ -36,26 +36,26 @@ void GroupSession::carry_out(const CommandName& name, const command::SendToMembe
     }
     expect(name, group_.send_to_member(*to, command.text));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Ask& command) {
+void GroupSession::execute(const CommandName& name, const command::Ask& command) {
     const auto to = find_member(command.to, group_.members());
     if (!to) return fail(name, to.error());
     expect(name, group_.ask(*to, command.text, command.timeout));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Answer& command) {
+void GroupSession::execute(const CommandName& name, const command::Answer& command) {
     const auto question = questions_.find(command.question);
     if (!question) return fail(name, question.error());
     expect(name, group_.answer(*question, command.text));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Publish& command) {
+void GroupSession::execute(const CommandName& name, const command::Publish& command) {
     expect(name, group_.publish(command.topic, command.text));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Subscribe& command) {
+void GroupSession::execute(const CommandName& name, const command::Subscribe& command) {
     expect(name, group_.subscribe(command.topic));
 }
-void GroupSession::carry_out(const CommandName& name, const command::SetProperty& command) {
+void GroupSession::execute(const CommandName& name, const command::SetProperty& command) {
     expect(name, group_.set_property(command.name, command.value));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Get& command) {
+void GroupSession::execute(const CommandName& name, const command::Get& command) {
     if (reads_.size() >= options_.member.mailbox_commands) {
         return fail(name,
                     {ErrorCode::would_block, "too many get commands are waiting (the limit is " +
@@ -65,50 +65,51 @@ void GroupSession::carry_out(const CommandName& name, const command::Get& comman
     reads_.add({name, command.path}, now_ms());
     answer_reads();
 }
-void GroupSession::carry_out(const CommandName& name, const command::View& command) {
+void GroupSession::execute(const CommandName& name, const command::View& command) {
     reply(name, registry_.view(command.path, command.only_changes));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Unview& command) {
+void GroupSession::execute(const CommandName& name, const command::Unview& command) {
     reply(name, registry_.unview(command.path));
 }
-void GroupSession::carry_out(const CommandName& name, const command::RemoveAll& command) {
-    remove_all(group_.registry(), command.path, [told = replying(name)](const RequestDone& done) {
-        told(done.error ? Result<>(*done.error) : Result<>(Done{}));
-    });
+void GroupSession::execute(const CommandName& name, const command::RemoveAll& command) {
+    remove_all(group_.registry(), command.path,
+               [on_done = replying(name)](const RequestDone& done) {
+                   on_done(done.error ? Result<>(*done.error) : Result<>(Done{}));
+               });
 }
-void GroupSession::carry_out(const CommandName& name, const command::Announce& command) {
+void GroupSession::execute(const CommandName& name, const command::Announce& command) {
     registry_.announce(command, replying(name));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Withdraw& command) {
+void GroupSession::execute(const CommandName& name, const command::Withdraw& command) {
     registry_.withdraw(command.path, replying(name));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Lock& command) {
+void GroupSession::execute(const CommandName& name, const command::Lock& command) {
     reply(name, registry_.lock(command.path, name_));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Unlock& command) {
+void GroupSession::execute(const CommandName& name, const command::Unlock& command) {
     registry_.unlock(command.path, replying(name));
 }
-void GroupSession::carry_out(const CommandName& name, const command::RequestVote& command) {
+void GroupSession::execute(const CommandName& name, const command::RequestVote& command) {
     expect(name,
            group_.request_vote(command.topic, {.kind = command.kind, .timeout = command.timeout}));
 }
-void GroupSession::carry_out(const CommandName& name, const command::RequestAction& command) {
+void GroupSession::execute(const CommandName& name, const command::RequestAction& command) {
     const Duration at = group_.action_time() + command.in;
     expect({.name = name, .at = at},
            group_.request_action(command.topic, at,
                                  {.kind = command.kind, .timeout = command.timeout}));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Cancel& command) {
+void GroupSession::execute(const CommandName& name, const command::Cancel& command) {
     const auto poll = polls_.find(command.poll);
     if (!poll) return fail(name, poll.error());
     expect(name, group_.cancel_action(*poll));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Vote& command) {
+void GroupSession::execute(const CommandName& name, const command::Vote& command) {
     const auto poll = command.poll ? polls_.find(*command.poll) : polls_.latest_open();
     if (!poll) return fail(name, poll.error());
     expect({.name = name, .poll = *poll}, group_.send_vote(*poll, command.yes));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Status&) {
+void GroupSession::execute(const CommandName& name, const command::Status&) {
     Json reply = describe_success(name);
     const GroupStatus status = group_.status();
     add_status(reply, status);
@@ -117,22 +118,22 @@ void GroupSession::carry_out(const CommandName& name, const command::Status&) {
     reply["action_error_ns"] = error ? Json(error->count()) : Json(nullptr);
     write(reply);
 }
-void GroupSession::carry_out(const CommandName& name, const command::Sync&) {
+void GroupSession::execute(const CommandName& name, const command::Sync&) {
     reads_.begin(name.seq);
     expect(name, group_.sync());
 }
-void GroupSession::carry_out(const CommandName& name, const command::Transfer& command) {
+void GroupSession::execute(const CommandName& name, const command::Transfer& command) {
     const auto to = find_member(command.to, group_.members());
     if (!to) return fail(name, to.error());
     expect(name, group_.transfer_leadership(*to));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Resize& command) {
+void GroupSession::execute(const CommandName& name, const command::Resize& command) {
     expect(name, group_.resize(command.size));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Retime& command) {
+void GroupSession::execute(const CommandName& name, const command::Retime& command) {
     expect(name, group_.retime(command.timing));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Help&) {
+void GroupSession::execute(const CommandName& name, const command::Help&) {
     if (output_.style() == Style::readable) output_.write_text(command_help());
     Json reply = describe_success(name);
     if (output_.style() == Style::json) {
@@ -143,11 +144,11 @@ void GroupSession::carry_out(const CommandName& name, const command::Help&) {
     }
     write(reply);
 }
-void GroupSession::carry_out(const CommandName& name, const command::Leave&) {
+void GroupSession::execute(const CommandName& name, const command::Leave&) {
     begin_to_leave();
     expect(name, coordinator_.leave_group(group_));
 }
-void GroupSession::carry_out(const CommandName& name, const command::Bad& command) {
+void GroupSession::execute(const CommandName& name, const command::Bad& command) {
     fail(name, {ErrorCode::bad_argument, command.sentence});
 }
 
@@ -163,7 +164,7 @@ void GroupSession::reply(const CommandName& name, const Result<>& done) {
     done ? write_reply(name, describe_success(name)) : fail(name, done.error());
 }
 
-RegistryDesk::Told GroupSession::replying(const CommandName& name) {
+RegistryHandler::OnDone GroupSession::replying(const CommandName& name) {
     reads_.begin(name.seq);
     return [this, name](const Result<>& done) { reply(name, done); };
 }
@@ -199,7 +200,7 @@ void GroupSession::answer_reads() {
     while (const auto read = reads_.take(now_ms())) answer(*read);
 }
 
-void GroupSession::answer(const ReadsInTurn::Read& read) {
+void GroupSession::answer(const OrderedReads::Read& read) {
     const bool out = leaving() && group_.registry().session() == Session::lost;
     const Result<Json> node = out ? Error{ErrorCode::no_quorum, "this member has left the group"}
                                   : registry_.get(read.path);

@@ -15,7 +15,7 @@ constexpr std::int64_t room_bound_ms = 3000;
 
 /// Returns a notice that explains why a new member prints nothing until its peers appear. Returns
 /// an empty string if the member does not need any peer to start.
-std::string what_it_waits_for(const GroupOptions& options) {
+std::string waiting_notice(const GroupOptions& options) {
     const GroupSpec& spec = options.spec;
     const bool observes = options.member.role == Role::observer;
     if (spec.kind != Kind::coordinated || (spec.founders() == 1 && !observes)) return {};
@@ -42,7 +42,7 @@ std::optional<Event> GroupSession::next_event() {
     return event;
 }
 
-void GroupSession::tell(const Event& event) {
+void GroupSession::report(const Event& event) {
     // `left` must be the last line, so pending commands get their replies first.
     if (std::holds_alternative<Left>(event)) answer_all();
     if (const auto described = describe_event(event)) write(*described);
@@ -60,13 +60,13 @@ void GroupSession::tell(const Event& event) {
     } else if (const auto* started = std::get_if<Started>(&event)) {
         started_ = true;
         name_ = started->name;
-        registry_.tell_session();
+        registry_.report_session_changes();
         if (!metrics_url_.empty()) write(Json{{"event", "metrics"}, {"url", metrics_url_}});
         const std::string problem = group_.status().beacon_problem;
         if (!problem.empty()) complain(problem);
         const auto loopback = find_unwanted_loopback(options_.member, started->endpoint);
         if (loopback) complain(*loopback);
-        if (output_.style() == Style::readable) output_.write_text(what_it_waits_for(options_));
+        if (output_.style() == Style::readable) output_.write_text(waiting_notice(options_));
     } else if (const auto* refused = std::get_if<Refused>(&event)) {
         refused_ = true;
         complain("this member was refused: " + refused->reason);
@@ -88,7 +88,7 @@ void GroupSession::vote() {
 
 /// A user who pipes in a file of commands cannot wait for replies, so input is held back instead,
 /// as long as requests keep completing.
-bool GroupSession::has_room() {
+bool GroupSession::has_capacity() {
     const std::size_t most = options_.member.mailbox_commands;
     // An eighth of the mailbox is reserved for requests that are not counted here, such as
     // automatic votes.
@@ -102,18 +102,18 @@ bool GroupSession::has_room() {
 }
 
 void GroupSession::answer_overdue() {
-    registry_.tell_overdue();
+    registry_.fail_overdue();
     answer_reads();
 }
 
 void GroupSession::answer_all() {
-    registry_.tell_all_that_left();
+    registry_.complete_all_after_leaving();
     while (const auto read = reads_.take_any()) {
         fail(read->name, {ErrorCode::no_quorum, "this member has left the group"});
     }
 }
 
-std::int64_t GroupSession::next_look_ms() const {
+std::int64_t GroupSession::next_wake_up_ms() const {
     if (gone()) return never_ms;
     if (leaving()) return leave_deadline_ms_;
     if (!owed_votes_.empty()) return now_ms() + vote_again_ms;

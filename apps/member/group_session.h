@@ -31,23 +31,23 @@ public:
     void set_metrics_url(const std::string& url) { metrics_url_ = url; }
 
     /// Returns the group's next event, or nullopt if none is pending. Left is the last event. The
-    /// caller passes each event to tell().
+    /// caller passes each event to report().
     std::optional<Event> next_event();
     /// Prints `event` and reacts to it, for example by replying to the command that it completes.
-    void tell(const Event& event);
+    void report(const Event& event);
     /// Returns true once the `started` event has been printed. It must precede all replies.
     bool started() const { return started_; }
 
     /// Returns true if the next command may be executed: either the group has capacity for another
     /// request, or it has been full for so long that the command should be allowed to fail.
-    bool has_room();
+    bool has_capacity();
     /// Returns true while input is held back because too many requests are outstanding.
     bool lines_wait() const { return !is_past(room_deadline_ms_) && room_deadline_ms_ != never_ms; }
     /// Returns true if a `get` command is waiting for earlier registry changes to complete.
     bool reads_wait() const { return reads_.size() > 0; }
     /// Parses and executes the command in `line`. Its reply is printed now or when its request
     /// completes.
-    void carry_out(const CommandName& name, const std::string& line);
+    void execute(const CommandName& name, const std::string& line);
     void fail(const CommandName& name, const Error& error);
     /// Sends the pending automatic votes (--vote). A vote that fails with would_block is retried by
     /// a later call.
@@ -56,7 +56,7 @@ public:
     void answer_overdue();
     /// Returns the time at which the event loop must wake up for this session even without an
     /// event, or never_ms.
-    std::int64_t next_look_ms() const;
+    std::int64_t next_wake_up_ms() const;
 
     /// Starts to shut the member down. A volatile member leaves the group; a durable member only
     /// stops, and keeps its membership.
@@ -76,41 +76,41 @@ private:
         PollId poll{};  ///< for vote: the poll that was voted on
     };
 
-    void carry_out(const CommandName& name, const command::Send& command);
-    void carry_out(const CommandName& name, const command::SendOrdered& command);
-    void carry_out(const CommandName& name, const command::SendToLeader& command);
-    void carry_out(const CommandName& name, const command::SendToMember& command);
-    void carry_out(const CommandName& name, const command::Ask& command);
-    void carry_out(const CommandName& name, const command::Answer& command);
-    void carry_out(const CommandName& name, const command::Publish& command);
-    void carry_out(const CommandName& name, const command::Subscribe& command);
-    void carry_out(const CommandName& name, const command::SetProperty& command);
-    void carry_out(const CommandName& name, const command::Get& command);
-    void carry_out(const CommandName& name, const command::View& command);
-    void carry_out(const CommandName& name, const command::Unview& command);
-    void carry_out(const CommandName& name, const command::Announce& command);
-    void carry_out(const CommandName& name, const command::Withdraw& command);
-    void carry_out(const CommandName& name, const command::Lock& command);
-    void carry_out(const CommandName& name, const command::Unlock& command);
+    void execute(const CommandName& name, const command::Send& command);
+    void execute(const CommandName& name, const command::SendOrdered& command);
+    void execute(const CommandName& name, const command::SendToLeader& command);
+    void execute(const CommandName& name, const command::SendToMember& command);
+    void execute(const CommandName& name, const command::Ask& command);
+    void execute(const CommandName& name, const command::Answer& command);
+    void execute(const CommandName& name, const command::Publish& command);
+    void execute(const CommandName& name, const command::Subscribe& command);
+    void execute(const CommandName& name, const command::SetProperty& command);
+    void execute(const CommandName& name, const command::Get& command);
+    void execute(const CommandName& name, const command::View& command);
+    void execute(const CommandName& name, const command::Unview& command);
+    void execute(const CommandName& name, const command::Announce& command);
+    void execute(const CommandName& name, const command::Withdraw& command);
+    void execute(const CommandName& name, const command::Lock& command);
+    void execute(const CommandName& name, const command::Unlock& command);
     /// Executes a registry change: create, set, remove or transaction.
     template <class Change>
-    void carry_out(const CommandName& name, const Change& command) {
+    void execute(const CommandName& name, const Change& command) {
         reads_.begin(name.seq);
         expect(name, registry_.ask(command));
     }
-    void carry_out(const CommandName& name, const command::RemoveAll& command);
-    void carry_out(const CommandName& name, const command::RequestVote& command);
-    void carry_out(const CommandName& name, const command::RequestAction& command);
-    void carry_out(const CommandName& name, const command::Cancel& command);
-    void carry_out(const CommandName& name, const command::Vote& command);
-    void carry_out(const CommandName& name, const command::Status& command);
-    void carry_out(const CommandName& name, const command::Transfer& command);
-    void carry_out(const CommandName& name, const command::Resize& command);
-    void carry_out(const CommandName& name, const command::Retime& command);
-    void carry_out(const CommandName& name, const command::Sync& command);
-    void carry_out(const CommandName& name, const command::Help& command);
-    void carry_out(const CommandName& name, const command::Leave& command);
-    void carry_out(const CommandName& name, const command::Bad& command);
+    void execute(const CommandName& name, const command::RemoveAll& command);
+    void execute(const CommandName& name, const command::RequestVote& command);
+    void execute(const CommandName& name, const command::RequestAction& command);
+    void execute(const CommandName& name, const command::Cancel& command);
+    void execute(const CommandName& name, const command::Vote& command);
+    void execute(const CommandName& name, const command::Status& command);
+    void execute(const CommandName& name, const command::Transfer& command);
+    void execute(const CommandName& name, const command::Resize& command);
+    void execute(const CommandName& name, const command::Retime& command);
+    void execute(const CommandName& name, const command::Sync& command);
+    void execute(const CommandName& name, const command::Help& command);
+    void execute(const CommandName& name, const command::Leave& command);
+    void execute(const CommandName& name, const command::Bad& command);
 
     void begin_to_leave();
     void expect(const Awaited& awaited, const Request& request);
@@ -120,13 +120,13 @@ private:
     void reply(const CommandName& name, const Result<>& done);
     /// Returns a callback that calls reply() for this command. Later `get` commands wait for that
     /// reply.
-    RegistryDesk::Told replying(const CommandName& name);
+    RegistryHandler::OnDone replying(const CommandName& name);
     void write_reply(const CommandName& name, const Json& reply);
     void answer_reads();
     /// Replies to all pending announce, withdraw, unlock and get commands, because the member has
     /// left.
     void answer_all();
-    void answer(const ReadsInTurn::Read& read);
+    void answer(const OrderedReads::Read& read);
     void reply_when_done(const Awaited& awaited, const RequestDone& done);
     void write(const Json& described);
     void complain(const std::string& sentence);
@@ -140,8 +140,8 @@ private:
     std::deque<PollId> owed_votes_;
     KnownPolls polls_;
     KnownQuestions questions_;
-    RegistryDesk registry_;
-    ReadsInTurn reads_;
+    RegistryHandler registry_;
+    OrderedReads reads_;
     std::string name_;  ///< this member's name, as its peers see it
     std::string metrics_url_;
     std::int64_t room_deadline_ms_ = never_ms;   ///< when to stop holding input back

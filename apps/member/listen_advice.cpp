@@ -24,13 +24,14 @@ std::string host_in(std::string_view endpoint) {
 
 std::optional<std::string> find_unwanted_loopback(const MemberOptions& member,
                                                   const std::string& endpoint) {
-    const std::string told = host_in(endpoint);
-    if (!member.advertise.empty() || !(told.starts_with("127.") || told == "::1")) return {};
+    const std::string bound_host = host_in(endpoint);
+    if (!member.advertise.empty() || !(bound_host.starts_with("127.") || bound_host == "::1"))
+        return {};
     const std::string name = host_in(member.listen);
     const bool meant = strcasecmp(name.c_str(), "localhost") == 0 || name == "*" ||
                        support::is_numeric_host(name) || if_nametoindex(name.c_str()) != 0;
     if (meant) return {};
-    return "--listen: " + name + " resolves to " + told +
+    return "--listen: " + name + " resolves to " + bound_host +
            ", a loopback address that other hosts cannot reach: listen on an IP address or an "
            "interface (tcp://eth0:5600), or correct /etc/hosts";
 }

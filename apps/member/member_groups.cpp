@@ -25,7 +25,7 @@ std::optional<Error> MemberGroups::join(GroupOptions options) {
             auto log = open_log_to_stderr();
             if (!log) return Error{log.error().code, "--log: " + log.error().message};
             log_ = [write = std::move(*log)](LogLine line) {
-                line.text = in_options(std::move(line.text));
+                line.text = translate_option_names(std::move(line.text));
                 write(line);
             };
         }
@@ -118,10 +118,10 @@ bool MemberGroups::started() const {
                        [](const auto& session) { return session->started() || session->gone(); });
 }
 
-bool MemberGroups::has_room() const {
-    // No short-circuit: has_room() also updates each session's own timeout.
+bool MemberGroups::has_capacity() const {
+    // No short-circuit: has_capacity() also updates each session's own timeout.
     bool room = true;
-    for (const auto& session : sessions_) room &= session->has_room();
+    for (const auto& session : sessions_) room &= session->has_capacity();
     return room;
 }
 

@@ -26,7 +26,7 @@ public:
     void join_waiting();
     /// Resets the timer of --component-timeout. dispatch() runs no handlers here, because the
     /// sessions pull their events.
-    void show_life() { coordinator_.dispatch(); }
+    void report_alive() { coordinator_.dispatch(); }
     /// Stops the sessions of all groups.
     void stop();
 
@@ -37,7 +37,7 @@ public:
     /// configured.
     GroupSession* only_one() const;
     bool started() const;
-    bool has_room() const;
+    bool has_capacity() const;
     bool lines_wait() const;
     bool reads_wait() const;
     /// Returns true if the process is leaving or has left every group, and has none left to join.

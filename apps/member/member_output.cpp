@@ -28,10 +28,10 @@ MemberOutput::MemberOutput(Style style, std::string group, std::string subcomman
 
 void MemberOutput::write(const std::string& group, const Json& described,
                          const std::vector<MemberInfo>& members) {
-    tell(format_line(style_, group, described, members));
+    report(format_line(style_, group, described, members));
 }
 
-void MemberOutput::tell(const std::string& lines) {
+void MemberOutput::report(const std::string& lines) {
     if (failing_ && Clock::now() >= again_at_) try_again();
     events_.add(lines);
 }
@@ -66,7 +66,8 @@ void MemberOutput::notice_failure() {
 
 void MemberOutput::complain(const std::string& sentence) {
     errors_.resume();
-    if (!errors_.full()) errors_.add("quorate " + subcommand_ + ": " + in_options(sentence) + '\n');
+    if (!errors_.full())
+        errors_.add("quorate " + subcommand_ + ": " + translate_option_names(sentence) + '\n');
     errors_.flush();
 }
 

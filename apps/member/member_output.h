@@ -22,7 +22,7 @@ public:
     void write(const std::string& group, const Json& described,
                const std::vector<MemberInfo>& members = {});
     /// Queues human-readable text for standard output, verbatim.
-    void write_text(const std::string& lines) { tell(lines); }
+    void write_text(const std::string& lines) { report(lines); }
     /// Writes "quorate SUBCOMMAND: MESSAGE" to standard error.
     void complain(const std::string& sentence);
 
@@ -42,7 +42,7 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
 
-    void tell(const std::string& lines);
+    void report(const std::string& lines);
     void try_again();
     void notice_failure();
 

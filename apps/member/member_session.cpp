@@ -52,7 +52,7 @@ int MemberSession::run() {
             end_ms_ = never_ms;
             groups_.stop();
         }
-        manager_.tell(groups_.all(), groups_.leaving());
+        manager_.report(groups_.all(), groups_.leaving());
         output_.flush();
     }
     output_.finish();
@@ -87,12 +87,12 @@ void MemberSession::wait() {
     for (const auto& group : groups_.all()) {
         const bool waits = held_up && !group->leaving();
         fds.push_back({waits ? -1 : group->group().descriptor(), POLLIN, 0});
-        deadline = std::min(deadline, group->next_look_ms());
+        deadline = std::min(deadline, group->next_wake_up_ms());
     }
     if (poll(fds.data(), fds.size(), left_until(deadline)) < 0) return;  // EINTR
     if (fds[from_signals].revents != 0) take_signal();
     if (fds[from_input].revents != 0) read_input();
-    if (fds[from_watchdog].revents != 0) manager_.show_life(groups_.all());
+    if (fds[from_watchdog].revents != 0) manager_.report_alive(groups_.all());
 }
 
 void MemberSession::take_signal() {
@@ -124,13 +124,13 @@ void MemberSession::take_events(GroupSession& group) {
         // Behind the last `left` nothing is answered any more.
         if (groups_.gone()) answer_what_waits();
         manager_.notice(group.group(), *event);
-        group.tell(*event);
+        group.report(*event);
         if (output_.events().full()) output_.flush();
     }
 }
 
 void MemberSession::take_lines() {
-    while (groups_.has_room()) {
+    while (groups_.has_capacity()) {
         const auto line = input_.next();
         if (!line) return;
         take_line(*line);
@@ -173,7 +173,7 @@ void MemberSession::take_line(const LineSplitter::Line& line) {
     constexpr std::string_view mark = "\xef\xbb\xbf";
     if (commands_ == 0 && text.starts_with(mark)) text.erase(0, mark.size());
     ++commands_;
-    groups_.show_life();
+    groups_.report_alive();
     GroupSession* group = groups_.only_one();
     std::string problem;
     const bool addressed = text.starts_with('@');
@@ -199,7 +199,7 @@ void MemberSession::take_line(const LineSplitter::Line& line) {
             name, {message ? ErrorCode::too_large : ErrorCode::bad_argument,
                    "the line exceeds the limit of " + std::to_string(longest_line) + " bytes"});
     }
-    group->carry_out(name, text);
+    group->execute(name, text);
 }
 
 }  // namespace quorate::apps

@@ -4,7 +4,7 @@
 
 namespace quorate::apps {
 
-std::optional<ReadsInTurn::Read> ReadsInTurn::take(std::int64_t now_ms) {
+std::optional<OrderedReads::Read> OrderedReads::take(std::int64_t now_ms) {
     if (waiting_.empty()) return std::nullopt;
     const Waiting& next = waiting_.front();
     const bool first = changes_.empty() || *changes_.begin() > next.read.name.seq;
@@ -12,7 +12,7 @@ std::optional<ReadsInTurn::Read> ReadsInTurn::take(std::int64_t now_ms) {
     return take_any();
 }
 
-std::optional<ReadsInTurn::Read> ReadsInTurn::take_any() {
+std::optional<OrderedReads::Read> OrderedReads::take_any() {
     if (waiting_.empty()) return std::nullopt;
     Read read = std::move(waiting_.front().read);
     waiting_.pop_front();

@@ -17,7 +17,7 @@
 
 namespace quorate::apps {
 
-class ReadsInTurn {
+class OrderedReads {
 public:
     struct Read {
         CommandName name;

@@ -31,8 +31,8 @@ bool take_version(Words& words, std::int64_t& version) {
 /// Returns an error if the next word begins with `--` (which no path does) and is not in `known`.
 /// Returns nullopt otherwise.
 std::optional<command::Bad> refuse_option(Words words, const std::vector<std::string>& known) {
-    constexpr std::size_t longest_told = 64;
-    const std::string option(words.next().substr(0, longest_told));
+    constexpr std::size_t max_quoted_bytes = 64;
+    const std::string option(words.next().substr(0, max_quoted_bytes));
     const bool is_known = std::find(known.begin(), known.end(), option) != known.end();
     if (!option.starts_with("--") || is_known) return std::nullopt;
     return command::Bad{"has no option " + option + did_you_mean(option, known)};

@@ -10,7 +10,7 @@ namespace {
 
 /// The timeout of announce, withdraw and unlock. The library uses the same timeout for its
 /// requests.
-constexpr std::int64_t told_within_ms = 5000;
+constexpr std::int64_t command_timeout_ms = 5000;
 
 Json names_of(const Node& node) {
     Json names = Json::array();
@@ -42,13 +42,13 @@ const std::string longest_in_queue(51, 'x');
 
 }  // namespace
 
-void RegistryDesk::tell_session() {
+void RegistryHandler::report_session_changes() {
     registry_.on_session([this](Session now) {
-        tell_({{"event", "registry"}, {"session", std::string(to_string(now))}});
+        write_event_({{"event", "registry"}, {"session", std::string(to_string(now))}});
     });
 }
 
-Result<Json> RegistryDesk::get(const std::string& path) const {
+Result<Json> RegistryHandler::get(const std::string& path) const {
     if (auto why = registry_.problem()) return *why;
     const Node node = registry_.find(path);
     if (!node) return Error{ErrorCode::no_node, path + ": there is no such node"};
@@ -58,114 +58,119 @@ Result<Json> RegistryDesk::get(const std::string& path) const {
                 {"ephemeral", node.ephemeral()}};
 }
 
-Result<> RegistryDesk::view(const std::string& path, bool only_changes) {
+Result<> RegistryHandler::view(const std::string& path, bool only_changes) {
     if (auto why = registry_.problem()) return *why;
     if (views_.contains(path)) {
         return Error{ErrorCode::bad_argument, path + " is already being viewed"};
     }
     // A `node` event does not include the children's data, so a change to only that data is
     // skipped.
-    const auto tell = [this, only_changes,
-                       seen = std::optional<std::uint64_t>()](const Change& now) mutable {
-        tell_of_those_gone();  // a command's reply precedes the event for its change
+    const auto report = [this, only_changes,
+                         seen = std::optional<std::uint64_t>()](const Change& now) mutable {
+        complete_removals();  // a command's reply precedes the event for its change
         const std::uint64_t changed_at = now.node.changed_at();
         const bool same = std::exchange(seen, changed_at) == changed_at;
         if (same && now.node && now.joined.empty() && now.left.empty()) return;
-        tell_(describe(now, only_changes));
+        write_event_(describe(now, only_changes));
     };
-    views_.emplace(path, registry_.watch(path, tell));
+    views_.emplace(path, registry_.watch(path, report));
     return Done{};
 }
 
-Result<> RegistryDesk::unview(const std::string& path) {
+Result<> RegistryHandler::unview(const std::string& path) {
     if (views_.erase(path) == 1) return Done{};
     return Error{ErrorCode::bad_argument, path + " is not being viewed"};
 }
 
-void RegistryDesk::announce(const command::Announce& command, Told told) {
+void RegistryHandler::announce(const command::Announce& command, OnDone on_done) {
     const std::string& path = command.path;
     const auto [at, fresh] = presences_.try_emplace(path);
     if (!fresh)
-        return told(Error{ErrorCode::bad_argument, path + " is already announced by this member"});
+        return on_done(
+            Error{ErrorCode::bad_argument, path + " is already announced by this member"});
     const auto announced = std::make_shared<Announced>(
-        Announced{.told = std::move(told), .deadline_ms = now_ms() + told_within_ms});
+        Announced{.on_done = std::move(on_done), .deadline_ms = now_ms() + command_timeout_ms});
     at->second = announced;
-    untold_.push_back(announced);
+    pending_announcements_.push_back(announced);
     announced->presence = registry_.announce(
         path, command.data, {},
         [this, path, known = std::weak_ptr(announced)](const PartDone& done) {
-            const auto told_of = known.lock();
-            if (!told_of) return;
+            const auto pending = known.lock();
+            if (!pending) return;
             // node_exists is temporary while this member's previous node at the path is being
             // removed.
             const bool passing = done.error && done.error->code == ErrorCode::node_exists;
             if (passing && is_leaving(path)) return;
-            tell(*told_of, done.error ? Result<>(*done.error) : Result<>(Done{}));
+            report(*pending, done.error ? Result<>(*done.error) : Result<>(Done{}));
         });
 }
 
-void RegistryDesk::tell(Announced& announced, const Result<>& outcome) {
-    const auto told = std::exchange(announced.told, {});
-    if (!told) return;
-    std::erase_if(untold_, [&](const auto& each) { return each.get() == &announced; });
-    told(outcome);
+void RegistryHandler::report(Announced& announced, const Result<>& outcome) {
+    const auto on_done = std::exchange(announced.on_done, {});
+    if (!on_done) return;
+    std::erase_if(pending_announcements_,
+                  [&](const auto& each) { return each.get() == &announced; });
+    on_done(outcome);
     if (const auto then = std::exchange(announced.then, {})) then();
 }
 
-void RegistryDesk::withdraw(const std::string& path, const Told& told) {
+void RegistryHandler::withdraw(const std::string& path, const OnDone& on_done) {
     const auto known = presences_.extract(path);
     if (known.empty())
-        return told(Error{ErrorCode::bad_argument, path + " is not announced by this member"});
+        return on_done(Error{ErrorCode::bad_argument, path + " is not announced by this member"});
     const std::shared_ptr<Announced> announced = known.mapped();
-    const auto end = [this, presence = &announced->presence, told] { this->end(*presence, told); };
+    const auto end = [this, presence = &announced->presence, on_done] {
+        this->end(*presence, on_done);
+    };
     // If the node is still being created, its removal has to wait until `announce` has completed.
-    announced->told ? void(announced->then = end) : end();
+    announced->on_done ? void(announced->then = end) : end();
 }
 
-void RegistryDesk::end(Presence& presence, const Told& told) {
+void RegistryHandler::end(Presence& presence, const OnDone& on_done) {
     const std::string path = presence.path();
     const bool there = presence.exists();
     const std::uint64_t made_at = registry_.find(path).created_at();
     if (there) {
-        tell_when(
-            path, [made_at](const Node& node) { return node.created_at() != made_at; }, told);
+        complete_when_gone(
+            path, [made_at](const Node& node) { return node.created_at() != made_at; }, on_done);
     }
     presence = Presence();
-    if (!there) told(Done{});
+    if (!there) on_done(Done{});
 }
 
-void RegistryDesk::tell_when(const std::string& path, std::function<bool(const Node&)> is_gone,
-                             Told told) {
-    leaving_.push_back(
+void RegistryHandler::complete_when_gone(const std::string& path,
+                                         std::function<bool(const Node&)> is_gone, OnDone on_done) {
+    pending_removals_.push_back(
         {.path = path,
          .is_gone = std::move(is_gone),
-         .told = std::move(told),
-         .deadline_ms = now_ms() + told_within_ms,
-         .view = registry_.watch(path, [this](const Change&) { tell_of_those_gone(); })});
+         .on_done = std::move(on_done),
+         .deadline_ms = now_ms() + command_timeout_ms,
+         .view = registry_.watch(path, [this](const Change&) { complete_removals(); })});
 }
 
-void RegistryDesk::tell_of_those_gone() {
-    const auto gone = [this](const Leaving& each) {
+void RegistryHandler::complete_removals() {
+    const auto gone = [this](const PendingRemoval& each) {
         return each.is_gone(registry_.find(each.path));
     };
-    for (auto next = std::find_if(leaving_.begin(), leaving_.end(), gone); next != leaving_.end();
-         next = std::find_if(leaving_.begin(), leaving_.end(), gone)) {
-        tell(*next, Done{});
+    for (auto next = std::find_if(pending_removals_.begin(), pending_removals_.end(), gone);
+         next != pending_removals_.end();
+         next = std::find_if(pending_removals_.begin(), pending_removals_.end(), gone)) {
+        report(*next, Done{});
     }
 }
 
-void RegistryDesk::tell(const Leaving& leaving, const Result<>& outcome) {
-    const Told told = leaving.told;
-    leaving_.remove_if([&](const Leaving& each) { return &each == &leaving; });
-    told(outcome);
+void RegistryHandler::report(const PendingRemoval& leaving, const Result<>& outcome) {
+    const OnDone on_done = leaving.on_done;
+    pending_removals_.remove_if([&](const PendingRemoval& each) { return &each == &leaving; });
+    on_done(outcome);
 }
 
-bool RegistryDesk::is_leaving(const std::string& path) const {
-    return std::any_of(leaving_.begin(), leaving_.end(),
-                       [&](const Leaving& each) { return each.path == path; });
+bool RegistryHandler::is_leaving(const std::string& path) const {
+    return std::any_of(pending_removals_.begin(), pending_removals_.end(),
+                       [&](const PendingRemoval& each) { return each.path == path; });
 }
 
-Result<> RegistryDesk::lock(const std::string& path, const std::string& name) {
+Result<> RegistryHandler::lock(const std::string& path, const std::string& name) {
     const std::string in_queue = path + "/" + longest_in_queue;
     if (auto why = Transaction{}.create(in_queue).problem()) return *why;
     const auto [at, fresh] = locks_.try_emplace(path, registry_, path, LockOptions{.name = name});
@@ -174,27 +179,27 @@ Result<> RegistryDesk::lock(const std::string& path, const std::string& name) {
                      "this member already holds or is waiting for the lock " + path};
     at->second.on_granted([this, path](std::uint64_t token) {
         tokens_[path] = token;
-        tell_({{"event", "lock_granted"}, {"path", path}, {"token", token}});
+        write_event_({{"event", "lock_granted"}, {"path", path}, {"token", token}});
     });
-    at->second.on_lost([this, path] { tell_({{"event", "lock_lost"}, {"path", path}}); });
+    at->second.on_lost([this, path] { write_event_({{"event", "lock_lost"}, {"path", path}}); });
     at->second.on_refused([this, path](const Error& why) {
-        tell_({{"event", "lock_lost"}, {"path", path}, {"reason", why.message}});
+        write_event_({{"event", "lock_lost"}, {"path", path}, {"reason", why.message}});
     });
     at->second.acquire();
     return Done{};
 }
 
-void RegistryDesk::unlock(const std::string& path, const Told& told) {
+void RegistryHandler::unlock(const std::string& path, const OnDone& on_done) {
     const auto known = locks_.find(path);
     if (known == locks_.end()) {
-        return told(Error{ErrorCode::bad_argument,
-                          "this member neither holds nor is waiting for the lock " + path});
+        return on_done(Error{ErrorCode::bad_argument,
+                             "this member neither holds nor is waiting for the lock " + path});
     }
     locks_.erase(known);
     const auto granted = tokens_.extract(path);
-    if (!granted) return told(Done{});
+    if (!granted) return on_done(Done{});
     // The lock's token is the sequence number of the change that created the holder's node.
-    tell_when(
+    complete_when_gone(
         path,
         [token = granted.mapped()](const Node& queue) {
             for (const Node& each : queue.children()) {
@@ -202,36 +207,41 @@ void RegistryDesk::unlock(const std::string& path, const Told& told) {
             }
             return true;
         },
-        told);
+        on_done);
 }
 
-void RegistryDesk::tell_overdue() {
+void RegistryHandler::fail_overdue() {
     while (is_past(next_deadline_ms())) {
-        const bool comes = !untold_.empty() && is_past(untold_.front()->deadline_ms);
+        const bool comes =
+            !pending_announcements_.empty() && is_past(pending_announcements_.front()->deadline_ms);
         if (comes) {
-            const std::shared_ptr<Announced> late = untold_.front();
-            tell(*late, Error{ErrorCode::no_quorum,
-                              "the node was not created within 5 s: it will be created as soon as "
-                              "the group can commit changes"});
+            const std::shared_ptr<Announced> late = pending_announcements_.front();
+            report(*late,
+                   Error{ErrorCode::no_quorum,
+                         "the node was not created within 5 s: it will be created as soon as "
+                         "the group can commit changes"});
         } else {
-            tell(leaving_.front(), Error{ErrorCode::no_quorum,
-                                         "the node was not removed within 5 s: it will be removed "
-                                         "as soon as the group can commit changes"});
+            report(pending_removals_.front(),
+                   Error{ErrorCode::no_quorum,
+                         "the node was not removed within 5 s: it will be removed "
+                         "as soon as the group can commit changes"});
         }
     }
 }
 
-std::int64_t RegistryDesk::next_deadline_ms() const {
-    const std::int64_t comes = untold_.empty() ? never_ms : untold_.front()->deadline_ms;
-    return leaving_.empty() ? comes : std::min(comes, leaving_.front().deadline_ms);
+std::int64_t RegistryHandler::next_deadline_ms() const {
+    const std::int64_t comes =
+        pending_announcements_.empty() ? never_ms : pending_announcements_.front()->deadline_ms;
+    return pending_removals_.empty() ? comes
+                                     : std::min(comes, pending_removals_.front().deadline_ms);
 }
 
-void RegistryDesk::tell_all_that_left() {
-    while (!untold_.empty()) {
-        const std::shared_ptr<Announced> late = untold_.front();
-        tell(*late, Error{ErrorCode::no_quorum, "this member has left the group"});
+void RegistryHandler::complete_all_after_leaving() {
+    while (!pending_announcements_.empty()) {
+        const std::shared_ptr<Announced> late = pending_announcements_.front();
+        report(*late, Error{ErrorCode::no_quorum, "this member has left the group"});
     }
-    while (!leaving_.empty()) tell(leaving_.front(), Done{});
+    while (!pending_removals_.empty()) report(pending_removals_.front(), Done{});
 }
 
 Json describe_parts(const std::vector<PartDone>& parts) {

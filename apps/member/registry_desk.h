@@ -15,17 +15,17 @@
 
 namespace quorate::apps {
 
-class RegistryDesk {
+class RegistryHandler {
 public:
-    /// `tell` is called with each event that should be printed.
-    RegistryDesk(Registry& registry, std::function<void(const Json&)> tell)
-        : registry_(registry), tell_(std::move(tell)) {}
-    ~RegistryDesk() { registry_.on_session({}); }
-    RegistryDesk(const RegistryDesk&) = delete;
-    RegistryDesk& operator=(const RegistryDesk&) = delete;
+    /// `report` is called with each event that should be printed.
+    RegistryHandler(Registry& registry, std::function<void(const Json&)> report)
+        : registry_(registry), write_event_(std::move(report)) {}
+    ~RegistryHandler() { registry_.on_session({}); }
+    RegistryHandler(const RegistryHandler&) = delete;
+    RegistryHandler& operator=(const RegistryHandler&) = delete;
     /// Starts to print a `registry` event whenever the state of this member's registry session
     /// changes.
-    void tell_session();
+    void report_session_changes();
 
     Request ask(const command::Create& command) {
         return registry_.create(command.path, command.data, command.options);
@@ -48,57 +48,58 @@ public:
 
     /// Receives the result of a command. It is called exactly once, within 5 s like any request's
     /// result.
-    using Told = std::function<void(const Result<>&)>;
+    using OnDone = std::function<void(const Result<>&)>;
     /// Keeps an ephemeral node at `command.path`. Succeeds once the node exists. After a
     /// temporary error, the node is still created as soon as possible.
-    void announce(const command::Announce& command, Told told);
+    void announce(const command::Announce& command, OnDone on_done);
     /// Removes the node that announce() created. Succeeds once the node is gone.
-    void withdraw(const std::string& path, const Told& told);
+    void withdraw(const std::string& path, const OnDone& on_done);
     /// Queues for the lock at `path`, under `name`, which other members can read. The events
     /// `lock_granted` and `lock_lost` report the outcome.
     Result<> lock(const std::string& path, const std::string& name);
     /// Releases the lock and succeeds once other members can take it. If the lock was never
     /// granted, leaves its queue and succeeds at once.
-    void unlock(const std::string& path, const Told& told);
+    void unlock(const std::string& path, const OnDone& on_done);
 
     /// Fails the commands whose timeout has expired, with no_quorum.
-    void tell_overdue();
+    void fail_overdue();
     std::int64_t next_deadline_ms() const;
     /// Completes all pending commands after the member has left the group. Announcements fail.
     /// Removals succeed, because the member's ephemeral nodes are gone.
-    void tell_all_that_left();
+    void complete_all_after_leaving();
 
 private:
     struct Announced {
-        Told told;  ///< empty once it has been called
+        OnDone on_done;  ///< empty once it has been called
         std::int64_t deadline_ms = never_ms;
         Presence presence = {};
         std::function<void()> then = {};  ///< runs a `withdraw` that had to wait
     };
     /// A `withdraw` or `unlock` command that waits for its node to be removed.
-    struct Leaving {
+    struct PendingRemoval {
         std::string path;
         std::function<bool(const Node&)> is_gone;  ///< called with the node at `path`
-        Told told;
+        OnDone on_done;
         std::int64_t deadline_ms = never_ms;
         View view = {};
     };
 
-    void tell(Announced& announced, const Result<>& outcome);
-    void end(Presence& presence, const Told& told);
-    void tell_when(const std::string& path, std::function<bool(const Node&)> is_gone, Told told);
-    void tell(const Leaving& leaving, const Result<>& outcome);
-    void tell_of_those_gone();
+    void report(Announced& announced, const Result<>& outcome);
+    void end(Presence& presence, const OnDone& on_done);
+    void complete_when_gone(const std::string& path, std::function<bool(const Node&)> is_gone,
+                            OnDone on_done);
+    void report(const PendingRemoval& leaving, const Result<>& outcome);
+    void complete_removals();
     bool is_leaving(const std::string& path) const;
 
     Registry& registry_;
-    const std::function<void(const Json&)> tell_;
+    const std::function<void(const Json&)> write_event_;
     std::map<std::string, View> views_;
     std::map<std::string, std::shared_ptr<Announced>> presences_;
     /// Announcements that have not completed yet, oldest first, including withdrawn ones. They are
     /// not necessarily in `presences_`.
-    std::vector<std::shared_ptr<Announced>> untold_;
-    std::list<Leaving> leaving_;
+    std::vector<std::shared_ptr<Announced>> pending_announcements_;
+    std::list<PendingRemoval> pending_removals_;
     std::map<std::string, Lock> locks_;
     std::map<std::string, std::uint64_t> tokens_;  ///< tokens of granted locks, by path
 };

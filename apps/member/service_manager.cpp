@@ -125,7 +125,7 @@ void ServiceManager::notice(const Group& group, const Event& event) {
                           Evicted, GroupReset, StateRestored, Left>(event);
 }
 
-void ServiceManager::tell(const Groups& groups, bool leaving) {
+void ServiceManager::report(const Groups& groups, bool leaving) {
     if (socket_ < 0 || !problem_.empty()) return;
     if (changed_ && !leaving) {
         std::string status;
@@ -139,32 +139,32 @@ void ServiceManager::tell(const Groups& groups, bool leaving) {
         ready_ |= all_joined;
     }
     changed_ = false;
-    send_news(leaving);
+    send_changes(leaving);
 }
 
-void ServiceManager::tell_ready(const std::string& status, bool leaving) {
+void ServiceManager::report_ready(const std::string& status, bool leaving) {
     if (socket_ < 0 || !problem_.empty()) return;
     ready_ = true;
     if (!status.empty()) status_ = "STATUS=" + cut(status) + '\n';
-    send_news(leaving);
+    send_changes(leaving);
 }
 
-void ServiceManager::send_news(bool leaving) {
+void ServiceManager::send_changes(bool leaving) {
     wanted_ = {leaving ? "STOPPING=1\n" : ready_ ? "READY=1\n" : "", status_};
     for (std::size_t i = 0; i < wanted_.size(); ++i) {
-        if (wanted_[i] != told_[i] && send(wanted_[i])) told_[i] = wanted_[i];
+        if (wanted_[i] != sent_[i] && send(wanted_[i])) sent_[i] = wanted_[i];
     }
 }
 
-void ServiceManager::show_life(const Groups& groups) {
+void ServiceManager::report_alive(const Groups& groups) {
     std::vector<const Group*> staying;
     for (const auto& each : groups) {
         if (!each->leaving()) staying.push_back(&each->group());
     }
-    show_life(staying);
+    report_alive(staying);
 }
 
-void ServiceManager::show_life(const std::vector<const Group*>& groups) {
+void ServiceManager::report_alive(const std::vector<const Group*>& groups) {
     std::uint64_t expirations = 0;
     (void)!::read(timer_, &expirations, sizeof expirations);
     bool all_live = true;

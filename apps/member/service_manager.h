@@ -41,25 +41,25 @@ public:
     void notice(const Group& group, const Event& event);
     /// Sends whatever has changed: the status line, READY=1 once the member has joined all its
     /// groups, or STOPPING=1 if `leaving`.
-    void tell(const Groups& groups, bool leaving);
+    void report(const Groups& groups, bool leaving);
     /// Sends READY=1 (STOPPING=1 if `leaving`) and `status`, for a service that composes its own
     /// status line.
-    void tell_ready(const std::string& status, bool leaving);
+    void report_ready(const std::string& status, bool leaving);
 
     /// Returns the socket to poll for writability while a notification is unsent, and -1 otherwise.
-    int waits_for() const { return told_ == wanted_ ? -1 : socket_; }
+    int waits_for() const { return sent_ == wanted_ ? -1 : socket_; }
     /// Returns a timer descriptor that is readable when a keep-alive is due, or -1 if there is no
     /// watchdog.
     int watchdog() const { return timer_; }
     /// Sends a keep-alive (WATCHDOG=1), but only if every group's thread has run since the previous
     /// call.
-    void show_life(const Groups& groups);
-    void show_life(const std::vector<const Group*>& groups);
+    void report_alive(const Groups& groups);
+    void report_alive(const std::vector<const Group*>& groups);
 
 private:
     void connect(const std::string& address);
     void start_watchdog();
-    void send_news(bool leaving);
+    void send_changes(bool leaving);
     bool send(const std::string& state) const;
 
     int socket_ = -1;
@@ -73,7 +73,7 @@ private:
     /// The notifications to send, each in its own datagram: READY=1 or STOPPING=1, and the status
     /// line.
     std::array<std::string, 2> wanted_;
-    std::array<std::string, 2> told_;  ///< the entries of `wanted_` as they were last sent
+    std::array<std::string, 2> sent_;  ///< the entries of `wanted_` as they were last sent
     /// Each group thread's count of loop wake-ups at the last watchdog check.
     std::map<const Group*, std::uint64_t> turns_;
 };

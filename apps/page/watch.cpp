@@ -127,7 +127,7 @@ void Watch::poll_status(const std::stop_token& stop, Poller& poller) {
         {
             const Lock lock(mutex_);
             poller.last.response = response;
-            poller.last.why_not = response ? "" : in_options(answer.error().message);
+            poller.last.why_not = response ? "" : translate_option_names(answer.error().message);
             if (response) poller.last.endpoint = inspector->endpoint();
             poller.heard_at = Clock::now();
             pace = poller.is_polled_often ? fast_interval : slow_interval;
@@ -214,7 +214,7 @@ void Watch::poll_registry(const std::stop_token& stop, Poller& poller) {
             // supply the registry.
             if (!std::exchange(has_failed, true) || !poller.is_source) continue;
             show_no_registry("Cannot read the registry: " +
-                             as_text(in_options(read.error().message), 400));
+                             as_text(translate_option_names(read.error().message), 400));
         }
     }
 }

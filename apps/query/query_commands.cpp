@@ -32,7 +32,7 @@ public:
         if (!first) return first.error();
         tell("watching", describe_status(*first), *first);
         nodes_.look(inspector_, first->status.commit_index);
-        while (wait_for_next_look(options_.interval)) look();
+        while (wait_for_next_poll(options_.interval)) look();
         return Done{};
     }
 
@@ -41,7 +41,8 @@ private:
         auto answer = inspector_.status();
         if (!answer) {
             if (!silent_)
-                write({{"event", "silent"}, {"message", in_options(answer.error().message)}});
+                write({{"event", "silent"},
+                       {"message", translate_option_names(answer.error().message)}});
             silent_ = true;
             return;
         }

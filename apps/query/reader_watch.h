@@ -8,6 +8,6 @@ namespace quorate::apps {
 
 /// Sleeps for `interval` and returns true if standard output is still usable. If its reader has
 /// gone, raises SIGPIPE as a write would, and returns false if that signal is ignored.
-bool wait_for_next_look(Duration interval);
+bool wait_for_next_poll(Duration interval);
 
 }  // namespace quorate::apps

@@ -95,14 +95,14 @@ std::pair<std::string, std::string> identities_in(const std::string& text) {
 void write_copy_news(const CopyNews& news, bool json) {
     using Kind = CopyNews::Kind;
     if (news.kind == Kind::notice) return complain("registry", news.text);
-    const char* deed = news.kind == Kind::would_make     ? "make"
-                       : news.kind == Kind::would_change ? "change"
-                                                         : "remove";
-    Json line = {{"would", deed}, {"path", news.path}};
-    std::string text = std::string("would ") + deed + ' ' + news.path;
+    const char* operation = news.kind == Kind::would_make     ? "make"
+                            : news.kind == Kind::would_change ? "change"
+                                                              : "remove";
+    Json line = {{"would", operation}, {"path", news.path}};
+    std::string text = std::string("would ") + operation + ' ' + news.path;
     if (news.kind == Kind::differs) {
-        line = {{"differs", news.path}, {"reason", in_options(news.text)}};
-        text = "differs " + news.path + ": " + in_options(news.text);
+        line = {{"differs", news.path}, {"reason", translate_option_names(news.text)}};
+        text = "differs " + news.path + ": " + translate_option_names(news.text);
     } else if (news.kind == Kind::caught_up) {
         line = {{"caught_up", true}};
         text = "caught up";

@@ -18,10 +18,11 @@ void ManyChanges::remove(const std::string& path) {
     next("remove", path, 0).remove(path);
 }
 
-Transaction& ManyChanges::next(const char* deed, const std::string& path, std::size_t data_bytes) {
+Transaction& ManyChanges::next(const char* operation, const std::string& path,
+                               std::size_t data_bytes) {
     constexpr std::size_t parts_together = 500;
     constexpr std::size_t bytes_together = std::size_t{256} << 10;
-    if (options_.dry_run) would_.emplace_back(deed, path);
+    if (options_.dry_run) would_.emplace_back(operation, path);
     const std::size_t bytes = path.size() + data_bytes;
     if (batches_.empty() || batches_.back().count == parts_together ||
         batches_.back().bytes + bytes > bytes_together) {
@@ -36,7 +37,7 @@ Transaction& ManyChanges::next(const char* deed, const std::string& path, std::s
 
 Result<> ManyChanges::send() {
     if (options_.dry_run) {
-        say_all();
+        print_dry_run();
         return Done{};
     }
     std::size_t made = 0;
@@ -56,12 +57,12 @@ Result<> ManyChanges::send() {
     return Done{};
 }
 
-void ManyChanges::say_all() const {
-    for (const auto& [deed, path] : would_) {
+void ManyChanges::print_dry_run() const {
+    for (const auto& [operation, path] : would_) {
         if (options_.json) {
-            std::cout << json_line({{"would", deed}, {"path", path}});
+            std::cout << json_line({{"would", operation}, {"path", path}});
         } else {
-            std::cout << "would " << deed << ' ' << path << '\n';
+            std::cout << "would " << operation << ' ' << path << '\n';
         }
     }
 }

@@ -34,8 +34,8 @@ private:
     };
     /// Returns the transaction for the next change, and starts a new batch if the last batch is
     /// full.
-    Transaction& next(const char* deed, const std::string& path, std::size_t data_bytes);
-    void say_all() const;
+    Transaction& next(const char* operation, const std::string& path, std::size_t data_bytes);
+    void print_dry_run() const;
 
     Inspector& inspector_;
     const InspectCommandOptions& options_;

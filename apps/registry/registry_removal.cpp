@@ -9,7 +9,7 @@ namespace quorate::apps {
 namespace {
 
 /// The maximum number of attempts while other clients keep changing the subtree.
-constexpr int most_looks = 100;
+constexpr int max_removal_attempts = 100;
 
 /// Returns true if `error` means that another client changed the subtree after it was read.
 bool was_overtaken(const Error& error) {
@@ -32,11 +32,11 @@ Result<> remove_all_of(const std::vector<InspectedNode>& nodes, Inspector& inspe
 Result<> remove_with_all_below(Inspector& inspector, const InspectCommandOptions& options,
                                const std::string& path) {
     Result<> removed = Error{ErrorCode::no_node, path + ": there is no such node"};
-    for (int looks = 0; looks < most_looks; ++looks) {
+    for (int attempts = 0; attempts < max_removal_attempts; ++attempts) {
         const auto there = inspector.registry(path, all_levels);
         if (!there) return there.error();
         // On a retry, a missing node means that another client finished the removal.
-        if (there->nodes.empty()) return looks == 0 ? removed : Result<>(Done{});
+        if (there->nodes.empty()) return attempts == 0 ? removed : Result<>(Done{});
         removed = remove_all_of(there->nodes, inspector, options);
         if (removed || !was_overtaken(removed.error())) return removed;
     }

@@ -180,7 +180,7 @@ Result<> watch(const Tool& tool) {
 }
 
 /// An operation of `quorate registry`, such as `ls`.
-struct Deed {
+struct Operation {
     const char* word;
     const char* words;
     const char* what;
@@ -188,7 +188,7 @@ struct Deed {
     std::size_t most;
     Result<> (*run)(const Tool&);  ///< null for `copy`, which contacts no member
 };
-constexpr Deed deeds[] = {
+constexpr Operation operation_table[] = {
     {"ls", "[PATH]", "list a node's children", 0, 1, list},
     {"get", "PATH", "print a node's data", 1, 1, get},
     {"set", "PATH DATA", "change a node's data", 2, 2, set},
@@ -203,46 +203,47 @@ constexpr Deed deeds[] = {
 };
 
 /// Returns the operation called `word`, or nullptr if there is none.
-const Deed* find_deed(const std::string& word) {
-    const auto deed = std::find_if(std::begin(deeds), std::end(deeds),
-                                   [&](const Deed& each) { return word == each.word; });
-    return deed == std::end(deeds) ? nullptr : deed;
+const Operation* find_operation(const std::string& word) {
+    const auto operation = std::find_if(std::begin(operation_table), std::end(operation_table),
+                                        [&](const Operation& each) { return word == each.word; });
+    return operation == std::end(operation_table) ? nullptr : operation;
 }
 
 }  // namespace
 
 std::string registry_help() {
     std::ostringstream help;
-    for (const Deed& deed : deeds) {
+    for (const Operation& operation : operation_table) {
         help << "  " << std::left << std::setw(21)
-             << std::string(deed.word) + (*deed.words ? " " : "") + deed.words << deed.what << '\n';
+             << std::string(operation.word) + (*operation.words ? " " : "") + operation.words
+             << operation.what << '\n';
     }
     return help.str();
 }
 
 std::vector<std::string> registry_words() {
     std::vector<std::string> words;
-    for (const Deed& deed : deeds) words.emplace_back(deed.word);
+    for (const Operation& operation : operation_table) words.emplace_back(operation.word);
     return words;
 }
 
 std::optional<std::string> find_problem_in(const std::vector<std::string>& words) {
     if (words.empty()) return "missing operation: expected ls, get, set, ... (see --help)";
     const std::string& wanted = words.front();
-    const Deed* deed = find_deed(wanted);
-    if (deed == nullptr) {
+    const Operation* operation = find_operation(wanted);
+    if (operation == nullptr) {
         return "unknown operation " + quoted(wanted) + "; see --help" +
                did_you_mean(wanted, registry_words());
     }
     const std::size_t given = words.size() - 1;
-    if (given < deed->least || given > deed->most) {
-        return wanted + " expects " + (*deed->words ? deed->words : "no arguments");
+    if (given < operation->least || given > operation->most) {
+        return wanted + " expects " + (*operation->words ? operation->words : "no arguments");
     }
     const std::size_t path = wanted == "copy" ? 3 : 1;
     if (given >= path && !words[path].starts_with('/')) {
         return "invalid path " + quoted(words[path]) + ": a path must begin with /";
     }
-    if (given > path && !bytes_meant(words[2]))
+    if (given > path && !decode_argument(words[2]))
         return "DATA contains invalid base64: expected a string as in RFC 4648, with padding";
     return std::nullopt;
 }
@@ -250,8 +251,8 @@ std::optional<std::string> find_problem_in(const std::vector<std::string>& words
 Result<> use_registry(Inspector& inspector, const InspectCommandOptions& options) {
     const std::vector<std::string>& words = options.words;
     const std::string path = words.size() > 1 ? words[1] : "/";
-    const auto data = words.size() > 2 ? bytes_meant(words[2]) : std::nullopt;
-    return find_deed(words.front())->run({inspector, options, path, data});
+    const auto data = words.size() > 2 ? decode_argument(words[2]) : std::nullopt;
+    return find_operation(words.front())->run({inspector, options, path, data});
 }
 
 }  // namespace quorate::apps

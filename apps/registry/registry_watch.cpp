@@ -77,7 +77,7 @@ Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
     // Registry responses do not name the group, so the name comes from a status query.
     const auto whom = inspector.status();
     if (!whom) return whom.error();
-    const auto tell = [&](const Seen& before, const Seen& now) {
+    const auto report = [&](const Seen& before, const Seen& now) {
         std::cout << format_line(options.json ? Style::json : Style::readable, whom->group,
                                  describe(path, before, now))
                   << std::flush;
@@ -85,14 +85,14 @@ Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
     const auto first = inspector.registry(path, 1);
     if (!first) return first.error();
     Seen known = Seen::of(first->nodes);
-    tell({}, known);
-    while (wait_for_next_look(options.interval)) {
+    report({}, known);
+    while (wait_for_next_poll(options.interval)) {
         const auto alone = inspector.registry(path);
         if (!alone || known.is_as_known(alone->nodes)) continue;
         const auto nodes = inspector.registry(path, 1);
         if (!nodes) continue;  // the member may be restarting, so keep polling
         Seen now = Seen::of(nodes->nodes);
-        if (!now.is(known)) tell(known, now);
+        if (!now.is(known)) report(known, now);
         known = std::move(now);
     }
     return Done{};

@@ -42,14 +42,14 @@ int RunSession::run() {
     decline();
     while (guard_ || plan_.owes_standby || !groups_.gone()) {
         wait();
-        groups_.show_life();
+        groups_.report_alive();
         take_events();
         if (groups_.leaving()) exit();  // the group refused this member, or its disk failed
         reap_orphans();
         supervise_guard();
         follow_lease();
         if (exits_ && !guard_ && !plan_.owes_standby) groups_.stop();
-        manager_.tell(groups_.all(), exits_);
+        manager_.report(groups_.all(), exits_);
         output_.flush();
         output_.drop_backlog();
     }
@@ -79,7 +79,7 @@ void RunSession::wait() {
     if (draining_ || (guard_ && !guard_->is_open())) pause = std::chrono::milliseconds(1);
     const timespec timeout = to_timespec(pause);
     if (ppoll(all.data(), all.size(), &timeout, nullptr) <= 0) return;
-    if (all[from_watchdog].revents != 0) manager_.show_life(groups_.all());
+    if (all[from_watchdog].revents != 0) manager_.report_alive(groups_.all());
     signalfd_siginfo info{};
     if (all[from_signals].revents == 0 || read(signals_, &info, sizeof info) != sizeof info) return;
     info.ssi_signo == SIGUSR1
@@ -93,7 +93,7 @@ void RunSession::take_events() {
     const Duration limit = boot_time() + plan_.kill_within;
     while (const std::optional<Event> event = session().next_event()) {
         manager_.notice(session().group(), *event);
-        session().tell(*event);
+        session().report(*event);
         if (boot_time() >= limit) return;
     }
 }

@@ -86,7 +86,7 @@ public:
             // Report readiness as soon as the server listens. The first of three servers has no
             // quorum until the second starts, and a start script may wait for the first to be
             // ready.
-            manager_.tell_ready(status_, stops_);
+            manager_.report_ready(status_, stops_);
             wait(group);
             coordinator_.dispatch();
             if (Clock::now() >= next_check_at_) check_ensemble(group);
@@ -103,14 +103,15 @@ private:
         options.on_status = [this](const ServeStatus& status) { status_ = status.sentence; };
         if (metrics_address_ != "off") {
             auto started = MetricsServer::start(metrics_address_, {&group});
-            if (!started) return Error{started.error().code, in_options(started.error().message)};
+            if (!started)
+                return Error{started.error().code, translate_option_names(started.error().message)};
             metrics_ = std::move(*started);
             options.on_metrics = [this](std::vector<ServerMetric> all) {
                 metrics_->show(std::move(all));
             };
         }
         const auto port = coordinator_.serve_registry(group, options);
-        if (!port) return Error{port.error().code, in_options(port.error().message)};
+        if (!port) return Error{port.error().code, translate_option_names(port.error().message)};
         std::cout << "listening for clients on port " << *port << std::endl;
         if (metrics_) std::cout << "serving metrics at " << metrics_->url() << std::endl;
         return std::nullopt;
@@ -138,10 +139,10 @@ private:
         const bool is_alone = config_.ensemble.servers.empty();
         poll(ready, std::size(ready), is_alone ? -1 : EnsembleManager::check_interval.count());
         if (ready[from_watchdog].revents != 0)
-            manager_.show_life(std::vector<const Group*>{&group});
+            manager_.report_alive(std::vector<const Group*>{&group});
         if (ready[from_signals].revents != 0) {
             stops_ = true;
-            manager_.tell_ready(status_, stops_);
+            manager_.report_ready(status_, stops_);
             (void)coordinator_.stop_group(group);
         }
     }

@@ -9,13 +9,13 @@ namespace quorate::apps {
 namespace {
 
 TEST(OptionWords, AreThoseOfTheCommandLine) {
-    EXPECT_EQ(in_options("choose another port with MemberOptions::listen"),
+    EXPECT_EQ(translate_option_names("choose another port with MemberOptions::listen"),
               "choose another port with --listen");
-    EXPECT_EQ(in_options("MemberOptions::beacon_interface, MemberOptions::beacon"),
+    EXPECT_EQ(translate_option_names("MemberOptions::beacon_interface, MemberOptions::beacon"),
               "--beacon-interface, --beacon");
-    EXPECT_EQ(in_options(find_problem(GroupSpec{.size = 0})->message),
+    EXPECT_EQ(translate_option_names(find_problem(GroupSpec{.size = 0})->message),
               "--size (0) must be 1 to 1000");
-    EXPECT_EQ(in_options(""), "");
+    EXPECT_EQ(translate_option_names(""), "");
 }
 
 }  // namespace

@@ -6,19 +6,19 @@
 namespace quorate::apps {
 namespace {
 
-void add(ReadsInTurn& reads, std::uint64_t seq, std::int64_t now_ms = 0) {
+void add(OrderedReads& reads, std::uint64_t seq, std::int64_t now_ms = 0) {
     reads.add({{"get", seq}, "/a"}, now_ms);
 }
 /// The numbers of those that wait no longer.
-std::vector<std::uint64_t> taken(ReadsInTurn& reads, std::int64_t now_ms = 0) {
+std::vector<std::uint64_t> taken(OrderedReads& reads, std::int64_t now_ms = 0) {
     std::vector<std::uint64_t> all;
     while (const auto read = reads.take(now_ms)) all.push_back(read->name.seq);
     return all;
 }
 using Numbers = std::vector<std::uint64_t>;
 
-TEST(ReadsInTurn, WaitForTheChangesBeforeThemAlone) {
-    ReadsInTurn reads;
+TEST(OrderedReads, WaitForTheChangesBeforeThemAlone) {
+    OrderedReads reads;
     add(reads, 1);
     reads.begin(2);
     reads.begin(3);
@@ -34,8 +34,8 @@ TEST(ReadsInTurn, WaitForTheChangesBeforeThemAlone) {
     EXPECT_EQ(taken(reads), Numbers{6});
 }
 
-TEST(ReadsInTurn, WaitForNoChangeForEver) {
-    ReadsInTurn reads;
+TEST(OrderedReads, WaitForNoChangeForEver) {
+    OrderedReads reads;
     reads.begin(1);
     add(reads, 2, 1000);
     const std::int64_t deadline = reads.deadline_ms();
