@@ -24,23 +24,23 @@ std::set<Component*>& all_components() {
     return *all;
 }
 
-[[noreturn]] void raise_ended(const char* sentence) {
+[[noreturn]] void raise_ended(const char* message) {
     const bool is_daemon =
         exiting_thread != std::thread::id() && exiting_thread != std::this_thread::get_id();
-    if (!is_daemon) raise({ErrorCode::left, sentence});
+    if (!is_daemon) raise({ErrorCode::left, message});
     PyErr_SetNone(PyExc_SystemExit);  // terminates the daemon thread silently
     throw py::error_already_set();
 }
 
 }  // namespace
 
-void LogBook::add(const Kept& sink, const LogLine& line) {
+void LogQueue::add(const SharedObject& sink, const LogLine& line) {
     constexpr std::size_t most = 10'000;
     const std::scoped_lock lock(mutex_);
     if (lines_.size() < most) lines_.emplace_back(sink, line);
 }
 
-bool LogBook::take(Kept& sink, LogLine& line) {
+bool LogQueue::take(SharedObject& sink, LogLine& line) {
     const std::scoped_lock lock(mutex_);
     if (lines_.empty()) return false;
     sink.swap(lines_.front().first);
@@ -91,12 +91,12 @@ void Component::disown_all() {
     for (Component* each : all_components()) each->forked_ = true;
 }
 
-bool Component::enter(Duration patience) {
+bool Component::enter(Duration timeout) {
     const std::thread::id me = std::this_thread::get_id();
     constexpr Duration between_signals = 100ms;
     while (holder_ != me && holder_ != std::thread::id()) {
-        if (patience <= Duration::zero() || waits_for_this_thread()) return false;
-        patience -= between_signals;
+        if (timeout <= Duration::zero() || waits_for_this_thread()) return false;
+        timeout -= between_signals;
         Waiter waiter;
         waiters_.push_back(&waiter);
         without_gil([&] {
@@ -142,10 +142,10 @@ void Component::leave() {
     next.woken.notify_one();
 }
 
-void Component::close(Duration patience) {
+void Component::close(Duration timeout) {
     if (forked_) return;
     closed_ = true;  // The turn's holder destroys the objects when it releases the turn.
-    if (!in_actuator && enter(patience)) leave();
+    if (!in_actuator && enter(timeout)) leave();
 }
 
 void Component::destroy_objects() {
@@ -156,7 +156,7 @@ void Component::destroy_objects() {
     }
     std::exchange(dropped_, {});
     without_gil([first = std::exchange(first_, nullptr)]() mutable { first.reset(); });
-    log_ = std::make_shared<LogBook>();
+    log_ = std::make_shared<LogQueue>();
     release_dropped();
 }
 

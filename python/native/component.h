@@ -34,17 +34,17 @@ class Handle;
 
 /// Queues log lines until dispatch() passes them to their Python sink, so that a worker thread
 /// never waits for the GIL.
-class LogBook {
+class LogQueue {
 public:
     /// Queues `line` for `sink`, or drops it if the queue is full. Thread-safe.
-    void add(const Kept& sink, const LogLine& line);
+    void add(const SharedObject& sink, const LogLine& line);
     /// Moves the oldest queued line and its sink into the arguments. Returns false if the queue is
     /// empty.
-    bool take(Kept& sink, LogLine& line);
+    bool take(SharedObject& sink, LogLine& line);
 
 private:
     std::mutex mutex_;
-    std::deque<std::pair<Kept, LogLine>> lines_;
+    std::deque<std::pair<SharedObject, LogLine>> lines_;
 };
 
 class Component {
@@ -62,7 +62,7 @@ public:
     bool has_ended() const { return closed_ || forked_; }
     bool is_in_turn() const { return holder_ == std::this_thread::get_id(); }
     void count_dispatch() { ++dispatches_; }
-    const std::shared_ptr<LogBook>& log() const { return log_; }
+    const std::shared_ptr<LogQueue>& log() const { return log_; }
 
 private:
     friend class Handle;
@@ -72,12 +72,12 @@ private:
     static std::shared_ptr<Component> make();
     /// Acquires the turn; waiting threads get it in FIFO order. Returns false on timeout, or if
     /// waiting would deadlock.
-    bool enter(Duration patience = Duration::max());
+    bool enter(Duration timeout = Duration::max());
     void leave();
     /// Returns whether the turn's holder waits, directly or through other threads, for a turn that
     /// this thread holds.
     bool waits_for_this_thread() const;
-    void close(Duration patience = Duration::max());
+    void close(Duration timeout = Duration::max());
     void destroy_objects();
     void check_open() const;
 
@@ -91,7 +91,7 @@ private:
     /// Objects to destroy when the current holder releases the turn.
     std::vector<std::shared_ptr<void>> dropped_;
     std::uint64_t dispatches_ = 0;
-    std::shared_ptr<LogBook> log_ = std::make_shared<LogBook>();
+    std::shared_ptr<LogQueue> log_ = std::make_shared<LogQueue>();
     bool closed_ = false;
     bool forked_ = false;
 };

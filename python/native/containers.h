@@ -127,13 +127,14 @@ void read(py::handle from, std::map<Name, Value>& values, const char* what) {
     values = {pairs.begin(), pairs.end()};
 }
 
-template <class Answer, class... Told>
-void read(py::handle from, std::function<Answer(Told...)>& handler, const char* what) {
-    const Kept function = read_function(from, what);
+template <class Answer, class... Arguments>
+void read(py::handle from, std::function<Answer(Arguments...)>& handler, const char* what) {
+    const SharedObject function = read_function(from, what);
     if (!function) return;
-    handler = [=](Told... told) {
+    handler = [=](Arguments... arguments) {
         if (!handlers_may_run()) return Answer();
-        const py::object answer = run_handler(function, {to_handler(std::forward<Told>(told))...});
+        const py::object answer =
+            run_handler(function, {to_handler(std::forward<Arguments>(arguments))...});
         if constexpr (!std::is_void_v<Answer>) return read_as<Answer>(answer, what);
     };
 }

@@ -26,10 +26,10 @@ py::object borrowed(Class& type, T& object) {
 }
 
 struct SinkInPython {
-    Kept sink;
-    std::weak_ptr<LogBook> book;
+    SharedObject sink;
+    std::weak_ptr<LogQueue> queue;
     void operator()(const LogLine& line) const {
-        if (const auto open = book.lock()) open->add(sink, line);
+        if (const auto open = queue.lock()) open->add(sink, line);
     }
 };
 
@@ -75,7 +75,7 @@ bool has_ended(py::handle object) {
     return handle == nullptr || handle->has_ended();
 }
 
-void Class::look_in(const py::dict& package) {
+void Class::set_package(const py::dict& package) {
     package_names = package.inc_ref().ptr();
 }
 
@@ -234,7 +234,7 @@ void read(py::handle from, double& value, const char* what) {
     if (std::isnan(value)) throw py::value_error(std::string(what) + " must be a number, not NaN");
 }
 
-py::int_ whole_number(py::handle from, const py::int_& least, const py::int_& most,
+py::int_ read_integer(py::handle from, const py::int_& least, const py::int_& most,
                       const char* what) {
     if (PyIndex_Check(from.ptr()) == 0) wrong_type(from, what, "an integer");
     py::int_ number = checked(PyNumber_Index(from.ptr()));
@@ -281,7 +281,7 @@ void read(py::handle from, const Group*& group, const char* what) {
     group = object_of<Group>(from, what).get();
 }
 
-Kept read_function(py::handle from, const char* what) {
+SharedObject read_function(py::handle from, const char* what) {
     if (from.is_none()) return nullptr;
     if (PyCallable_Check(from.ptr()) == 0) wrong_type(from, what, "a function");
     return keep(from);
@@ -292,13 +292,13 @@ void refuse_none(py::handle from, const char* what) {
 }
 
 void read(py::handle from, LogSink& sink, const char* what) {
-    const Kept function = read_function(from, what);
+    const SharedObject function = read_function(from, what);
     const std::shared_ptr<Component> component = Component::current();
     if (function) sink = SinkInPython{function, component ? component->log() : nullptr};
 }
 
 void read(py::handle from, std::function<void(Registration&)>& add, const char* what) {
-    const Kept function = read_function(from, what);
+    const SharedObject function = read_function(from, what);
     if (!function) return;
     add = [function](Registration& server) {
         const py::object shown = to_python(server);
@@ -313,7 +313,7 @@ void read(py::handle from, std::function<void(Registration&)>& add, const char* 
 }
 
 std::function<void(const ActionDue&)> read_actuator(py::handle from) {
-    const Kept function = read_function(from, "actuator");
+    const SharedObject function = read_function(from, "actuator");
     if (!function) return {};
     return [function](const ActionDue& due) {
         Component::in_actuator = true;  // never reset: the action thread runs no other Python code
@@ -345,8 +345,8 @@ bool handlers_may_run() {
     return component && !component->has_ended();
 }
 
-py::object run_handler(const Kept& handler, std::initializer_list<py::handle> arguments) {
-    const Kept running = handler;  // keeps the handler alive if it replaces itself
+py::object run_handler(const SharedObject& handler, std::initializer_list<py::handle> arguments) {
+    const SharedObject running = handler;  // keeps the handler alive if it replaces itself
     py::object result = call(running.get(), arguments);
     if (PyCoro_CheckExact(result.ptr())) {
         result.attr("close")();

@@ -51,7 +51,7 @@ class Class {
 public:
     constexpr explicit Class(const char* name) : name_(name) {}
     /// Sets the dictionary in which class names are looked up.
-    static void look_in(const py::dict& package);
+    static void set_package(const py::dict& package);
 
     py::handle get();
     void check(py::handle given, const char* what);
@@ -126,12 +126,12 @@ void add_generated(py::module_& module);
 
 void read(py::handle from, bool& value, const char* what);
 void read(py::handle from, double& value, const char* what);
-py::int_ whole_number(py::handle from, const py::int_& least, const py::int_& most,
+py::int_ read_integer(py::handle from, const py::int_& least, const py::int_& most,
                       const char* what);
 template <std::integral Number>
 void read(py::handle from, Number& value, const char* what) {
     using Limits = std::numeric_limits<Number>;
-    value = whole_number(from, Limits::min(), Limits::max(), what).template cast<Number>();
+    value = read_integer(from, Limits::min(), Limits::max(), what).template cast<Number>();
 }
 /// Accepts a str, a path-like object or a bytes-like object.
 void read(py::handle from, std::string& text, const char* what);
@@ -143,7 +143,7 @@ void read(py::handle from, LogSink& sink, const char* what);
 void read(py::handle from, std::function<void(Registration&)>& add, const char* what);
 void read(py::handle from, ErrorCode& value, const char* what);  // generated
 /// Returns a reference to the callable `from`, or null if `from` is None.
-Kept read_function(py::handle from, const char* what);
+SharedObject read_function(py::handle from, const char* what);
 /// Throws TypeError if `from` is None. Used for callbacks that C++ calls without a null check.
 void refuse_none(py::handle from, const char* what);
 /// Wraps a Python actuator in a function that acquires the GIL on the group's action thread.
@@ -164,7 +164,7 @@ public:
     py::object asked(py::handle of, const Request& request) const;
 
 private:
-    Kept done_;
+    SharedObject done_;
     std::shared_ptr<KnownOutcome> outcome_ = std::make_shared<KnownOutcome>();
 };
 
@@ -172,6 +172,6 @@ private:
 /// dispatch.
 bool handlers_may_run();
 /// Calls a Python handler and returns its result. An exception propagates out of dispatch().
-py::object run_handler(const Kept& handler, std::initializer_list<py::handle> arguments);
+py::object run_handler(const SharedObject& handler, std::initializer_list<py::handle> arguments);
 
 }  // namespace quorate::python

@@ -11,7 +11,7 @@ namespace {
 /// Runs `step` and returns its result. `step` calls only C code, so the only possible exception is
 /// the unwind with which Python terminates this thread at shutdown. The thread then blocks forever.
 template <class Step>
-auto or_sleep_for_ever(Step step) {
+auto block_if_terminated(Step step) {
     try {
         return step();
     } catch (...) {
@@ -20,7 +20,7 @@ auto or_sleep_for_ever(Step step) {
 }
 
 void release(PyObject* object) {
-    or_sleep_for_ever([object] { Py_DecRef(object); });
+    block_if_terminated([object] { Py_DecRef(object); });
 }
 
 /// A node in the list of references that await release. The list is lock-free because fork() could
@@ -42,10 +42,10 @@ void drop(PyObject* object) {
 }  // namespace
 
 WithoutGil::~WithoutGil() {
-    or_sleep_for_ever([this] { PyEval_RestoreThread(state_); });
+    block_if_terminated([this] { PyEval_RestoreThread(state_); });
 }
 
-WithGil::WithGil() : state_(or_sleep_for_ever([] { return PyGILState_Ensure(); })) {}
+WithGil::WithGil() : state_(block_if_terminated([] { return PyGILState_Ensure(); })) {}
 
 py::object checked(PyObject* result) {
     if (result == nullptr) throw py::error_already_set();
@@ -59,14 +59,14 @@ py::object call(py::handle function, std::initializer_list<py::handle> arguments
         PyTuple_SET_ITEM(listed.ptr(), index++, each.inc_ref().ptr());
     }
     return checked(
-        or_sleep_for_ever([&] { return PyObject_Call(function.ptr(), listed.ptr(), nullptr); }));
+        block_if_terminated([&] { return PyObject_Call(function.ptr(), listed.ptr(), nullptr); }));
 }
 
 void check_signals() {
     if (PyErr_CheckSignals() != 0) throw py::error_already_set();
 }
 
-Kept keep(py::handle object) {
+SharedObject keep(py::handle object) {
     return {object.inc_ref().ptr(), drop};
 }
 

@@ -55,8 +55,8 @@ void check_signals();
 /// A reference to a Python object that any thread may copy or destroy, with or without the GIL.
 /// Destruction never waits for the GIL, because the caller may hold a library mutex that the GIL's
 /// holder is waiting for.
-using Kept = std::shared_ptr<PyObject>;
-Kept keep(py::handle object);
+using SharedObject = std::shared_ptr<PyObject>;
+SharedObject keep(py::handle object);
 /// Releases the references that were destroyed on threads that did not hold the GIL.
 void release_dropped();
 

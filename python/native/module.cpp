@@ -17,11 +17,11 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-void tell_log(Component& component) {
-    const std::shared_ptr<LogBook> book = component.log();
-    Kept sink;
+void deliver_log(Component& component) {
+    const std::shared_ptr<LogQueue> queue = component.log();
+    SharedObject sink;
     LogLine line;
-    for (; handlers_may_run() && book->take(sink, line); sink = nullptr) {
+    for (; handlers_may_run() && queue->take(sink, line); sink = nullptr) {
         run_handler(sink, {to_python(line)});
     }
 }
@@ -57,7 +57,7 @@ std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
             const Turn turn(Turn::needed, {self});
             const auto coordinator = object_of<Coordinator>(self, "self");
             turn.component().count_dispatch();
-            tell_log(turn.component());
+            deliver_log(turn.component());
             if (const std::size_t handled = coordinator->dispatch({}, limit)) return handled;
             descriptor = coordinator->descriptor();
         }
@@ -126,7 +126,7 @@ py::list children(py::handle registry, py::handle path) {
 
 /// Finishes initialization. quorate/__init__.py calls this after it has defined its classes.
 void begin(const py::dict& package) {
-    Class::look_in(package);
+    Class::set_package(package);
     pthread_atfork(nullptr, nullptr, Component::disown_all);
     py::module_::import("atexit").attr("register")(py::cpp_function(Component::close_all));
 }
@@ -148,7 +148,7 @@ PYBIND11_MODULE(_native, module) {
     module.def("deliver_log", [](py::handle object) {
         const Turn turn(Turn::needed, {object});
         turn.component().count_dispatch();
-        tell_log(turn.component());
+        deliver_log(turn.component());
     });
     module.def("absent_node", [] { return to_python(Node()); });
     module.def("copy_histogram", [](py::handle histogram) {
