@@ -13,8 +13,8 @@
 #include "apps/member/member_commands.h"
 #include "apps/member/member_options.h"
 #include "apps/member/member_output.h"
-#include "apps/member/reads_in_turn.h"
-#include "apps/member/registry_desk.h"
+#include "apps/member/ordered_reads.h"
+#include "apps/member/registry_handler.h"
 
 namespace quorate::apps {
 

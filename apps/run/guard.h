@@ -2,7 +2,7 @@
 // before the last lease that the member reported expires, even if the member has hung or died.
 #pragma once
 
-#include "apps/run/guard_line.h"
+#include "apps/run/guard_channel.h"
 
 namespace quorate::apps {
 

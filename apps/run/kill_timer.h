@@ -10,7 +10,7 @@
 
 #include <array>
 
-#include "apps/run/guard_line.h"
+#include "apps/run/guard_channel.h"
 
 namespace quorate::apps {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/run/guard_line.h"
+#include "apps/run/guard_channel.h"
 #include "apps/run/kill_timer.h"
 
 namespace quorate::apps {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "apps/member/member_options.h"
-#include "apps/run/guard_line.h"
+#include "apps/run/guard_channel.h"
 
 namespace quorate::apps {
 

@@ -13,7 +13,7 @@
 #include "apps/common/option_words.h"
 #include "apps/common/subcommand.h"
 #include "apps/member/service_manager.h"
-#include "apps/serve/ensemble_keeper.h"
+#include "apps/serve/ensemble_manager.h"
 #include "apps/serve/zoo_config.h"
 #include "quorate/log_to_stderr.h"
 #include "quorate/metrics_server.h"

@@ -34,7 +34,7 @@ public:
         auto folder = storage::RealFolder::lock(path);
         if (!folder) throw Failed(folder.error().message);
         folder_ = std::move(*folder);
-        log_writer_.emplace(*folder_, owner, 1, storage::Standing{});
+        log_writer_.emplace(*folder_, owner, 1, storage::LogState{});
         require(log_writer_->begin());
         io::LogStore::Write first;
         first.hard_state = raft::HardState{1, owner};

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "net/addresses/interfaces.h"
-#include "net/diagnostics/tcp_trials.h"
+#include "net/diagnostics/tcp_checks.h"
 
 namespace quorate::observe {
 

@@ -2,7 +2,7 @@
 
 #include "base/hidden.h"
 #include "io/fork_watch.h"
-#include "observe/asker.h"
+#include "observe/query_client.h"
 #include "observe/search.h"
 #include "registry/transaction_parts.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "observe/asker.h"
+#include "observe/query_client.h"
 
 namespace quorate::observe {
 

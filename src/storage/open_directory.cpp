@@ -1,7 +1,7 @@
 #include "storage/open_directory.h"
 
 #include "codec/snapshot_image.h"
-#include "storage/directory_label.h"
+#include "storage/metadata_file.h"
 #include "storage/real_folder.h"
 #include "storage/recovery.h"
 

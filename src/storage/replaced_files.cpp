@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/directory_label.h"
+#include "storage/metadata_file.h"
 #include "storage/real_folder.h"
 
 namespace quorate::storage {

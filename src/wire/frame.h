@@ -188,7 +188,7 @@ struct SessionKept {
 };
 
 /// Tells the leader whom of the clients that it serves the sender has heard
-/// (group/sessions/client_desk.h), and asks it to confirm that their sessions go on.
+/// (group/sessions/client_proxy.h), and asks it to confirm that their sessions go on.
 struct KeepClients {
     base::Nanos asked{};                  ///< Moment::elapsed of the sender
     std::vector<std::uint64_t> sessions;  ///< at most consensus::Clients::most

@@ -19,9 +19,9 @@
 #include <utility>
 #include <vector>
 
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 #include "group/voting/action_clocks.h"
-#include "group/voting/poll_keeper.h"
+#include "group/voting/poll_manager.h"
 
 namespace quorate::group {
 

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "group/core/context.h"
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 
 namespace quorate::group {
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 
 namespace quorate::group {
 

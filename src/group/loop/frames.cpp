@@ -9,7 +9,7 @@ namespace quorate::group {
 namespace {
 
 /// A silence of this length suggests a partition. The transport does not drop a stalled connection
-/// any earlier (net/transport/cut.h).
+/// any earlier (net/transport/dead_connection.h).
 constexpr Nanos partition_silence = std::chrono::milliseconds(1500);
 
 /// Returns whether a commit waits for `outgoing`: an acknowledgement, or the Append that ends a

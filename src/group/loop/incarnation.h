@@ -22,11 +22,11 @@
 #include "group/log/syncs.h"
 #include "group/membership/admission.h"
 #include "group/membership/quorum_watch.h"
-#include "group/sessions/client_keeper.h"
+#include "group/sessions/client_session_manager.h"
 #include "group/sessions/expiry.h"
 #include "group/sessions/member_sessions.h"
 #include "group/voting/own_votes.h"
-#include "group/voting/poll_keeper.h"
+#include "group/voting/poll_manager.h"
 
 namespace quorate::group {
 

@@ -28,10 +28,10 @@
 #include "group/messages/messages.h"
 #include "group/messages/news.h"
 #include "group/messages/questions.h"
-#include "group/sessions/client_desk.h"
+#include "group/sessions/client_proxy.h"
 #include "group/status/inspections.h"
 #include "group/status/observation.h"
-#include "group/status/status_board.h"
+#include "group/status/status_publisher.h"
 #include "group/voting/armed_actions.h"
 #include "group/voting/group_clock.h"
 

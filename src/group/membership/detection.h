@@ -15,7 +15,7 @@
 #include <map>
 #include <string>
 
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 
 namespace quorate::group {
 

@@ -16,8 +16,8 @@
 #include <string>
 #include <vector>
 
+#include "group/core/frame_sender.h"
 #include "group/core/group_state.h"
-#include "group/core/post.h"
 #include "group/membership/promises.h"
 
 namespace quorate::group {

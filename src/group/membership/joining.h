@@ -15,8 +15,8 @@
 
 #include "codec/snapshot_image.h"
 #include "group/core/context.h"
+#include "group/core/frame_sender.h"
 #include "group/core/group_state.h"
-#include "group/core/post.h"
 #include "group/membership/promises.h"
 #include "group/membership/sizes.h"
 #include "raft/snapshot_assembly.h"

@@ -10,7 +10,7 @@
 
 #include <functional>
 
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 #include "group/membership/leaderless_group.h"
 #include "io/mailbox.h"
 

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "base/recycling.h"
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 #include "group/messages/message_order.h"
 
 namespace quorate::group {

@@ -16,8 +16,8 @@
 #include <map>
 
 #include "group/core/context.h"
+#include "group/core/frame_sender.h"
 #include "group/core/group_state.h"
-#include "group/core/post.h"
 #include "io/mailbox.h"
 #include "wire/frame.h"
 

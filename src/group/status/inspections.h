@@ -12,7 +12,7 @@
 #include <set>
 #include <string>
 
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 #include "group/log/proposer.h"
 #include "group/status/election_recorder.h"
 #include "group/voting/poll_recorder.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "group/status/status_board.h"
+#include "group/status/status_publisher.h"
 
 namespace quorate::group {
 

@@ -9,8 +9,8 @@
 
 #include "io/monotonic_clock.h"
 #include "net/addresses/interfaces.h"
-#include "net/diagnostics/hearing.h"
-#include "net/diagnostics/tcp_trials.h"
+#include "net/diagnostics/beacon_check.h"
+#include "net/diagnostics/tcp_checks.h"
 #include "net/security/curve.h"
 #include "net/transport/tcp_transport.h"
 

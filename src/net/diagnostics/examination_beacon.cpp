@@ -3,8 +3,8 @@
 
 #include "net/addresses/interfaces.h"
 #include "net/addresses/resolver.h"
+#include "net/diagnostics/beacon_check.h"
 #include "net/diagnostics/examination.h"
-#include "net/diagnostics/hearing.h"
 
 namespace quorate::net {
 

@@ -8,7 +8,7 @@
 
 #include "net/addresses/interfaces.h"
 #include "net/diagnostics/examination.h"
-#include "net/diagnostics/tcp_trials.h"
+#include "net/diagnostics/tcp_checks.h"
 
 namespace quorate::net {
 

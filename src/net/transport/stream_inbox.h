@@ -13,8 +13,8 @@
 
 #include "net/security/curve_mechanism.h"
 #include "net/transport/incoming_stream.h"
+#include "net/transport/reverse_connection.h"
 #include "net/transport/shared_port.h"
-#include "net/transport/way_back.h"
 #include "quorate/result.h"
 
 namespace quorate::net {

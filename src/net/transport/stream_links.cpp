@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "io/monotonic_clock.h"
-#include "net/transport/cut.h"
+#include "net/transport/dead_connection.h"
 
 namespace quorate::net {
 

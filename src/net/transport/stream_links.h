@@ -28,7 +28,7 @@
 #include "net/security/key_search.h"
 #include "net/transport/link_limits.h"
 #include "net/transport/outgoing_stream.h"
-#include "net/transport/way_back.h"
+#include "net/transport/reverse_connection.h"
 
 namespace quorate::net {
 

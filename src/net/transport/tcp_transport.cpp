@@ -12,9 +12,9 @@
 #include "net/security/curve.h"
 #include "net/transport/poller.h"
 #include "net/transport/prober.h"
+#include "net/transport/reverse_connection.h"
 #include "net/transport/stream_inbox.h"
 #include "net/transport/stream_links.h"
-#include "net/transport/way_back.h"
 
 namespace quorate::net {
 

@@ -10,7 +10,7 @@
 #include "zookeeper/server/client_rights.h"
 #include "zookeeper/server/protocol.h"
 #include "zookeeper/server/records.h"
-#include "zookeeper/server/seen_tree.h"
+#include "zookeeper/server/visible_tree.h"
 
 namespace quorate::zookeeper {
 

@@ -10,9 +10,9 @@
 
 #include "zookeeper/server/changes.h"
 #include "zookeeper/server/client_rights.h"
-#include "zookeeper/server/figures.h"
 #include "zookeeper/server/protocol.h"
 #include "zookeeper/server/store.h"
+#include "zookeeper/server/traffic_stats.h"
 #include "zookeeper/server/waiting_reads.h"
 
 namespace quorate::zookeeper {

@@ -4,9 +4,9 @@
 
 #include "base/buffer.h"
 #include "zookeeper/server/answer_writer.h"
+#include "zookeeper/server/four_letter_commands.h"
 #include "zookeeper/server/reconfig.h"
 #include "zookeeper/server/server.h"
-#include "zookeeper/server/words.h"
 
 namespace quorate::zookeeper {
 

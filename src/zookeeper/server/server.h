@@ -22,9 +22,9 @@
 #include "zookeeper/server/client.h"
 #include "zookeeper/server/ephemeral_count.h"
 #include "zookeeper/server/refusals.h"
-#include "zookeeper/server/seen_tree.h"
 #include "zookeeper/server/settings.h"
 #include "zookeeper/server/store.h"
+#include "zookeeper/server/visible_tree.h"
 #include "zookeeper/server/watches.h"
 
 namespace quorate::zookeeper {

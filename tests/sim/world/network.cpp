@@ -67,7 +67,7 @@ void Network::move(Life life, std::string endpoint, bool refused) {
         connection.broken = true;
         connection.held.clear();
         // A sender finds out by a reset, or when nothing has answered for 2 s
-        // (net/transport/cut.h).
+        // (net/transport/dead_connection.h).
         const Nanos found_out = connection.from == life ? Nanos(0) : refused ? delay() : Nanos(2s);
         if (!connection.open) continue;
         scheduler_.after(found_out, [this, id] { connections_[id].open = false; });

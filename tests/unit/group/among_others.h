@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 #include "group/membership/promises.h"
 #include "group/membership/quorum_watch.h"
 #include "tests/unit/group/one_member.h"

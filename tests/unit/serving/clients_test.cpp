@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "group/log/appender.h"
-#include "group/sessions/client_desk.h"
-#include "group/sessions/client_keeper.h"
+#include "group/sessions/client_proxy.h"
+#include "group/sessions/client_session_manager.h"
 #include "tests/unit/group/among_others.h"
 #include "zookeeper/serving/client_store.h"
 

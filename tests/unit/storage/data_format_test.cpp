@@ -12,8 +12,8 @@
 
 #include "codec/snapshot_image.h"
 #include "quorate/data_directory.h"
-#include "storage/directory_label.h"
 #include "storage/log_writer.h"
+#include "storage/metadata_file.h"
 #include "storage/open_directory.h"
 #include "storage/real_folder.h"
 #include "tests/unit/consensus/group_story.h"

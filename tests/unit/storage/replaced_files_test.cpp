@@ -12,7 +12,7 @@
 #include <map>
 #include <sstream>
 
-#include "storage/directory_label.h"
+#include "storage/metadata_file.h"
 #include "storage/real_folder.h"
 
 namespace quorate::storage {

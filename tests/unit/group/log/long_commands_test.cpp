@@ -4,7 +4,7 @@
 
 #include "consensus/ordered_bytes.h"
 #include "group/log/proposer.h"
-#include "group/sessions/client_desk.h"
+#include "group/sessions/client_proxy.h"
 #include "tests/integration/steady/allocations.h"
 #include "tests/unit/group/among_others.h"
 

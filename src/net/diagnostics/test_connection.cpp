@@ -1,4 +1,4 @@
-#include "net/diagnostics/trial_call.h"
+#include "net/diagnostics/test_connection.h"
 
 #include <linux/sockios.h>
 #include <netinet/tcp.h>

@@ -1,4 +1,4 @@
-#include "net/diagnostics/tcp_trials.h"
+#include "net/diagnostics/tcp_checks.h"
 
 #include <algorithm>
 #include <thread>

@@ -1,4 +1,4 @@
-#include "apps/member/registry_desk.h"
+#include "apps/member/registry_handler.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,4 +1,4 @@
-#include "net/transport/cut.h"
+#include "net/transport/dead_connection.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>

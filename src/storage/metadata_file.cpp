@@ -1,4 +1,4 @@
-#include "storage/directory_label.h"
+#include "storage/metadata_file.h"
 
 #include <algorithm>
 #include <cstring>

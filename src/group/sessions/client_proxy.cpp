@@ -1,4 +1,4 @@
-#include "group/sessions/client_desk.h"
+#include "group/sessions/client_proxy.h"
 
 #include <algorithm>
 #include <utility>

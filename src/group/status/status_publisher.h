@@ -11,7 +11,7 @@
 // Used only by the loop's thread.
 #pragma once
 
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 #include "group/log/replica.h"
 #include "group/membership/leadership.h"
 #include "group/membership/quorum_watch.h"

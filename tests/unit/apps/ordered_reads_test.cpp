@@ -1,5 +1,5 @@
 // Which reads wait for which changes, and for how long.
-#include "apps/member/reads_in_turn.h"
+#include "apps/member/ordered_reads.h"
 
 #include <gtest/gtest.h>
 

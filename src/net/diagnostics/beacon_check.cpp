@@ -1,4 +1,4 @@
-#include "net/diagnostics/hearing.h"
+#include "net/diagnostics/beacon_check.h"
 
 #include <unistd.h>
 

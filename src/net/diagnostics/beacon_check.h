@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "net/beacon/beacon.h"
-#include "net/diagnostics/tcp_trials.h"
+#include "net/diagnostics/tcp_checks.h"
 #include "wire/bundle.h"
 
 namespace quorate::net {

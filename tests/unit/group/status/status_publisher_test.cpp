@@ -1,5 +1,5 @@
 // What a component can ask for at any moment, and in which order it is shown.
-#include "group/status/status_board.h"
+#include "group/status/status_publisher.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "zookeeper/server/seen_tree.h"
+#include "zookeeper/server/visible_tree.h"
 
 namespace quorate::zookeeper {
 

@@ -1,4 +1,4 @@
-#include "group/status/status_board.h"
+#include "group/status/status_publisher.h"
 
 #include <utility>
 

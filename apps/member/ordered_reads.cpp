@@ -1,4 +1,4 @@
-#include "apps/member/reads_in_turn.h"
+#include "apps/member/ordered_reads.h"
 
 #include <utility>
 

@@ -22,7 +22,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 #include "io/clients.h"
 #include "io/mailbox.h"
 

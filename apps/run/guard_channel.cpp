@@ -1,4 +1,4 @@
-#include "apps/run/guard_line.h"
+#include "apps/run/guard_channel.h"
 
 #include <nlohmann/json.hpp>
 

@@ -1,4 +1,4 @@
-#include "zookeeper/server/words.h"
+#include "zookeeper/server/four_letter_commands.h"
 
 #include <algorithm>
 #include <array>

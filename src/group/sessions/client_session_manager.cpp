@@ -1,4 +1,4 @@
-#include "group/sessions/client_keeper.h"
+#include "group/sessions/client_session_manager.h"
 
 #include <algorithm>
 

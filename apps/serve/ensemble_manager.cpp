@@ -1,4 +1,4 @@
-#include "apps/serve/ensemble_keeper.h"
+#include "apps/serve/ensemble_manager.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // What a leader does for polls and actions, and when.
-#include "group/voting/poll_keeper.h"
+#include "group/voting/poll_manager.h"
 
 #include <gtest/gtest.h>
 

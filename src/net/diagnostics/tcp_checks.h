@@ -21,7 +21,7 @@
 #include <string>
 
 #include "net/addresses/resolver.h"
-#include "net/diagnostics/trial_call.h"
+#include "net/diagnostics/test_connection.h"
 #include "net/transport/tcp_transport.h"
 #include "wire/frame.h"
 

@@ -1,4 +1,4 @@
-#include "group/voting/poll_keeper.h"
+#include "group/voting/poll_manager.h"
 
 #include <algorithm>
 

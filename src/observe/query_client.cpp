@@ -1,4 +1,4 @@
-#include "observe/asker.h"
+#include "observe/query_client.h"
 
 #include <poll.h>
 #include <sys/random.h>

@@ -1,4 +1,4 @@
-#include "group/core/post.h"
+#include "group/core/frame_sender.h"
 
 #include <algorithm>
 
