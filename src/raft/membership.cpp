@@ -22,16 +22,16 @@ Result<Index> Raft::change_configuration(Moment, std::vector<MemberId> voters,
     }
     if (leading_.transfer || change_in_progress() || !established()) {
         return Error{ErrorCode::would_block,
-                     "another change, or the start of this leadership, is not committed yet: try "
-                     "again when it is"};
+                     "a configuration change or this leader's first entry is not committed yet: "
+                     "retry after it commits"};
     }
     const Configuration& now_in_force = configuration();
     const std::uint32_t wanted_seats = seats.value_or(now_in_force.seats);
     const bool fewer_seats = wanted_seats < now_in_force.seats && voters.size() >= wanted_seats;
     if (voters.size() < now_in_force.voters.size() && !fewer_seats) {
         return Error{ErrorCode::bad_argument,
-                     "a seat is never freed, only taken over: name at least as many voters as now, "
-                     "or as there are to be seats where those get fewer"};
+                     "too few voters: a change must keep the number of voters, unless it reduces "
+                     "the seats to the new number"};
     }
     auto next = std::make_shared<Configuration>();
     next->voters = std::move(voters);
@@ -40,8 +40,8 @@ Result<Index> Raft::change_configuration(Moment, std::vector<MemberId> voters,
     next->seats = wanted_seats;
     if (!is_sound(*next)) {
         return Error{ErrorCode::bad_argument,
-                     "every voter and learner is named once, and nobody is both; witnesses are "
-                     "voters, and at most half of them; there is at least one seat"};
+                     "invalid configuration: expected at least one seat, each member listed once "
+                     "as a voter or a learner, and at most half of the voters as witnesses"};
     }
     if (next->is_witness(options_.self)) {
         return Error{ErrorCode::bad_argument,

@@ -82,11 +82,12 @@ Result<Index> Raft::propose(Moment, Payload command, EntryKind kind) {
         kind == EntryKind::command || (kind == EntryKind::application && command.size() > 0),
         "only commands and non-empty application data can be proposed");
     if (role_ != Role::leader) {
-        return Error{ErrorCode::not_leader, "only the leader appends commands: ask it"};
+        return Error{ErrorCode::not_leader,
+                     "this member is not the leader: send the command to the leader"};
     }
     if (leading_.transfer) {
         return Error{ErrorCode::would_block,
-                     "leadership is being handed on: try again with the next leader"};
+                     "a leadership transfer is in progress: retry with the next leader"};
     }
     if (leading_.uncommitted_bytes >= options_.max_uncommitted_bytes) {
         return Error{ErrorCode::would_block,
