@@ -12,6 +12,9 @@ set_tests_properties(house.words PROPERTIES LABELS house)
 add_test(NAME house.real_time_table COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_real_time_table.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(house.real_time_table PROPERTIES LABELS house)
 
+add_test(NAME house.error_codes COMMAND ${PROJECT_SOURCE_DIR}/tests/house/check_error_codes.py ${PROJECT_SOURCE_DIR})
+set_tests_properties(house.error_codes PROPERTIES LABELS house)
+
 # Mutations name texts of the code: whoever moves those moves them with it.
 add_test(NAME house.mutations COMMAND ${PROJECT_SOURCE_DIR}/script/mutate --check)
 set_tests_properties(house.mutations PROPERTIES LABELS house)
