@@ -114,7 +114,7 @@ TEST(Actions, that_nothing_can_wake_up_for_are_missed_and_the_group_goes_on) {
         ASSERT_TRUE(room.await([&] { return acting.missed.size() == 1; }));
     }
     EXPECT_EQ(acting.missed[0].topic, "later");
-    EXPECT_NE(acting.missed[0].reason.find("no thread"), std::string::npos)
+    EXPECT_NE(acting.missed[0].reason.find("cannot start the thread"), std::string::npos)
         << acting.missed[0].reason;
     ASSERT_TRUE(group.await(group.request_action("soon", group.action_time() + 1500ms,
                                                  {.timeout = 1s, .tolerance = 10s})));

@@ -18,8 +18,9 @@ TEST(ServedRegistry, names_an_option_that_is_unusable) {
         EXPECT_NE(problem_with({.most_request_bytes = bytes}).find("most_request_bytes"),
                   std::string::npos);
     }
-    EXPECT_NE(problem_with({.needed_schemes = {"digest", "sasl"}}).find("not \"sasl\""),
-              std::string::npos);
+    EXPECT_NE(
+        problem_with({.needed_schemes = {"digest", "sasl"}}).find("unsupported scheme \"sasl\""),
+        std::string::npos);
     EXPECT_EQ(
         problem_with({.most_request_bytes = 16 << 20, .needed_schemes = {"digest", "x509", "ip"}}),
         "");
@@ -32,7 +33,7 @@ TEST(ServedRegistry, serves_in_a_group_of_short_messages_and_says_so) {
     options.on_status = [&](const ServeStatus& status) { told.push_back(status); };
     ASSERT_TRUE(room[0].coordinator.serve_registry(room[0].group, options));
     ASSERT_TRUE(room.await([&] { return !told.empty() && told.back().serves; }));
-    EXPECT_EQ(told.back().sentence, "serves clients alone");
+    EXPECT_EQ(told.back().sentence, "serves clients as a standalone server");
 }
 
 }  // namespace

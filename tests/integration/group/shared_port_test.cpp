@@ -123,7 +123,7 @@ TEST_P(OnePort, answers_for_its_first_group_where_none_is_named) {
     north_.join("fleet");
     for (int i = 0; i < 10; ++i) EXPECT_EQ(answering(), "plant.A") << "whoever accepts";
     leave(first, "plant");
-    EXPECT_TRUE(answering(std::chrono::milliseconds(500)).starts_with("no answer"))
+    EXPECT_TRUE(answering(std::chrono::milliseconds(500)).starts_with("no response"))
         << "no other takes its place";
     north_.join("plant");
     EXPECT_EQ(answering(), "plant.A");
@@ -137,7 +137,7 @@ TEST_P(OnePort, is_refused_to_a_group_with_other_keys) {
     const auto joined = north_.coordinator.join_group("plant", "A", spec_of(2), member);
     ASSERT_FALSE(joined);
     EXPECT_EQ(joined.error().code, ErrorCode::cannot_bind);
-    EXPECT_NE(joined.error().message.find("feeder.A listens there with other keys"),
+    EXPECT_NE(joined.error().message.find("feeder.A already listens there with different keys"),
               std::string::npos)
         << joined.error().message;
     EXPECT_TRUE(gets_a_leader(south_.join("feeder")));

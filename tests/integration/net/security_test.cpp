@@ -243,12 +243,12 @@ TEST(Curve, InClearAndWithKeysDoNotMeetAndAreTold) {
     ASSERT_TRUE(ann->send(plain.endpoint(), "secret"));
     eventually({ann.get(), &plain}, [&] {
         plain.send(ann->endpoint(), "in clear");
-        return tells(*ann.node, "refuses a connection in clear") &&
-               tells(*ann.node, "speaks in clear") && tells(plain, "refuses connections in clear");
+        return tells(*ann.node, "refused a plaintext connection") &&
+               tells(*ann.node, "uses plaintext") && tells(plain, "requires encryption");
     });
-    EXPECT_TRUE(tells(*ann.node, "refuses a connection in clear"));
-    EXPECT_TRUE(tells(*ann.node, "speaks in clear"));
-    EXPECT_TRUE(tells(plain, "refuses connections in clear"));
+    EXPECT_TRUE(tells(*ann.node, "refused a plaintext connection"));
+    EXPECT_TRUE(tells(*ann.node, "uses plaintext"));
+    EXPECT_TRUE(tells(plain, "requires encryption"));
     EXPECT_TRUE(ann->frames.empty());
     EXPECT_TRUE(plain.frames.empty());
 }
@@ -276,7 +276,8 @@ TEST(Curve, WhoKnocksIsToldThatItIsNotLetIn) {
     const PublicKey key = *parse_key(ann.keys.public_key);
     ASSERT_TRUE(stranger.transport->knock(ann->endpoint(), key, Payload(std::string("knock"))));
     EXPECT_TRUE(eventually({ann.get(), &stranger}, [&] {
-        return tells(stranger, "the member at " + ann->endpoint() + " does not let this one in");
+        return tells(stranger,
+                     "the member at " + ann->endpoint() + " refused the connection: the local key");
     }));
     EXPECT_TRUE(stranger.refused_by.empty()) << "others share the network";
     EXPECT_TRUE(ann->frames.empty());

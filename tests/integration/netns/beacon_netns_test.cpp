@@ -219,7 +219,8 @@ TEST_P(WithoutADefaultRoute, a_member_says_that_it_has_no_network_until_it_has_o
     ip(0, "link set cable down");
     const auto one = member_on_cable(0);
     const auto other = member_on_cable(1);
-    EXPECT_NE(beacon_problem(0).find("no interface"), std::string::npos) << beacon_problem(0);
+    EXPECT_NE(beacon_problem(0).find("no suitable network interface"), std::string::npos)
+        << beacon_problem(0);
     ip(0, "link set cable up");
     expect_to_meet(*one, *other);
     // It may hear before it can send: a new IPv6 address is tried out first.
@@ -261,7 +262,8 @@ TEST_P(OnTwoNetworks, doctors_do_as_members_would) {
     const auto other = start(1, {"doctor", "--expect", "1"});
     for (Process* each : {one.get(), other.get()}) {
         const Json way_in = finding(*each, "tcp_in");
-        EXPECT_NE(way_in.dump().find("gets in to tcp://10.98.0."), std::string::npos) << way_in;
+        EXPECT_EQ(way_in["verdict"], "ok") << way_in;
+        EXPECT_NE(way_in.dump().find("inbound TCP to tcp://10.98.0."), std::string::npos) << way_in;
         EXPECT_EQ(each->await_exit(), 0);
     }
 }

@@ -42,7 +42,7 @@ struct Diagnosis {
             if (auto said = says(check, "ok"); !said) return said;
         }
         if (status != 0) return testing::AssertionFailure() << Json(findings).dump(1);
-        return says("long_packets", "ok", "out to and in from");
+        return says("long_packets", "ok", "to and from");
     }
 
     std::vector<Json> findings;
@@ -112,7 +112,7 @@ TEST_F(DoctorBetweenHosts, tries_a_member_with_keys) {
     const Diagnosis in_clear(*doctor(anna));
     EXPECT_TRUE(in_clear.says("tcp_out", "ok"));
     EXPECT_TRUE(in_clear.says("long_packets", "ok"));
-    EXPECT_TRUE(in_clear.says("tcp_in", "warning", "it has keys"));
+    EXPECT_TRUE(in_clear.says("tcp_in", "warning", "the peer uses encryption"));
     expect_undisturbed(*running);
 }
 
@@ -133,7 +133,7 @@ TEST_F(DoctorBetweenHosts, says_that_the_way_in_from_a_member_is_blocked) {
     firewall(anna, "tcp dport 5600 drop");
     const Diagnosis diagnosis(*doctor(anna));
     EXPECT_TRUE(diagnosis.says("tcp_out", "ok"));
-    EXPECT_TRUE(diagnosis.says("tcp_in", "failed", "port 5600 in at this host"));
+    EXPECT_TRUE(diagnosis.says("tcp_in", "failed", "port 5600 in this host's firewall"));
     EXPECT_EQ(diagnosis.status, 1);
 }
 
@@ -143,13 +143,13 @@ TEST_F(DoctorBetweenHosts, says_which_way_long_packets_are_dropped) {
     const Diagnosis out(*doctor(anna));
     EXPECT_TRUE(out.says("tcp_out", "ok"));
     EXPECT_TRUE(out.says("tcp_in", "ok"));
-    EXPECT_TRUE(out.says("long_packets", "failed", "way out to " + endpoint(bert)));
+    EXPECT_TRUE(out.says("long_packets", "failed", "way to " + endpoint(bert)));
     EXPECT_EQ(out.status, 1);
     network_->let_in_again(bert);
     firewall(anna, "meta length > 1400 drop");
     const Diagnosis in(*doctor(anna));
     EXPECT_TRUE(in.says("tcp_in", "ok"));
-    EXPECT_TRUE(in.says("long_packets", "failed", "way in from " + endpoint(bert)));
+    EXPECT_TRUE(in.says("long_packets", "failed", "way from " + endpoint(bert)));
 }
 
 TEST_F(DoctorBetweenHosts, is_content_with_a_lower_mtu_that_fits) {
@@ -176,7 +176,7 @@ TEST_F(DoctorBetweenHosts, tries_the_way_out_where_a_member_has_the_port) {
 
 TEST_F(DoctorBetweenHosts, says_that_it_has_tried_nothing_where_it_is_alone) {
     const Diagnosis diagnosis(*start(anna, {"doctor"}, {}));
-    EXPECT_TRUE(diagnosis.says("tcp_out", "warning", "not tried"));
+    EXPECT_TRUE(diagnosis.says("tcp_out", "warning", "not tested"));
     EXPECT_EQ(diagnosis.status, 0);
 }
 
@@ -203,7 +203,7 @@ TEST_F(DoctorBetweenHosts, two_agree_on_whose_firewall_it_is) {
     EXPECT_TRUE(annas.says("tcp_out", "failed", endpoint(bert)));
     EXPECT_TRUE(annas.says("tcp_in", "ok"));
     EXPECT_TRUE(berts.says("tcp_out", "ok"));
-    EXPECT_TRUE(berts.says("tcp_in", "failed", "this host's " + endpoint(bert)));
+    EXPECT_TRUE(berts.says("tcp_in", "failed", "inbound TCP to " + endpoint(bert)));
 }
 
 TEST_F(DoctorBetweenHosts, two_find_both_firewalls) {
@@ -222,8 +222,8 @@ TEST_F(DoctorBetweenHosts, two_agree_on_the_way_that_drops_long_packets) {
     firewall(bert, "meta length > 1400 drop");
     const auto one = doctor(anna);
     const auto other = doctor(bert);
-    EXPECT_TRUE(Diagnosis(*one).says("long_packets", "failed", "way out to " + endpoint(bert)));
-    EXPECT_TRUE(Diagnosis(*other).says("long_packets", "failed", "way in from " + endpoint(anna)));
+    EXPECT_TRUE(Diagnosis(*one).says("long_packets", "failed", "way to " + endpoint(bert)));
+    EXPECT_TRUE(Diagnosis(*other).says("long_packets", "failed", "way from " + endpoint(anna)));
 }
 
 TEST_F(DoctorBetweenHosts, two_without_a_beacon_meet_by_one_seed) {
@@ -237,7 +237,7 @@ TEST_F(DoctorBetweenHosts, two_without_a_beacon_meet_by_one_seed) {
     firewall(bert, "tcp dport 5600 drop");
     const Diagnosis blocked(*doctor(anna, seeds));
     EXPECT_TRUE(blocked.says("seed", "ok", "itself"));
-    EXPECT_TRUE(blocked.says("tcp_out", "failed", "where 1 are expected"));
+    EXPECT_TRUE(blocked.says("tcp_out", "failed", "of 1 expected peers"));
 }
 
 }  // namespace

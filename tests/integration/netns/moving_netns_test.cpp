@@ -97,8 +97,8 @@ TEST_F(MovingHosts, durable_members_with_keys_move_one_after_the_other) {
         addresses[host] = address(host, 77);
         ASSERT_TRUE(all_are_at(addresses)) << "host " << host;
         ASSERT_TRUE(all_hear_each_other("send-ordered"));
-        EXPECT_TRUE(members_[host]->process.await_error("moves from " + at(address(host, 1)) +
-                                                        " to " + at(addresses[host])));
+        EXPECT_TRUE(members_[host]->process.await_error(
+            "endpoint changed from " + at(address(host, 1)) + " to " + at(addresses[host])));
     }
 }
 
@@ -155,9 +155,10 @@ TEST_F(MovingHosts, an_address_stays_while_it_serves_and_an_advertised_one_for_g
 
     ip(1, "address add " + address(1, 77) + "/24 dev eth0");
     ip(1, "route replace default via " + address(1, 254) + " src " + address(1, 77));
-    ASSERT_TRUE(alone.process.await_error("moves from")) << "a start would choose the new one";
+    ASSERT_TRUE(alone.process.await_error("endpoint changed from"))
+        << "a start would choose the new one";
     for (Member* member : {&advertising, &in_company}) {
-        EXPECT_FALSE(member->process.await_error("moves from", blackbox::Duration(300)));
+        EXPECT_FALSE(member->process.await_error("endpoint changed from", blackbox::Duration(300)));
     }
     EXPECT_TRUE(all_are_at({address(0, 1), address(1, 1)}));
 }

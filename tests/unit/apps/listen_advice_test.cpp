@@ -15,7 +15,7 @@ std::string advice_for(const std::string& listen, const std::string& endpoint,
 TEST(ListenAdvice, IsGivenWhereAHostsNameStandsForTheLoopback) {
     for (const char* endpoint : {"tcp://127.0.1.1:5600", "tcp://[::1]:5600"}) {
         const std::string advice = advice_for("tcp://relay-7:0", endpoint);
-        EXPECT_NE(advice.find("--listen: relay-7 stands for"), std::string::npos) << advice;
+        EXPECT_NE(advice.find("--listen: relay-7 resolves to"), std::string::npos) << advice;
         EXPECT_EQ(advice.find('\n'), std::string::npos) << "one sentence";
     }
 }

@@ -58,9 +58,10 @@ TEST(PagePresent, tells_of_a_split_before_a_full_disk) {
     full.status.disk_full = true;
     const Json page =
         page_of({sighting_of(status_of(ada, ada, 2)), sighting_of(full), sighting_of(apart)});
-    EXPECT_EQ(page["headline"], "Split in two");
+    EXPECT_EQ(page["headline"], "Split brain");
     ASSERT_EQ(page["problems"].size(), 2u);
-    EXPECT_EQ(page["problems"][1]["text"], "bob has a full disk, and takes no part in decisions.");
+    EXPECT_EQ(page["problems"][1]["text"],
+              "bob has a full disk and cannot take part in decisions.");
 }
 
 InspectedPolls action_at(std::size_t member, ActionFate fate) {
@@ -83,7 +84,8 @@ TEST(PageHistory, asks_on_until_each_has_told_and_worries_about_a_miss_for_ten_m
     EXPECT_TRUE(history.awaits(three[bob].id));
     history.take(action_at(bob, ActionFate::missed), false);
     EXPECT_FALSE(history.awaits(three[bob].id));
-    EXPECT_EQ(history.warnings(1'001'000), std::vector<std::string>{"bob missed \"close\"."});
+    EXPECT_EQ(history.warnings(1'001'000),
+              std::vector<std::string>{"bob missed the timed action \"close\"."});
     EXPECT_TRUE(history.warnings(1'601'000).empty());
 }
 

@@ -16,19 +16,22 @@ std::string refusal_of(Arguments arguments) {
 
 TEST(RegistryOptions, AreRefusedWhereTheyWouldDoNothing) {
     EXPECT_EQ(refusal_of({"rm", "/x", "--dry-run"}),
-              "--dry-run is for import and rm --recursive, not for rm");
+              "--dry-run applies only to import and rm --recursive, not to rm");
     EXPECT_EQ(refusal_of({"set", "/x", "b", "--dry-run"}),
-              "--dry-run is for import and rm --recursive, not for set");
+              "--dry-run applies only to import and rm --recursive, not to set");
     EXPECT_EQ(refusal_of({"create", "/x", "--version", "5"}),
-              "--version is for set and rm, not for create");
+              "--version applies only to set and rm, not to create");
     EXPECT_EQ(refusal_of({"rm", "/x", "--recursive", "--version", "5"}),
-              "--version is for set and rm, not for rm --recursive");
-    EXPECT_EQ(refusal_of({"get", "/x", "--sequential"}), "--sequential is for create, not for get");
-    EXPECT_EQ(refusal_of({"set", "/x", "b", "--parents"}), "--parents is for create, not for set");
-    EXPECT_EQ(refusal_of({"set", "/x", "b", "--recursive"}), "--recursive is for rm, not for set");
-    EXPECT_EQ(refusal_of({"export", "--trim"}), "--trim is for import, not for export");
+              "--version applies only to set and rm, not to rm --recursive");
+    EXPECT_EQ(refusal_of({"get", "/x", "--sequential"}),
+              "--sequential applies only to create, not to get");
+    EXPECT_EQ(refusal_of({"set", "/x", "b", "--parents"}),
+              "--parents applies only to create, not to set");
+    EXPECT_EQ(refusal_of({"set", "/x", "b", "--recursive"}),
+              "--recursive applies only to rm, not to set");
+    EXPECT_EQ(refusal_of({"export", "--trim"}), "--trim applies only to import, not to export");
     EXPECT_EQ(refusal_of({"get", "/x", "--interval-ms", "100"}),
-              "--interval-ms is for watch, not for get");
+              "--interval-ms applies only to watch, not to get");
 }
 
 TEST(RegistryOptions, AreTakenWhereTheySaySomething) {
@@ -51,13 +54,15 @@ TEST(RegistryOptions, OfCopyAreItsOwn) {
         const auto parsed = parse(arguments);
         return std::holds_alternative<BadUsage>(parsed) ? std::get<BadUsage>(parsed).sentence : "";
     };
-    EXPECT_EQ(refusal_of({"import", "--follow"}), "--follow is for copy, not for import");
-    EXPECT_EQ(refusal_of({"copy", "old:1", "new:2"}), "--connect is not for copy");
-    EXPECT_EQ(refusal({"web"}), R"(a path begins with /, which "web" does not)");
-    EXPECT_EQ(refusal({"--follow", "--dry-run"}), "--dry-run doesn't go with --follow");
-    EXPECT_EQ(refusal({"--to-auth", "secret"}), "--to-auth has a line that isn't USER:PASSWORD");
-    EXPECT_TRUE(refusal({"--from-auth-file", "/"}).ends_with("or can't be read"));
-    EXPECT_TRUE(refusal({"--map", "sasl:ann"}).starts_with("--map takes SCHEME:ID=SCHEME:ID"));
+    EXPECT_EQ(refusal_of({"import", "--follow"}), "--follow applies only to copy, not to import");
+    EXPECT_EQ(refusal_of({"copy", "old:1", "new:2"}), "--connect does not apply to copy");
+    EXPECT_EQ(refusal({"web"}), R"(invalid path "web": a path must begin with /)");
+    EXPECT_EQ(refusal({"--follow", "--dry-run"}), "--dry-run cannot be combined with --follow");
+    EXPECT_EQ(refusal({"--to-auth", "secret"}),
+              "--to-auth has an invalid line: expected USER:PASSWORD");
+    EXPECT_TRUE(refusal({"--from-auth-file", "/"})
+                    .ends_with("cannot be read, or contains no USER:PASSWORD line"));
+    EXPECT_TRUE(refusal({"--map", "sasl:ann"}).starts_with("--map must be SCHEME:ID=SCHEME:ID"));
 
     const auto parsed = parse({"--map", "x509:CN=ann=digest:ann:kd8=", "/web", "--trim"});
     const CopyOptions& copy = std::get<InspectCommandOptions>(parsed).copy.value().copy;
@@ -67,8 +72,8 @@ TEST(RegistryOptions, OfCopyAreItsOwn) {
 }
 
 TEST(RegistryOptions, GoWithAPathThatIsOne) {
-    EXPECT_EQ(refusal_of({"get", "config"}), R"(a path begins with /, which "config" does not)");
-    EXPECT_EQ(refusal_of({"ls", ""}), R"(a path begins with /, which "" does not)");
+    EXPECT_EQ(refusal_of({"get", "config"}), R"(invalid path "config": a path must begin with /)");
+    EXPECT_EQ(refusal_of({"ls", ""}), R"(invalid path "": a path must begin with /)");
 }
 
 }  // namespace

@@ -146,7 +146,7 @@ TEST_F(ZooConfigInput, ChecksTheDynamicFileLikeTheMainOne) {
 
 TEST_F(ZooConfigInput, NamesTheFaultOfMyid) {
     const std::string lines = "server.0=z:1:2\nserver.1=a:1:2\nserver.2=b:1:2";
-    EXPECT_TRUE(fails_with(read(lines), "myid can't be read: No such file"));
+    EXPECT_TRUE(fails_with(read(lines), "cannot read " + folder_ + "/myid: No such file"));
     const std::pair<std::string, std::string> files[] = {
         {"", "myid is empty"},
         {"\n", "myid is empty"},

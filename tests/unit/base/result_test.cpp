@@ -19,10 +19,10 @@ TEST(Result, HoldsAValueOrAnError) {
 TEST(ResultDeath, StopsTheProgramWhenAFailedOneIsReadAsAValue) {
     const Result<int> failed = Error{ErrorCode::too_late, "the poll is closed"};
     EXPECT_DEATH((void)*failed,
-                 "quorate: the program used the result of something that failed: too_late: the "
+                 "quorate: the program accessed the value of a failed Result: too_late: the "
                  "poll is closed");
     const Result<int> value = 7;
-    EXPECT_DEATH((void)value.error(), "has not");
+    EXPECT_DEATH((void)value.error(), "was called on a successful Result");
 }
 
 TEST(ErrorCode, HasAStableWordForEach) {

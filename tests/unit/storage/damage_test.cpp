@@ -67,7 +67,7 @@ TEST_F(Kept, IsReadWholeAndIsAnotherMembersToAnother) {
     EXPECT_EQ(found->stored.entries.size(), 20u);
     EXPECT_EQ(found->stored.hard_state, (raft::HardState{1, owner}));
     EXPECT_EQ(found->stored.base->configuration.voters, std::vector<MemberId>{owner});
-    EXPECT_NE(recover(folder, {1, 8}, nullptr).error().message.find("another member's"),
+    EXPECT_NE(recover(folder, {1, 8}, nullptr).error().message.find("belongs to another member"),
               std::string::npos);
 }
 
@@ -137,9 +137,11 @@ TEST_F(Kept, TellsThePlaceOfAHeaderThatIsDamaged) {
 
 TEST_F(Kept, TellsThatItsLogIsMissingWhateverElseIsLeft) {
     ASSERT_TRUE(folder.remove(log));
-    EXPECT_NE(problem().find("log are missing"), std::string::npos) << "its state is left";
+    EXPECT_NE(problem().find("all log segments (log-*) are missing"), std::string::npos)
+        << "its state is left";
     ASSERT_TRUE(folder.rename(state, "spare-1"));
-    EXPECT_NE(problem().find("log are missing"), std::string::npos) << "a spare file is left";
+    EXPECT_NE(problem().find("all log segments (log-*) are missing"), std::string::npos)
+        << "a spare file is left";
 }
 
 TEST_F(Kept, StandsBesideFilesOfOthersAndLeavesThemAlone) {
@@ -176,7 +178,9 @@ TEST_F(Kept, TellsAFileThatIsMissingOrCutShort) {
         folder.bytes_of(log).resize(length);
         const std::string told = problem();
         EXPECT_TRUE(told.starts_with(log)) << told;
-        EXPECT_NE(told.find("ends at byte " + std::to_string(length)), std::string::npos) << told;
+        const std::string end =
+            length < FileHeader::bytes ? "ends at byte " : "is truncated: it has ";
+        EXPECT_NE(told.find(end + std::to_string(length)), std::string::npos) << told;
     }
     ASSERT_TRUE(folder.remove(state));
     ASSERT_TRUE(folder.remove(log));

@@ -118,14 +118,14 @@ TEST(ZooKeeperRefusals, AreToldOnceAMinuteEachAndTenInAll) {
     ASSERT_EQ(told.size(), 1u);
     EXPECT_EQ(
         told[0],
-        "refuses a client at 10.0.0.7: its host has too many connections (maxClientCnxns is 60)");
+        "rejected client 10.0.0.7: too many connections from this host (maxClientCnxns is 60)");
     for (int i = 0; i < 100; ++i) {
         plant.server.turned_away("10.0.1." + std::to_string(i), 60, plant.now);
     }
     EXPECT_EQ(told.size(), 10u);
     EXPECT_EQ(plant.server.due(), std::chrono::minutes(1));
     plant.pass(std::chrono::minutes(1));
-    EXPECT_EQ(told.back(), "further refusals in the last minute: 190");
+    EXPECT_EQ(told.back(), "client rejections not logged in the last minute: 190");
     EXPECT_EQ(plant.server.due(), base::never);
     plant.server.turned_away("10.0.0.7", 60, plant.now);
     EXPECT_EQ(told.back(), told.front());

@@ -146,7 +146,7 @@ TEST(Admission, MovesOnOnceAllOfTheDeploymentUnderstandMore) {
     here.apply(proposed[0]);
     const wire::JoinReply reply = here.ask(4);
     EXPECT_EQ(reply.answer, Answer::refused);
-    EXPECT_TRUE(reply.reason.ends_with("update this member")) << reply.reason;
+    EXPECT_TRUE(reply.reason.ends_with("upgrade this member")) << reply.reason;
 }
 
 }  // namespace

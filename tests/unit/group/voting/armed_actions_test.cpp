@@ -78,7 +78,8 @@ TEST(ArmedActions, AreMissedWhereNobodyHoldsTheirTimelineAnyMore) {
     const auto missed = here.told<ActionMissed>();
     ASSERT_EQ(missed.size(), 1u);
     EXPECT_EQ(missed[0].poll, poll(1));
-    EXPECT_NE(missed[0].reason.find("timeline"), std::string::npos) << missed[0].reason;
+    EXPECT_NE(missed[0].reason.find("group clock was reset"), std::string::npos)
+        << missed[0].reason;
     EXPECT_TRUE(here.alarm.set_to.empty());
     here.armed.follow(here.group_clock);
     EXPECT_TRUE(here.mailbox.events.empty()) << "it is told once";
@@ -158,7 +159,7 @@ TEST(ArmedActions, ByAClockThatBeganAnewWithTheMachineAreMissed) {
     here.armed.arm(action);
     const auto missed = here.told<ActionMissed>();
     ASSERT_EQ(missed.size(), 1u);
-    EXPECT_NE(missed[0].reason.find("started anew"), std::string::npos) << missed[0].reason;
+    EXPECT_NE(missed[0].reason.find("host rebooted"), std::string::npos) << missed[0].reason;
     here.armed.arm(here.by(ActionClock::realtime));
     EXPECT_EQ(here.alarm.set_to.size(), 1u) << "that clock goes on";
 }
