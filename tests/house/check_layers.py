@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Which module and which room may include which (docs/internals/architecture.md), and what the pure ones must not touch.
+"""Checks the includes between modules (docs/internals/architecture.md), and that pure modules do no I/O.
 
 Usage: check_layers.py REPOSITORY; prints each violation and exits 1 if there is one."""
 

@@ -13,7 +13,8 @@ sys.path.insert(0, str(root / "python"))
 
 from generate import headers, table  # noqa: E402
 
-page = (root / "docs/concepts/real_time.md").read_text().partition("## Calls from a control loop")[2].partition("\n## ")[0]
+page = (root / "docs/concepts/real_time.md").read_text()
+page = page.partition("## Calls from a control loop")[2].partition("\n## ")[0]
 listed = set(re.findall(r"`(\w+)\(\)`", "\n".join(re.findall(r"(?m)^\|[^|]*", page))))
 functions = {
     function.name
