@@ -45,11 +45,11 @@ TEST(GroupSpec, NamesThePairOfTimesThatIsInTheWrongOrder) {
     EXPECT_EQ(problem_of(GroupSpec{.timing = {.peer_timeout = 250500us}}),
               "Timing::election_max (300 ms) must be smaller than Timing::peer_timeout (250.5 ms)");
     EXPECT_EQ(problem_of(GroupSpec{.timing = {.heartbeat = 0ms}}),
-              "Timing::heartbeat must be greater than 0");
+              "Timing::heartbeat (0 ms) must be greater than 0");
     EXPECT_EQ(problem_of(GroupSpec{.timing = {.peer_timeout = -1ms}}),
-              "Timing::peer_timeout must be greater than 0");
+              "Timing::peer_timeout (-1 ms) must be greater than 0");
     EXPECT_EQ(problem_of(GroupSpec{.timing = {.peer_timeout = Duration::max()}}),
-              "Timing::peer_timeout must be at most 86400000 ms");
+              "Timing::peer_timeout (9223372036854.775807 ms) must be at most 86400000 ms");
 }
 
 TEST(GroupSpec, GivesUpNoSoonerThanAnElectionTakes) {
