@@ -15,6 +15,7 @@
 #include "apps/member/member_commands.h"
 #include "apps/member/member_options.h"
 #include "apps/registry/registry_tool.h"
+#include "apps/subcommands.h"
 #include "group_of_members.h"
 
 namespace quorate::blackbox {
@@ -102,6 +103,43 @@ TEST(Reference, has_every_subcommand) {
         all.insert((*i)[1]);
     }
     EXPECT_EQ(first_cells("Subcommands"), all);
+}
+
+/// Returns the lines of `text` after the first `marker`, up to the next line that matches `end`.
+/// Returns an empty string if `text` does not contain `marker`.
+std::string section_after(const std::string& text, const std::string& marker,
+                          const std::regex& end) {
+    const std::size_t position = text.find(marker);
+    if (position == std::string::npos) return "";
+    std::istringstream lines(text.substr(position + marker.size()));
+    std::string section;
+    for (std::string line; std::getline(lines, line) && !std::regex_match(line, end);) {
+        section += line + '\n';
+    }
+    return section;
+}
+
+TEST(Reference, every_subcommand_has_its_own_description_and_an_example) {
+    const std::regex blank_line("");
+    const std::regex heading(R"(\S.*:)");
+    std::map<std::string, std::string> subcommand_by_description;
+    for (const apps::Subcommand& subcommand : apps::subcommands()) {
+        const std::string name(subcommand.name);
+        const std::string help = run({name, "--help"}).output;
+        SCOPED_TRACE(help);
+
+        // The description starts with the paragraph that follows the usage lines.
+        const std::string description = section_after(help, "\n\n", blank_line);
+        EXPECT_TRUE(description.ends_with(".\n")) << name << " has no description";
+        const auto [first, is_unique] = subcommand_by_description.emplace(description, name);
+        EXPECT_TRUE(is_unique) << name << " has the same description as " << first->second;
+
+        // The word boundary keeps `quorate members` from counting as an example of `member`.
+        const std::string examples = section_after(help, "\nExamples:\n", heading);
+        EXPECT_TRUE(std::regex_search(examples, std::regex("quorate " + name + "\\b")))
+            << name << " has no example that runs it";
+    }
+    EXPECT_FALSE(subcommand_by_description.empty());
 }
 
 TEST(Reference, has_every_exit_status) {
