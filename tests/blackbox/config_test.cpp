@@ -141,9 +141,9 @@ TEST_F(SavedFile, a_key_is_read_as_it_was_meant) {
         EXPECT_EQ(complaint(folder_, save(form), token), "") << form;
     }
     const std::pair<std::string, const char*> refused[] = {
-        {line + line, "line 2: a second secret key"},
-        {"# a key\nsecret-key = " + key.substr(1), "line 2: what stands there is no secret key"},
-        {bytes_of(folder_.file("m.pub")), "holds a public key"},
+        {line + line, "line 2: found a second secret key"},
+        {"# a key\nsecret-key = " + key.substr(1), "line 2: invalid secret key"},
+        {bytes_of(folder_.file("m.pub")), "contains a public key"},
     };
     for (const auto& [form, why] : refused) {
         const std::string errors = complaint(folder_, save(form), token);

@@ -164,7 +164,7 @@ TEST_F(DataDirectory, that_is_a_copy_of_an_earlier_day_is_refused) {
     Member& old = start(0);
     EXPECT_EQ(old.process.await_exit(), 77);
     const std::string why = old.process.errors();
-    EXPECT_NE(why.find("earlier day"), std::string::npos) << why;
+    EXPECT_NE(why.find("an outdated copy"), std::string::npos) << why;
     mend("repair", 0);
     EXPECT_GT(say(start(0), "back"), 0u);
 }
@@ -193,7 +193,7 @@ TEST_F(DataDirectory, that_was_copied_while_in_use) {
     Member& old = start(one);
     EXPECT_EQ(old.process.await_exit(), 77);
     const std::string why = old.process.errors();
-    EXPECT_NE(why.find("earlier day"), std::string::npos) << why;
+    EXPECT_NE(why.find("an outdated copy"), std::string::npos) << why;
     mend("repair", one);
     EXPECT_GT(say(start(one), "back"), 0u);
 }
@@ -273,11 +273,11 @@ TEST_F(DataDirectory, that_is_full_holds_up_its_member_alone_until_there_is_room
     // More than fits into the file that the log has already.
     const std::string long_text(60'000, 'x');
     for (int i = 0; i < 300; ++i) say(*members_[0], long_text);
-    EXPECT_TRUE(members_[2]->process.await_error("its disk is full"));
+    EXPECT_TRUE(members_[2]->process.await_error("the disk is full"));
     EXPECT_GT(say(*members_[1], "the others go on"), 0u);
 
     fs::remove(ballast);
-    EXPECT_TRUE(members_[2]->process.await_error("its disk can be written to again"));
+    EXPECT_TRUE(members_[2]->process.await_error("the data directory is writable again"));
     const std::uint64_t index = say(*members_[2], "here again");
     stop(2);
     EXPECT_GE(inspected(2)["last_index"], index);

@@ -37,7 +37,7 @@ TEST_P(Demo, tells_every_step_and_ends_well) {
     EXPECT_EQ(demo.errors, "");
     EXPECT_EQ(headings_of(demo.output), all_steps) << demo.output;
     EXPECT_NE(demo.output.find("ms after the kill"), std::string::npos) << demo.output;
-    EXPECT_NE(demo.output.find("Every step was seen to happen."), std::string::npos);
+    EXPECT_NE(demo.output.find("Every step had the expected result."), std::string::npos);
     std::istringstream lines(demo.output);
     for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 100u) << line;
 }
@@ -93,7 +93,7 @@ TEST(DemoOutput, that_cannot_be_written_ends_it_with_74) {
                       "exec " + std::string(QUORATE_EXECUTABLE) + " demo --members 3 > /dev/full"}};
     Process demo(on_a_full_disk);
     EXPECT_EQ(demo.await_exit(), 74);
-    EXPECT_NE(demo.errors().find("standard output can't be written: No space left on device"),
+    EXPECT_NE(demo.errors().find("cannot write to standard output: No space left on device"),
               std::string::npos)
         << demo.errors();
 }
@@ -123,7 +123,7 @@ TEST(DemoInterrupted, its_members_do_not_outlive_it_even_when_it_is_killed) {
     // Each may still see that nobody reads it any more.
     std::istringstream errors(under_way.demo.errors());
     for (std::string line; std::getline(errors, line);) {
-        EXPECT_NE(line.find("standard output can't be written (Broken pipe)"), std::string::npos)
+        EXPECT_NE(line.find("cannot write to standard output (Broken pipe)"), std::string::npos)
             << line;
     }
 }

@@ -54,9 +54,11 @@ TEST(Doctor, says_that_all_is_well_with_the_exit_code_too) {
 }
 
 TEST(Doctor, looks_at_the_keys) {
-    EXPECT_NE(
-        Examination({"--beacon", "off"}).of("keys")["what"].get<std::string>().find("in clear"),
-        std::string::npos);
+    EXPECT_NE(Examination({"--beacon", "off"})
+                  .of("keys")["what"]
+                  .get<std::string>()
+                  .find("not encrypted"),
+              std::string::npos);
     const Keys keys;
     Arguments options = keys.of("ann");
     options.insert(options.end(), {"--beacon", "off"});
@@ -160,7 +162,7 @@ TEST(Doctor, says_which_address_the_others_are_told_of_a_wildcard) {
     const Examination wildcard({"--beacon", own_beacon(), "--listen", "tcp://0.0.0.0:0"});
     EXPECT_EQ(wildcard.status, 0) << wildcard.of("advertise");
     const std::string what = wildcard.of("advertise")["what"];
-    EXPECT_NE(what.find("connect to tcp://"), std::string::npos) << what;
+    EXPECT_NE(what.find("will advertise tcp://"), std::string::npos) << what;
     EXPECT_EQ(what.find("0.0.0.0"), std::string::npos) << what;
 }
 

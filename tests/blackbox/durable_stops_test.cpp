@@ -140,7 +140,7 @@ TEST_F(Stopped, by_its_disk_a_member_says_so_and_the_others_go_on) {
     EXPECT_EQ(disk["state"], "failed");
     EXPECT_EQ(members_[2]->process.await_exit(), 73);
     const std::string why = members_[2]->process.errors();
-    EXPECT_NE(why.find("can't write to its disk"), std::string::npos) << why;
+    EXPECT_NE(why.find("cannot write to the data directory"), std::string::npos) << why;
     EXPECT_GT(say(*members_[1], "the others go on"), 0u);
 }
 

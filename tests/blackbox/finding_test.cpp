@@ -102,7 +102,7 @@ TEST(Finding, says_why_nobody_was_found) {
     const Ended unheard = run(
         {"status", "--group", "test.B", "--beacon", beacon_to_find_on(), "--search-ms", "2000"});
     EXPECT_EQ(unheard.status, 69);
-    EXPECT_TRUE(has_words(unheard.errors, "only test.A")) << unheard.errors;
+    EXPECT_TRUE(has_words(unheard.errors, "other groups found: test.A;")) << unheard.errors;
     EXPECT_TRUE(has_words(unheard.errors, "--seed")) << unheard.errors;
     for (const auto& [arguments, named] : std::vector<std::pair<Arguments, std::string>>{
              {{"status", "--group", "test.A", "--beacon", "off"}, "--seed"},
@@ -128,7 +128,8 @@ TEST(Finding, needs_keys_to_ask_but_none_to_list) {
     const Ended stranger =
         run(followed_by(followed_by({"status", "--group", "test.A"}, briefly), others.of("x")));
     EXPECT_EQ(stranger.status, 69);
-    EXPECT_TRUE(has_words(stranger.errors, "none of the keys in " + others.directory()))
+    EXPECT_TRUE(
+        has_words(stranger.errors, "does not announce a key that is in " + others.directory()))
         << stranger.errors;
     EXPECT_TRUE(groups_listed(briefly).contains("test.A"));
 }

@@ -117,7 +117,8 @@ TEST(Inspect, elections_says_why_who_voted_how_and_how_long_it_took) {
     EXPECT_EQ(seen["trigger"], "leader_dead");
     EXPECT_EQ(seen["term"], won["term"]);
     const Ended readable = run({"elections", "--connect", winner.endpoint});
-    EXPECT_NE(readable.output.find("proven dead"), std::string::npos) << readable.output;
+    EXPECT_NE(readable.output.find("known to have stopped or crashed"), std::string::npos)
+        << readable.output;
 }
 
 TEST(Inspect, watch_tells_what_changes_and_when_the_member_is_gone) {
@@ -194,13 +195,14 @@ TEST(Inspect, says_what_keeps_it_from_a_member_with_keys) {
         }
         ADD_FAILURE() << "expected: " << part << "\nsaid last: " << said;
     };
-    expect(one, {}, "refuses connections in clear");
+    expect(one, {}, "requires encryption");
     keys.make("stranger");
-    expect(one, keys.of("stranger"), "not among the authorized keys there");
-    expect(one, others.of("stranger"), "has none of the keys in " + others.directory());
+    expect(one, keys.of("stranger"), "not among its authorized keys");
+    expect(one, others.of("stranger"),
+           "the key of the member at " + one.endpoint + " is not in " + others.directory());
     expect(one, keys.of("asking", "plant 5"), "--token-file");
     Member in_clear("in clear", {"--size", "1"});
-    expect(in_clear, keys.of("asking"), "speaks in clear");
+    expect(in_clear, keys.of("asking"), "uses plaintext");
     const Arguments right = keys.of("asking", "plant 4");
     Arguments question{"status", "--connect", one.endpoint};
     question.insert(question.end(), right.begin(), right.end());

@@ -50,7 +50,7 @@ TEST_F(PutBack, who_holds_another_history_than_the_group_says_so_and_is_repaired
     Member& other = start(2);
     EXPECT_EQ(other.process.await_exit(), 77);
     const std::string why = other.process.errors();
-    EXPECT_NE(why.find("contradicts the group"), std::string::npos) << why;
+    EXPECT_NE(why.find("conflict with the group's log"), std::string::npos) << why;
     EXPECT_NE(why.find("quorate repair"), std::string::npos) << why;
 
     const Ended repaired = run({"repair", "--data-dir", directory(2)});

@@ -76,7 +76,7 @@ TEST_F(RegistryImportInput, AcceptsRepeatedExportsAndTheOutputOfTree) {
         for (const char* path : {"/k", "/binary", "/controls"}) {
             ASSERT_EQ(registry({"rm", path}).status, 0);
         }
-        EXPECT_EQ(registry({"import"}, input).output, "3 nodes made or changed\n");
+        EXPECT_EQ(registry({"import"}, input).output, "3 nodes created or changed\n");
         EXPECT_EQ(registry({"export"}).output, exported);
     }
     ASSERT_EQ(group_[0].ask("create --ephemeral /here")["ok"], true);

@@ -43,7 +43,7 @@ TEST(RegistryImport, trims_what_is_below_the_nodes_of_the_input) {
               Json({{"would", "change"}, {"path", "/web/a"}}));
 
     EXPECT_EQ(registry_of(member, {"import", "--trim"}, plan),
-              "2 nodes made or changed, 4 removed\n");
+              "2 nodes created or changed, 4 removed\n");
     EXPECT_EQ(registry_of(member, {"tree"}),
               "/\n/other\n/other/x\n/web\n/web/a  1\n/web/b\n/web/b/c  2\n/web/used\n"
               "/web/used/here\n");
@@ -54,7 +54,7 @@ TEST(RegistryImport, trims_nothing_where_the_input_is_none) {
     GroupOfMembers group(1);
     EXPECT_EQ(group[0].ask("create --parents /web/a")["ok"], true);
     EXPECT_EQ(registry_of(group[0], {"import", "--trim"}, ""),
-              "0 nodes made or changed, 0 removed\n");
+              "0 nodes created or changed, 0 removed\n");
     const Ended ended = run({"registry", "--connect", group[0].endpoint, "import", "--trim"},
                             "{\"path\": \"/\"}\nwhat is this?\n");
     EXPECT_EQ(ended.status, 64);
@@ -99,7 +99,7 @@ TEST(RegistryImport, says_how_far_it_got) {
     const Ended ended = run({"registry", "--connect", group[0].endpoint, "import"},
                             many_nodes(1200) + "{\"path\": \"/here/below\"}\n");
     EXPECT_NE(ended.status, 0);
-    EXPECT_NE(ended.errors.find("1000 of 1201 changes were made"), std::string::npos)
+    EXPECT_NE(ended.errors.find("1000 of 1201 changes were applied"), std::string::npos)
         << ended.errors;
 }
 
@@ -111,7 +111,7 @@ TEST(RegistryImport, reads_an_export_that_was_saved_again) {
                                     "{\"path\": \"/web/b\", \"data\": \"2\"}")) {
         saved += {c, '\0'};
     }
-    EXPECT_EQ(registry_of(group[0], {"import"}, saved), "3 nodes made or changed\n");
+    EXPECT_EQ(registry_of(group[0], {"import"}, saved), "3 nodes created or changed\n");
     EXPECT_EQ(registry_of(group[0], {"tree"}), "/\n/web\n/web/a  1\n/web/b  2\n");
 }
 

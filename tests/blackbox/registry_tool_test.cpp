@@ -50,11 +50,11 @@ TEST(RegistryTool, says_why_not) {
     };
     EXPECT_EQ(refused({"get", "/none"}, "/none: there is no such node"), 1);
     EXPECT_EQ(refused({"set", "/none", "x"}, "there is no such node"), 1);
-    EXPECT_EQ(refused({"rm", "--version", "x", "/none"}, "a number from 0"), 64);
-    EXPECT_EQ(refused({"get"}, "get takes PATH"), 64);
-    EXPECT_EQ(refused({"get", "config"}, "a path begins with /"), 64);
+    EXPECT_EQ(refused({"rm", "--version", "x", "/none"}, "an integer from 0"), 64);
+    EXPECT_EQ(refused({"get"}, "get expects PATH"), 64);
+    EXPECT_EQ(refused({"get", "config"}, "a path must begin with /"), 64);
     EXPECT_EQ(refused({"gte", "/a"}, "get"), 64);
-    EXPECT_EQ(refused({}, "what to do is missing"), 64);
+    EXPECT_EQ(refused({}, "missing operation"), 64);
 }
 
 TEST(RegistryTool, changes_nothing_where_an_option_does_not_fit) {
@@ -111,9 +111,9 @@ TEST(RegistryTool, takes_a_whole_registry_elsewhere) {
     EXPECT_EQ(group[0].ask("create --parents /long/one " + std::string(300'000, 'x'))["ok"], true);
     const std::string exported = from({"export"});
     EXPECT_EQ(exported.find("/here"), std::string::npos);
-    EXPECT_EQ(to({"import"}, exported), "1009 nodes made or changed\n");
+    EXPECT_EQ(to({"import"}, exported), "1009 nodes created or changed\n");
     EXPECT_EQ(to({"export"}), exported);
-    EXPECT_EQ(to({"import"}, exported), "0 nodes made or changed\n");
+    EXPECT_EQ(to({"import"}, exported), "0 nodes created or changed\n");
 }
 
 TEST(RegistryTool, watches_a_node) {

@@ -79,7 +79,7 @@ TEST(Resize, is_refused_where_the_group_could_not_go_on) {
     GroupOfMembers group(3);
     const Json fewer = group.leader().ask("resize 2");
     EXPECT_EQ(fewer["error"], "bad_command");
-    EXPECT_NE(fewer["message"].get<std::string>().find("let some leave first"), std::string::npos);
+    EXPECT_NE(fewer["message"].get<std::string>().find("remove members first"), std::string::npos);
     const Json farther = group.leader().ask("resize 6");
     EXPECT_EQ(farther["error"], "bad_command");
     EXPECT_NE(farther["message"].get<std::string>().find("grow in steps"), std::string::npos);

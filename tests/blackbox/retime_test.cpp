@@ -52,11 +52,11 @@ TEST(Retime, lets_in_who_starts_with_another_timing_from_then_on) {
 TEST(Retime, says_what_is_wrong_with_a_timing) {
     GroupOfMembers group(1);
     for (const auto& [line, words] : std::map<std::string, std::string>{
-             {"retime", "takes four times"},
-             {"retime 50 150 300", "takes four times"},
-             {"retime 0 150 300 1000", "takes four times"},
-             {"retime 50 150 300 1000 5", "takes four times"},
-             {"retime 1 2 3 5", "below 10 ms"},
+             {"retime", "four increasing times"},
+             {"retime 50 150 300", "four increasing times"},
+             {"retime 0 150 300 1000", "four increasing times"},
+             {"retime 50 150 300 1000 5", "four increasing times"},
+             {"retime 1 2 3 5", "the minimum is 10 ms"},
              {"retime 50 300 150 1000", "(300 ms) must be smaller than"},
              {"retime 50 150 20000 30000", "--refound-after-ms (10000 ms) must be at least"}}) {
         const Json reply = group[0].ask(line);

@@ -224,7 +224,7 @@ TEST_F(RunPair, a_member_takes_no_lease_while_its_command_runs) {
     second_ = start("true");  // its turns are short, and it hands on after each
     kill(program(), SIGKILL);
     for (int turn = 0; turn < 4; ++turn) await_program(*second_, "ended");
-    EXPECT_FALSE(first_->await_error("--on-standby has failed", Duration(1)))
+    EXPECT_FALSE(first_->await_error("--on-standby command failed", Duration(1)))
         << "it was waited for";
 }
 
@@ -239,7 +239,7 @@ TEST_F(RunPair, a_guard_that_is_stopped_between_turns_is_replaced) {
 
 TEST_F(RunPair, a_command_that_fails_hands_the_lease_on) {
     first_ = start("echo started", {"--on-active", "false", "--priority", "9"});
-    EXPECT_TRUE(first_->await_error("--on-active has failed"));
+    EXPECT_TRUE(first_->await_error("--on-active command failed"));
     second_ = start(stubborn);
     await_program(*second_, "active");
     EXPECT_FALSE(first_->await_error("started", Duration(1)));

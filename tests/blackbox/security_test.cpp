@@ -83,7 +83,7 @@ TEST(Keygen, what_a_member_cannot_use_is_named) {
     const std::string of_public_key =
         complaint({"--key", relay + ".pub", "--authorized-keys", keys.directory()});
     EXPECT_NE(of_public_key.find("--key"), std::string::npos) << of_public_key;
-    EXPECT_NE(of_public_key.find("holds a public key"), std::string::npos) << of_public_key;
+    EXPECT_NE(of_public_key.find("contains a public key"), std::string::npos) << of_public_key;
     EXPECT_NE(complaint({"--key", relay, "--authorized-keys", keys.file("none")})
                   .find("--authorized-keys"),
               std::string::npos);
@@ -150,11 +150,11 @@ TEST(Secured, who_is_not_let_in_is_refused_and_both_sides_say_so) {
         EXPECT_TRUE(event["event"] == "started" || event["event"] == "left") << event;
     }
     const std::string said = stranger.errors();
-    EXPECT_NE(said.find("not among the authorized keys"), std::string::npos) << said;
-    EXPECT_TRUE(group[0].process.await_error("refuses a connection from 127.0.0.1"));
+    EXPECT_NE(said.find("not among its authorized keys"), std::string::npos) << said;
+    EXPECT_TRUE(group[0].process.await_error("refused a connection from 127.0.0.1"));
     group[0].process.write_line("leave");
     EXPECT_EQ(group[0].process.await_exit(), 0);
-    const std::string line = "refuses a connection";
+    const std::string line = "refused a connection";
     const std::string told = group[0].process.errors();
     EXPECT_EQ(told.find(line), told.rfind(line)) << "one line, however often it tried: " << told;
 }
@@ -164,7 +164,7 @@ TEST(Secured, a_key_that_is_added_is_let_in_without_a_restart) {
     TwoOfThree group(keys);
     keys.make("late");
     Process late(member_arguments("late", both(keys.of("late"), group.third_options())));
-    ASSERT_TRUE(late.await_error("does not let this one in"));
+    ASSERT_TRUE(late.await_error("refused the connection: the local key"));
     keys.let_in("late");
     EXPECT_FALSE(late.await_event("joined").is_null());
 }
@@ -189,7 +189,7 @@ TEST(Secured, a_key_that_is_removed_is_cut_off) {
         EXPECT_NE(event["event"], "message") << event;
     }
     EXPECT_TRUE(told);
-    EXPECT_NE(gone.process.errors().find("not among the authorized keys"), std::string::npos);
+    EXPECT_NE(gone.process.errors().find("not among its authorized keys"), std::string::npos);
 }
 
 TEST(Secured, another_token_is_refused_and_both_sides_say_so) {
@@ -208,8 +208,8 @@ TEST(Secured, a_member_in_clear_hears_nothing) {
     const Keys keys;
     TwoOfThree group(keys);
     Process plain(member_arguments("plain", group.third_options()));
-    EXPECT_TRUE(group.first.process.await_error("refuses a connection in clear"));
-    EXPECT_TRUE(plain.await_error("refuses connections in clear"));
+    EXPECT_TRUE(group.first.process.await_error("refused a plaintext connection"));
+    EXPECT_TRUE(plain.await_error("requires encryption"));
     plain.write_line("leave");
     EXPECT_EQ(plain.await_exit(), 0);
     for (const Json& event : plain.remaining_events()) {

@@ -74,7 +74,8 @@ TEST(Service, is_ready_when_the_member_is_in_and_says_who_leads) {
     ManagerOfTheTest manager(folder.file("notify"));
     Process service(manager.start(member_arguments("service", {"--size", "2"})));
     const std::string endpoint = service.await_event("started").value("endpoint", "");
-    ASSERT_TRUE(manager.await("STATUS=looking for the others of test.A\n")) << manager.told();
+    ASSERT_TRUE(manager.await("STATUS=searching for the other members of test.A\n"))
+        << manager.told();
     const Member other("other", {"--size", "2", "--seed", endpoint});
     EXPECT_FALSE(manager.was_told("READY=1")) << "alone it is in no group";
     ASSERT_TRUE(manager.await("READY=1\n")) << manager.told();
@@ -99,7 +100,7 @@ TEST(Service, of_several_groups_is_ready_when_it_is_in_all_of_them) {
             })
             .value("endpoint", "");
     ASSERT_TRUE(manager.await(
-        "STATUS=test.A: leader relay-7, 1 member; looking for the others of test.B\n"));
+        "STATUS=test.A: leader relay-7, 1 member; searching for the other members of test.B\n"));
     EXPECT_TRUE(manager.await("WATCHDOG=1\n"));
     EXPECT_FALSE(manager.was_told("READY=1")) << manager.told();
     const Process other(

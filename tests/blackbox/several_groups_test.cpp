@@ -119,7 +119,7 @@ TEST_F(SeveralGroups, may_refuse_a_member_each_for_itself) {
                    save("right", "size = 3\n[feeder.A]\nseed = " + at["feeder.A"] +
                                      "\n[plant.A]\nsize = 1\n")});
     EXPECT_FALSE(await_in(right, "feeder.A", "left").is_null());
-    EXPECT_TRUE(right.await_error("feeder.A: refused: "));
+    EXPECT_TRUE(right.await_error("feeder.A: this member was refused: "));
     EXPECT_EQ(ask(right, "@plant.A sync")["ok"], true);
     right.send_signal(SIGTERM);
     EXPECT_EQ(right.await_exit(), 77);
@@ -146,7 +146,7 @@ TEST_F(SeveralGroups, change_with_the_file_when_it_is_read_again) {
 
     save("relay", "size = 1\n[same.A]\nsize = many\n");
     relay.send_signal(SIGUSR1);
-    EXPECT_TRUE(relay.await_error("everything stays as it is"));
+    EXPECT_TRUE(relay.await_error("keeping the previous configuration"));
     EXPECT_EQ(ask(relay, "@new.A status")["ok"], true);
     relay.send_signal(SIGTERM);
     EXPECT_EQ(relay.await_exit(), 0);

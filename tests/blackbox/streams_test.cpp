@@ -34,7 +34,7 @@ Process::Program shell(const std::string& script) {
 TEST(Terminal, a_member_says_what_it_waits_for_and_what_to_type) {
     Terminal terminal(QUORATE_EXECUTABLE " member --group test.A --size 5 --beacon off");
     ASSERT_TRUE(terminal.shows("started"));
-    ASSERT_TRUE(terminal.shows("Waiting for others: test.A begins with 3 of its 5 members"));
+    ASSERT_TRUE(terminal.shows("Waiting for other members: test.A needs 3 of its 5 members"));
     ASSERT_TRUE(terminal.shows("Type help"));
     terminal.type("help\n");
     EXPECT_TRUE(terminal.shows("request-vote"));
@@ -103,7 +103,7 @@ TEST(Output, on_a_full_disk_is_told_and_the_member_stays) {
     Process first(shell("exec " + first_of_two(port) + " > /dev/full"));
     Member second("second", second_of_two(port));
     EXPECT_FALSE(second.process.await_event("leader_elected").is_null());
-    EXPECT_TRUE(first.await_error("standard output can't be written (No space left on device)"))
+    EXPECT_TRUE(first.await_error("cannot write to standard output (No space left on device)"))
         << first.errors();
     const Json sent = second.ask("send-ordered still two");
     EXPECT_EQ(sent["ok"], true) << sent;
@@ -119,7 +119,7 @@ TEST(Output, that_nobody_reads_any_more_does_not_end_the_member) {
     first.close_output();
     Member second("second", second_of_two(port));
     EXPECT_FALSE(second.process.await_event("leader_elected").is_null());
-    EXPECT_TRUE(first.await_error("standard output can't be written (Broken pipe)"));
+    EXPECT_TRUE(first.await_error("cannot write to standard output (Broken pipe)"));
     const Json sent = second.ask("send-ordered still two");
     EXPECT_EQ(sent["ok"], true) << sent;
     first.close_input();
@@ -139,12 +139,13 @@ TEST(Output, has_whole_lines_and_tells_the_gap_where_the_disk_was_full_for_a_whi
         shell("ulimit -f 100; exec " + first_of_two(free_port(SOCK_STREAM)) + " >> " + file));
     std::uint64_t commands = 200;
     for (std::uint64_t i = 0; i < commands; ++i) member.write_line("status");
-    ASSERT_TRUE(member.await_error("can't be written (File too large)")) << member.errors();
+    ASSERT_TRUE(member.await_error("cannot write to standard output (File too large)"))
+        << member.errors();
     const std::string before = content_of(file);
     std::filesystem::resize_file(file, 0);
     for (bool again = false; !again && commands < 1000; ++commands) {
         member.write_line("status");
-        again = member.await_error("can be written again", milliseconds(50));
+        again = member.await_error("is writable again", milliseconds(50));
     }
     member.close_input();
     EXPECT_EQ(member.await_exit(), 0);

@@ -261,7 +261,7 @@ TEST(Usage, a_host_to_listen_on_that_cannot_be_resolved_is_told) {
     const Ended ended =
         run({"member", "--group", "test.A", "--beacon", "off", "--listen", nowhere});
     EXPECT_EQ(ended.status, 69);
-    EXPECT_NE(ended.errors.find("can't listen on " + nowhere + ": there is no such host"),
+    EXPECT_NE(ended.errors.find("cannot listen on " + nowhere + ": no such host"),
               std::string::npos)
         << ended.errors;
     EXPECT_EQ(std::count(ended.errors.begin(), ended.errors.end(), '\n'), 1) << ended.errors;
@@ -324,7 +324,7 @@ TEST(Usage, a_host_to_listen_on_that_is_the_loopback_here_is_told) {
         process.close_input();
         EXPECT_EQ(process.await_exit(), 0);
         const std::string errors = process.errors();
-        EXPECT_EQ(errors.find("--listen: " + host + " stands for 127.") != std::string::npos, told)
+        EXPECT_EQ(errors.find("--listen: " + host + " resolves to 127.") != std::string::npos, told)
             << errors;
         EXPECT_EQ(std::count(errors.begin(), errors.end(), '\n'), told ? 1 : 0) << errors;
     }

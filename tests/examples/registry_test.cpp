@@ -53,7 +53,7 @@ TEST(Chat, needs_no_server) {
     people["anna"].process.write_line("good morning");
     people["bert"].await("anna: good morning");
     people["anna"].process.write_line("/ask bert how are you?");
-    people["anna"].await("bert has .* letters to think of");
+    people["anna"].await("bert received a question of .* bytes");
     people["bert"].process.write_line("/news nobody wants this");
     people["anna"].process.write_line("/news rain at last");
     people["bert"].await("news from anna: rain at last");

@@ -88,7 +88,8 @@ def test_shows_the_successor_of_a_killed_leader_within_half_a_second(browser: Br
         plant.kill(victim)
         took.append(until(lambda: browser.run("return window.shownAt")) / 1000 - killed_at)
         assert browser.text("#leader") in [*plant.members, "none"]
-        browser.shows("#elections", f"{victim} was")
+        until(lambda: browser.text("#elections"),
+              lambda text: f"{victim} left or failed" in text or f"{victim} timed out" in text)
         plant.start([f"new-{len(took)}"], timing=())
         page.shows(lambda data: {member["name"] for member in data["members"]} == set(plant.members))
     print("from the kill until the page shows a successor:", ", ".join(f"{each * 1000:.0f} ms" for each in took))
@@ -136,14 +137,14 @@ def test_old_data_never_look_live(browser: Browser, plant: Plant) -> None:
     def is_not_live(headline: str) -> None:
         browser.shows("#headline", headline)
         assert (browser.text("#pulse"), browser.text("#leader")) == ("Not live", "?")
-        assert "leads" not in browser.text("#members")
+        assert "leader" not in browser.text("#members")
     browser.shows("#headline", "All is well")
     page.process.send_signal(signal.SIGSTOP)
     is_not_live("This page is not live")
     page.process.send_signal(signal.SIGCONT)
     browser.shows("#headline", "All is well")
     plant.kill("ada")
-    is_not_live("Nobody answers")
+    is_not_live("No member responds")
     page.process.kill()
     is_not_live("This page is not live")
 

@@ -38,8 +38,8 @@ def test_tells_who_leads_and_why_another_does_after_a_kill(plant: Plant) -> None
     after = page.shows(lambda data: conditions(data).get(victim) == "gone" and data["leader"] and data["may_fail"] == 0
                        and data["elections"][0]["leader"] == data["leader"]["id"])
     assert after["health"] == "warning"
-    assert f"{victim} is gone." in problems(after) and "One more failure" in problems(after)
-    assert after["elections"][0]["why"] in (f"{victim} was gone", f"{victim} was not heard")
+    assert f"{victim} is no longer in the group." in problems(after) and "One more failure" in problems(after)
+    assert after["elections"][0]["why"] in (f"{victim} left or failed", f"{victim} timed out")
     assert after["elections"][0]["took_us"] > 0
 
     plant.kill(after["leader"]["name"])
@@ -60,7 +60,7 @@ def test_goes_on_when_all_members_were_replaced_and_says_when_none_is_left(plant
     for name in list(plant.members):
         plant.kill(name)
     dead = page.shows(lambda data: not data["live"])
-    assert (dead["headline"], dead["leader"]) == ("Nobody answers", None)
+    assert (dead["headline"], dead["leader"]) == ("No member responds", None)
     assert set(conditions(dead).values()) == {"unknown"} and "may_fail" not in dead
 
     plant.start(["gus"], "--size", "1", "--listen", endpoint)
@@ -162,7 +162,7 @@ def test_finds_a_group_by_its_name_and_shows_no_other(plant: Plant) -> None:
     [ada] = plant.start(["ada"], "--size", "1")
     plant.page("--group", "plant.A", "--beacon", "off", "--seed", ada.endpoint).is_well(1)
     other = plant.page("--group", "plant.B", "--connect", ada.endpoint, "--timeout-ms", "300")
-    assert other.shows(lambda data: data["headline"] == "Nobody answers")["members"] == []
+    assert other.shows(lambda data: data["headline"] == "No member responds")["members"] == []
 
 
 def test_shows_a_group_with_keys_only_if_it_has_one(plant: Plant, tmp_path: Path) -> None:
@@ -174,7 +174,7 @@ def test_shows_a_group_with_keys_only_if_it_has_one(plant: Plant, tmp_path: Path
     page = plant.page("--connect", ada.endpoint, *keys_of("page"))
     page.is_well(3)
     without = plant.page("--connect", ada.endpoint, "--timeout-ms", "300")
-    assert without.shows(lambda data: data["headline"] == "Nobody answers")["members"] == []
+    assert without.shows(lambda data: data["headline"] == "No member responds")["members"] == []
     plant.kill("ada")
     page.shows(lambda data: conditions(data) == {"ada": "gone", "bob": "well", "cleo": "well"})
 
@@ -201,7 +201,8 @@ def test_says_why_it_cannot_begin_and_a_signal_ends_it_well(plant: Plant, ending
     [ada] = plant.start(["ada"], "--size", "1")
     page = plant.page()
     for options, status, words in [(["--connect", ada.endpoint, "--listen", page.address], 69, "already in use"),
-                                   (["--connect", ada.endpoint, "--listen", "8800"], 64, "--listen takes HOST:PORT"),
+                                   (["--connect", ada.endpoint, "--listen", "8800"], 64,
+                                    'invalid --listen "8800": expected HOST:PORT'),
                                    (["--connect", "ada", "--listen", "127.0.0.1:0"], 64, "--connect"),
                                    ([], 64, "--connect")]:
         ended = subprocess.run([QUORATE, "page", *options], capture_output=True, text=True, timeout=PATIENCE)

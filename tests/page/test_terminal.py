@@ -33,7 +33,8 @@ def test_the_demo_fills_the_width_and_breaks_no_word(columns: int) -> None:
     assert COLOUR.search(shown)
     lines = COLOUR.sub("", shown).splitlines()
     assert columns - 20 < max(map(len, lines)) <= columns
-    assert "All speak at once, in ordered messages, and all hear them in the same" in " ".join(" ".join(lines).split())
+    sentence = "All members send an ordered message at the same time. Every member receives the messages in the same"
+    assert sentence in " ".join(" ".join(lines).split())
     assert not [line for line in lines if line.lstrip().startswith("ms")], "a number stays with its unit"
 
 

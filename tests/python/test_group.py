@@ -62,7 +62,7 @@ def test_each_group_is_made_once() -> None:
         feeder = me.join_group("feeder", "A", size=3)
         assert feeder is me.join_group("feeder", "A", quorate.GroupSpec(size=3)) is me.get_group("feeder", "A")
         assert feeder.spec() == quorate.GroupSpec(size=3)
-        with pytest.raises(quorate.Error, match="another spec"):
+        with pytest.raises(quorate.Error, match="a different spec"):
             me.join_group("feeder", "A", size=5)
 
 
@@ -105,15 +105,15 @@ def test_a_wait_that_is_over_leaves_the_outcome_for_later(plant: Plant) -> None:
         ("group.set_priority(256)", ValueError, "from 0 to 255"),
         ("group.on_message(7)", TypeError, "must be a function"),
         ("quorate.update(group.registry(), '/a', None)", TypeError, "edit must be a function"),
-        ("group.set_actuator(me.dispatch_forever)", TypeError, "can't be a coroutine"),
+        ("group.set_actuator(me.dispatch_forever)", TypeError, "cannot be a coroutine"),
         ("group.wait(other.registry().remove('/a'))", quorate.Error, "another group"),
         ("me.join_group('a', 'b', size=-1)", ValueError, "GroupSpec.size must be from 0"),
         ("me.join_group('a', 'b', seeds='tcp://127.0.0.1:1')", TypeError, "seeds must be a list"),
         ("me.leave_group(me)", TypeError, "group must be Group"),
         ("me.leave_group(other)", quorate.Error, "different Coordinators"),
-        ("quorate.Group()", TypeError, "the library makes"),
-        ("pickle.dumps(group)", TypeError, "can't be copied"),
-        ("quorate.find_problem(7)", TypeError, "fit no form"),
+        ("quorate.Group()", TypeError, "only the library creates"),
+        ("pickle.dumps(group)", TypeError, "cannot copy or pickle"),
+        ("quorate.find_problem(7)", TypeError, "match no overload"),
         ("group.metrics().loop_lateness.in_range(20)", IndexError, "out of range"),
     ],
 )

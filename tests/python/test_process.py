@@ -115,7 +115,7 @@ def test_a_forked_child_leaves_its_parents_member_alone(plant: Plant) -> None:
                 assert not feeder.am_leader() and not lock.held()
                 for call in (me.dispatch, feeder.status, lock.release):
                     try: call()
-                    except quorate.Error as error: assert "forked" in error.message
+                    except quorate.Error as error: assert "after fork()" in error.message
                     else: sys.exit("it did something")
                 me.close()
                 del lock

@@ -81,7 +81,7 @@ def test_a_lock_that_cant_be_had_raises(plant: Plant) -> None:
         pass
     anna.on_message(lambda message: quorate.Lock(anna.registry(), "/disk").__enter__())
     anna.send("now")
-    with pytest.raises(quorate.Error, match="a handler can't wait"):
+    with pytest.raises(quorate.Error, match="cannot wait inside a handler"):
         plant.until(lambda: False)
     with quorate.Lock(anna.registry(), "/disk") as lock, pytest.raises(quorate.Error, match="already"), lock:
         pass

@@ -135,7 +135,7 @@ def test_without_a_leader_requests_say_so(plant: Plant) -> None:
         alone.joinGroup("Feeder", "a b")
     riaps.stop(alone)
     assert not group.hasLeader()
-    with pytest.raises(PortError, match="Feeder.A was left"):
+    with pytest.raises(PortError, match="has left group Feeder.A"):
         group.send(b"x")
 
 
@@ -146,7 +146,7 @@ def test_messages_reach_the_group_the_leader_and_the_sender(plant: Plant, caplog
         assert one.seen("elected")[-1] == (leader.group.getGroupId(), one is leader)
     assert anna.group.send(b"no pickle") and anna.group.send_pyobj({"volts": (230, 231)})
     assert [until(lambda: one.seen("message")) for one in all_] == [[{"volts": (230, 231)}]] * 3
-    assert caplog.text.count("a handler has failed") == 3
+    assert caplog.text.count("a handler raised an exception") == 3
     assert bert.group.sendToLeader_pyobj({1, 2})
     assert until(lambda: bert.seen("from leader")) == ["noted"]
     assert leader.seen("to leader") == [(bert.group.getGroupId(), {1, 2})]
@@ -190,7 +190,7 @@ def test_a_member_too_many_is_refused(plant: Plant) -> None:
     plant.configure(size=5, groups={"Feeder": GroupType(size=2)})
     pair = plant.led(2)
     assert pair[0].joinGroup("Other", "A").core.spec().size == 5
-    with pytest.raises(BuildError, match="Feeder.A refuses"):
+    with pytest.raises(BuildError, match="Feeder.A refused"):
         riaps.wait(plant.make(Recorder))
 
 
@@ -200,7 +200,7 @@ def test_a_group_without_a_leader_has_messages_only(plant: Plant) -> None:
     until(lambda: len(anna.seen("joined")) == len(bert.seen("joined")) == 2)
     anna.group.send_pyobj(1)
     assert until(lambda: bert.seen("message")) == [1]
-    with pytest.raises(PortError, match="without a leader"):
+    with pytest.raises(PortError, match="in leaderless group"):
         anna.group.requestVote(b"x")
 
 

@@ -145,12 +145,12 @@ def test_a_group_with_a_log_is_joined_again_while_another_thread_asks(plant: Pla
 
 def test_a_coordinator_that_nobody_refers_to_leaves(plant: Plant) -> None:
     groups = [plant.join(name, 3) for name in ("anna", "bert")]
-    carl = quorate.Coordinator(beacon=plant.beacon).join_group("feeder", "A", size=3, timing=CALM)
+    groups.append(quorate.Coordinator(beacon=plant.beacon).join_group("feeder", "A", size=3, timing=CALM))
     gc.collect()
-    plant.until(lambda: carl.size() == 3 and groups[0].size() == 3)
+    plant.until(lambda: groups[2].size() == 3 and groups[0].size() == 3)
     left: list[quorate.MemberLeft] = []
     groups[0].on_member_left(left.append)
-    del carl
+    del groups[2]
     gc.collect()
     assert plant.until(lambda: left)[0].reason == "left"
 

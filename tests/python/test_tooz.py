@@ -288,16 +288,16 @@ def test_keys_seeds_and_a_port_that_two_coordinators_name(tmp_path: pathlib.Path
 
 
 @pytest.mark.parametrize("rest, sentence", [
-    ("a&sise=3", "no option sise"),
+    ("a&sise=3", "unknown URL option sise"),
     ("a&size=", "size has no value"),
-    ("a&size=-1", "whole number"),
+    ("a&size=-1", "non-negative integer"),
     ("a&size=0", "size"),
     ("a&timeout=soon", "seconds"),
-    ("a&profile=quick", "profile is"),
-    ("a&role=witness", "role is"),
+    ("a&profile=quick", "invalid profile `quick`: expected rt"),
+    ("a&role=witness", "invalid role `witness`: expected member"),
     ("a&key=/nowhere", "/nowhere"),
     ("a&listen=tcp://no-such-interface:0", "size of 2 or more"),
-    ("127.0.0.1:1&size=3", "no server"),
+    ("127.0.0.1:1&size=3", "not a server"),
     ("a.b.c&size=3", "letters"),
 ])
 def test_start_says_what_is_wrong_with_the_url(rest: str, sentence: str) -> None:

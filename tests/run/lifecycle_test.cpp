@@ -32,7 +32,7 @@ protected:
         run.send_signal(SIGSTOP);
         kill(guard, SIGKILL);
         run.kill();
-        EXPECT_EQ(run.errors().find("has failed"), std::string::npos) << "at start it may fail";
+        EXPECT_EQ(run.errors().find("command failed"), std::string::npos) << "at start it may fail";
         ASSERT_TRUE(std::filesystem::exists(address_));
     }
 
@@ -65,7 +65,7 @@ TEST_F(RunCleanUp, IsRefusedInConfigurationFile) {
     std::ofstream(config_, std::ios::app) << "clean-up = true\n";
     const Ended ended = run({"run", "--config", config_, "--", "true"});
     EXPECT_EQ(ended.status, 64);
-    EXPECT_NE(ended.errors.find("command line only"), std::string::npos) << ended.errors;
+    EXPECT_NE(ended.errors.find("only on the command line"), std::string::npos) << ended.errors;
 }
 
 TEST(RunAsInit, ReapsOrphansAndStopsOnSigquit) {

@@ -56,7 +56,8 @@ class Site:
         await_that(lambda: self.mode(n), f"server {n} serves")
 
     def status(self, n):
-        asked = subprocess.run([os.environ["QUORATE"], "status", "--json", "--connect", f"tcp://127.0.0.1:{self.ports[4 + n]}"],
+        endpoint = f"tcp://127.0.0.1:{self.ports[4 + n]}"
+        asked = subprocess.run([os.environ["QUORATE"], "status", "--json", "--connect", endpoint],
                                capture_output=True, text=True)
         return json.loads(asked.stdout) if asked.returncode == 0 else {}
 
@@ -69,7 +70,8 @@ class Site:
                    f"{those} are the participants")
 
     def client(self, *those, **options):
-        client = KazooClient(",".join(f"127.0.0.1:{self.ports[n - 1]}" for n in those), connection_retry=RETRY, **options)
+        hosts = ",".join(f"127.0.0.1:{self.ports[n - 1]}" for n in those)
+        client = KazooClient(hosts, connection_retry=RETRY, **options)
         client.start(60)
         self.clients.append(client)
         return client
@@ -227,7 +229,8 @@ def obeys_a_file_or_names_the_line(site):
 
     def refusal(*settings):
         server = servers.Served(site.folder / "4", site.ports[3], settings)
-        ended = subprocess.run([os.environ["QUORATE"], "serve", server.settings], capture_output=True, text=True, timeout=60)
+        ended = subprocess.run([os.environ["QUORATE"], "serve", server.settings],
+                               capture_output=True, text=True, timeout=60)
         assert not (server.folder / "quorate").exists()
         return ended.returncode, ended.stderr
     dynamic.write_text(site.line(1) + "\ngroup.1=1\n")

@@ -36,9 +36,9 @@ def test_copies_the_largest_nodes_in_both_directions(old: Tree, new: Tree) -> No
     # Its ten digits were not part of the request that created it.
     numbered = old.make("/a/n", b"y" * (LONGEST_REQUEST - CREATE_OVERHEAD - len("/a/n")), mode=SEQUENTIAL)
     copy(old.address, new.address, "/a", "--dry-run")
-    assert "connecting again" not in copy(old.address, new.address, "/a")
+    assert "reconnecting" not in copy(old.address, new.address, "/a")
     assert_same(old.dump("/a", TIMES), new.dump("/a", TIMES))
-    assert "0 made, 0 changed" in copy(new.address, old.address, "/a")
+    assert "0 created, 0 changed" in copy(new.address, old.address, "/a")
 
     back = (new.address + "/a", old.address + "/b")
     copy(*back, "--dry-run")
@@ -47,7 +47,7 @@ def test_copies_the_largest_nodes_in_both_directions(old: Tree, new: Tree) -> No
     data, acl, _, next_number = wanted.pop(numbered[2:])
     assert found.pop(numbered[2:]) == (data, acl, 1, next_number)
     assert_same(wanted, found)
-    assert "0 made, 0 changed" in copy(*back)
+    assert "0 created, 0 changed" in copy(*back)
 
     # A copy that was killed between the two writes left an empty node.
     new.make("/c")
@@ -78,7 +78,8 @@ def test_finds_a_lowered_limit(old: Tree, _: Tree) -> None:
     fill(old, "/low/over", 4097 - SET_OVERHEAD - len("/low/over"))
     with servers.Ensemble(1, 10_000, ["jute.maxbuffer=4096"]) as small:
         named = named_in(copy(old.address, small.hosts, "/low", "--dry-run", status=1))
-        assert named.keys() == {"/low/over"} and named == named_in(copy(old.address, small.hosts, "/low", status=1)), named
+        assert named.keys() == {"/low/over"}, named
+        assert named == named_in(copy(old.address, small.hosts, "/low", status=1)), named
 
 
 def test_predicts_what_apache_cannot_hold(old: Tree, new: Tree) -> None:
@@ -87,7 +88,8 @@ def test_predicts_what_apache_cannot_hold(old: Tree, new: Tree) -> None:
     new.make("/odd/signed", acl=[(ALL, "world", "anyone"), (READ, "x509", "CN=ann")])
     new.make("/odd/network", acl=[(ALL, "world", "anyone"), (READ, "ip", "10.0.0.0/8")])
     named = predicted_differences(old, new.address, old.address, "/odd")
-    assert len(named) == 2 and "U+FFFF" in named["/odd/\N{GRINNING FACE}"] and "x509:CN=ann" in named["/odd/signed"], named
+    assert len(named) == 2, named
+    assert "U+FFFF" in named["/odd/\N{GRINNING FACE}"] and "x509:CN=ann" in named["/odd/signed"], named
 
 
 def test_predicts_changes_that_access_lists_deny(old: Tree, new: Tree) -> None:
@@ -107,7 +109,8 @@ def test_predicts_changes_that_access_lists_deny(old: Tree, new: Tree) -> None:
             source.remove(top + name + "/removed")
             source.remove(source.make(top + name + "/counted/child"))
         named = predicted_differences(target, *words)
-        assert {f"{top}/locked/{name}" for name in ("made", "set", "relisted", "removed", "counted")} <= named.keys(), named
+        denied = {f"{top}/locked/{name}" for name in ("made", "set", "relisted", "removed", "counted")}
+        assert denied <= named.keys(), named
         assert all(path.startswith(top + "/locked") for path in named), named
 
         below_locked = (source.address + top + "/network/made", target.address + top + "/locked/a/b")

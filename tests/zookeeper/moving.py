@@ -1,4 +1,6 @@
-"""`quorate registry copy` between Apache's server and `quorate serve`: docs/how-to/moving.md to the letter, and each thing that it says.
+"""`quorate registry copy` between Apache's server and `quorate serve`.
+
+Follows docs/how-to/moving.md step by step, and checks each of its claims.
 
 Usage: moving.py [NAME...]      only the tests whose names have one of these in them"""
 
@@ -51,7 +53,8 @@ class Tree:
         return answer
 
     def make(self, path, data=b"", acl=wire.OPEN, mode=0):
-        return self.call(wire.CREATE, wire.data(path) + wire.data(data) + wire.access(acl) + wire.number(mode))["path"].decode()
+        body = wire.data(path) + wire.data(data) + wire.access(acl) + wire.number(mode)
+        return self.call(wire.CREATE, body)["path"].decode()
 
     def set(self, path, data):
         self.call(wire.SET_DATA, wire.data(path) + wire.data(data) + wire.number(-1))
@@ -263,9 +266,10 @@ def test_data_versions_and_numbers_are_kept(old, new):
     old.call(wire.CREATE_TTL, wire.data("/kept/mortal") + body + wire.number(5) + wire.long_number(10**9))
     assert [old.get(f"/kept/{name}")["stat"]["owner"] for name in ("container", "mortal")] == [0, 0], "they are shown"
 
-    assert copy(old.address, new.address, "/kept") == "12 nodes: 12 made, 0 changed, 0 removed; 3 ephemeral left out\n"
+    output = copy(old.address, new.address, "/kept")
+    assert output == "12 nodes: 12 created, 0 changed, 0 removed; 3 ephemeral skipped\n"
     assert_same(old.dump("/kept", TIMES), new.dump("/kept", TIMES))
-    assert "TO lacked /a/b" in copy(new.address + "/kept", old.address + "/a/b/back")
+    assert "created the missing parent /a/b on TO" in copy(new.address + "/kept", old.address + "/a/b/back")
     assert_same(new.dump("/kept"), old.dump("/a/b/back"))
 
     for tree, top, words in ((new, "/kept", (old.address, new.address, "/kept")),
@@ -292,9 +296,10 @@ def test_what_cannot_be_brought_is_named(old, new):
     old.make("/odd/closed", acl=[(ALL, "digest", digest("ann:secret"))])
     old.make("/odd/hidden", acl=[(ALL, "digest", digest("ann:secret")), (READ, "world", "anyone")])
     old.make("/odd/huge", b"x" * 1_500_000)
-    reasons = {long_path: "4096 bytes", deep: "64 parts", "/odd/kafka": "sasl:kafka", "/odd/kafka/below": "its parent",
-               "/odd/many": "64 entries", "/odd/closed": "can't be read at FROM", "/odd/hidden": "hides the digests",
-               "/odd/huge": "1500000 bytes"}
+    reasons = {long_path: "bytes, the limit is 4096", deep: "64 components", "/odd/kafka": "sasl:kafka",
+               "/odd/kafka/below": "the parent znode", "/odd/many": "entries, but TO allows at most 64",
+               "/odd/closed": "cannot read the znode or its subtree on FROM",
+               "/odd/hidden": "masks the password digests", "/odd/huge": "1500000 bytes"}
     output = copy(old.address, new.address, "/odd", status=1)
     named = named_in(output)
     assert named.keys() == reasons.keys() and all(why in named[path] for path, why in reasons.items()), output
@@ -316,14 +321,15 @@ def test_lists_do_not_lock_it_out(old, new):
         old.make("/guarded/fixed/item-", b"", [(READ, "world", "anyone")], SEQUENTIAL)
     old.remove("/guarded/fixed/item-0000000000")
     logins = {**os.environ, "QUORATE_FROM_AUTH": "ann:secret", "QUORATE_TO_AUTH": "ann:secret"}
-    assert "can't be read" in copy(old.address, new.address, "/guarded", "--from-auth", "ann:wrong", status=1, env=logins)
+    output = copy(old.address, new.address, "/guarded", "--from-auth", "ann:wrong", status=1, env=logins)
+    assert "cannot read the znode" in output
     for change in (lambda: None, lambda: (old.set("/guarded", b"2"), old.make("/guarded/more"))):
         change()
         copy(old.address, new.address, "/guarded", env=logins)
         assert_same(old.dump("/guarded", TIMES), new.dump("/guarded", TIMES))
         copy(new.address + "/guarded", old.address + "/guarded_again", env=logins)
         assert_same(old.dump("/guarded"), old.dump("/guarded_again"))
-    assert "open to ip:127.0.0.1" in copy(old.address + "/guarded/fixed", new.address + "/nameless")
+    assert "grant all permissions to ip:127.0.0.1" in copy(old.address + "/guarded/fixed", new.address + "/nameless")
     assert_same(old.dump("/guarded/fixed", TIMES), new.dump("/nameless", TIMES))
     old.set("/guarded/fixed", b"3")
     assert "super user" in named_in(copy(old.address, new.address, "/guarded", status=1, env=logins))["/guarded/fixed"]
@@ -377,19 +383,20 @@ def test_it_refuses_sides_that_look_mixed_up(old, new):
     old.make("/live/z/client", mode=EPHEMERAL)
     before = old.dump("/live", WRITTEN)
     for more in ((), ("--trim",)):
-        assert "ephemeral node /live/z/client" in copy(new.address, old.address, "/live", *more, status=1)
+        assert "ephemeral znode /live/z/client" in copy(new.address, old.address, "/live", *more, status=1)
     with servers.Ensemble(1) as empty:
         assert "FROM is empty" in copy(empty.hosts, old.address, "--trim", status=1)
-        assert "FROM has no node /live" in copy(empty.hosts, old.address, "/live", "--trim", status=1)
+        assert "FROM has no znode /live" in copy(empty.hosts, old.address, "/live", "--trim", status=1)
     new.make("/bare")
     assert "FROM is empty" in copy(new.address + "/bare", old.address + "/live", "--trim", status=1)
     for tops in (("/live/z", "/live"), ("/live", "/live/missing"), ("", "/missing")):
-        assert "a part of the other" in copy(old.address + tops[0], Relay(old.port).address + tops[1], "--trim", status=64)
+        output = copy(old.address + tops[0], Relay(old.port).address + tops[1], "--trim", status=64)
+        assert "one contains the other" in output
     assert_same(before, old.dump("/live", WRITTEN))
-    assert "a part of the other" in copy(old.address + "/live", old.address + "/live/a", status=64)
+    assert "one contains the other" in copy(old.address + "/live", old.address + "/live/a", status=64)
     assert "HOST:PORT" in copy("tcp://" + old.address, new.address, status=64)
     closed = Relay(None)
-    assert "is out of reach" in copy(old.address, closed.address, "--patience-ms", "200", status=69)
+    assert "is unreachable" in copy(old.address, closed.address, "--patience-ms", "200", status=69)
 
 
 def test_it_goes_on_after_breaks(old, new):
@@ -422,7 +429,8 @@ def test_it_goes_on_after_breaks(old, new):
                 threading.Event().wait()
             return request
 
-        running = Running(source.address + "/broken", Relay(target.port, change=stall).address + top + "_killed", *login)
+        running = Running(source.address + "/broken", Relay(target.port, change=stall).address + top + "_killed",
+                          *login)
         await_that(stalled.is_set, "it gets that far")
         await_that(lambda: len(target.children(top + "_killed/1")) == 11, "the server does what it was sent")
         running.end(-signal.SIGKILL, signal.SIGKILL)
@@ -439,7 +447,7 @@ def test_it_follows(old, new):
     for top, way in (("/watched", Relay(old.port)), ("/unwatched", Relay(old.port, change=as_before_3_6))):
         old.make(top)
         running = Running(way.address, new.address, top, "--follow", "--patience-ms", "60000").await_line("caught up")
-        assert ("no recursive watches" in running.output) == (top == "/unwatched"), running.output
+        assert ("does not support recursive watches" in running.output) == (top == "/unwatched"), running.output
         old.make(top + "/a")
         old.make(top + "/a/b")
         old.set(top + "/a", b"1")
@@ -467,7 +475,7 @@ def test_it_notices_a_client_that_still_writes(old, new):
         return request
 
     running = Running(Relay(old.port, change=write_behind_it).address, new.address, "/busy", "--follow")
-    assert "still changed" in running.await_line("caught up").end(1)
+    assert "still changing" in running.await_line("caught up").end(1)
 
 
 def main():

@@ -89,8 +89,9 @@ def the_numbers_are_true(three):
     leader, _ = at_leader(three, followers=2, synced_followers=2, quorum_size=3, global_sessions=0)
     follower = next(each for each in three if each is not leader)
     await_that(lambda: follower.has_logged(f"serves clients as follower; {leader.name} leads") or
-          leader is not at_leader(three)[0], "the log doesn't say who leads")
-    client = await_that(lambda: (c := wire.Connection(follower.port, (0, bytes(16), 20000))).session and c, "no session")
+               leader is not at_leader(three)[0], "the log doesn't say who leads")
+    client = await_that(lambda: (c := wire.Connection(follower.port, (0, bytes(16), 20000))).session and c,
+                        "no session")
     for name, mode in (("/kept", 0), ("/a", 1), ("/b", 1)):
         body = wire.data(name) + wire.data("") + wire.access(wire.OPEN) + wire.number(mode)
         assert client.call(wire.CREATE, body)["err"] == 0
@@ -99,10 +100,11 @@ def the_numbers_are_true(three):
     assert len(wire.word(leader.port, "mntr")) < 4096, "collectd reads no more"
     assert int(values["cnt_fsynctime"]) > 0, values
     change = wire.data("/kept") + wire.data("x" * 9000) + wire.number(-1)
-    await_that(lambda: client.call(wire.SET_DATA, change) and 9000 < int(at_leader(three)[1]["max_proposal_size"]) < 9500,
-          "the longest command has another size")
+    await_that(lambda: client.call(wire.SET_DATA, change) and
+               9000 < int(at_leader(three)[1]["max_proposal_size"]) < 9500, "the longest command has another size")
     await_that(lambda: follower.monitored().get("open_file_descriptor_count") ==
-          str(len(os.listdir(f"/proc/{follower.process.pid}/fd")) + 1), "other descriptors than it has, and the word's")
+               str(len(os.listdir(f"/proc/{follower.process.pid}/fd")) + 1),
+               "other descriptors than it has, and the word's")
     await_that(lambda: follower.scraped().get("ephemerals_count") == 2, "the metrics port lags")
     scraped = follower.scraped()
     assert set(OF_ALL) | {"updatelatency_count", 'quorate_members{group="zookeeper.ensemble"}'} <= set(scraped)
@@ -116,7 +118,8 @@ def the_numbers_are_true(three):
 def one_connection_too_many_is_told(server):
     held = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(20)]
     await_that(lambda: server.scraped()["connection_rejected"] >= 15, "they aren't counted")
-    await_that(lambda: server.has_logged("127.0.0.1: its host has too many connections (maxClientCnxns is 5)"), "not told")
+    await_that(lambda: server.has_logged("127.0.0.1: too many connections from this host (maxClientCnxns is 5)"),
+               "not told")
     assert server.errors.read_text().count("too many connections") == 1
     for each in held:
         each.close()
@@ -135,7 +138,7 @@ def nobody_is_held_as_the_quorum_is_lost(three):
     os.waitpid(leader.process.pid, os.WUNTRACED)
     assert wire.Connection(last.port).session is None
     assert wire.word(last.port, "ruok") == "imok"
-    await_that(lambda: last.has_told("STATUS=doesn't serve clients: it hears no quorum"), "systemd isn't told")
+    await_that(lambda: last.has_told("STATUS=doesn't serve clients: no quorum is reachable"), "systemd isn't told")
     uptime = last.scraped()["uptime"]
     await_that(lambda: last.scraped()["uptime"] > uptime, "the metrics stand still")
     assert last.scraped()["sessionless_connections_expired"] == expired, "the client was held until its time was over"

@@ -1,4 +1,6 @@
-"""`reconfig` needs a connected majority of the new participants. The expected codes are those of Apache's server 3.8.0."""
+"""`reconfig` needs a connected majority of the new participants.
+
+The expected codes are those of Apache's server 3.8.0."""
 
 import contextlib
 import signal
@@ -25,7 +27,8 @@ def call(site: Site, server: int, operation: int, body: bytes) -> dict:
 def reconfig(site: Site, server: int, joining: str | None = None, leaving: str | None = None,
              members: Iterable[int] = ()) -> int:
     everybody = ",".join(map(site.line, members)) or None
-    return call(site, server, RECONFIG, b"".join(map(wire.data, (joining, leaving, everybody))) + wire.long_number(-1))["err"]
+    body = b"".join(map(wire.data, (joining, leaving, everybody))) + wire.long_number(-1)
+    return call(site, server, RECONFIG, body)["err"]
 
 
 def config(site: Site) -> bytes:
@@ -49,7 +52,8 @@ def check(site: Site) -> None:
         assert reconfig(site, n, joining=site.line(2, "observer")) == NEW_CONFIG_NO_QUORUM
         assert reconfig(site, n, joining=site.line(4)) == NEW_CONFIG_NO_QUORUM
     assert config(site) == before
-    await_that(lambda: reconfig(site, 1, joining=site.line(4, "observer")) == OK, "an observer that is down can be added")
+    await_that(lambda: reconfig(site, 1, joining=site.line(4, "observer")) == OK,
+               "an observer that is down can be added")
     site.all[3].kill()
     site.all[3].start()
     site.await_participants(1, 2, 3)
@@ -57,7 +61,8 @@ def check(site: Site) -> None:
     # New servers count while they wait for a place, also at a follower.
     for n in (4, 5):
         site.start(n, [1, 2, 3, n], SETTINGS)
-    follower = await_that(lambda: next((n for n in (1, 2, 3) if site.mode(n) == "follower"), None), "there is a follower")
+    follower = await_that(lambda: next((n for n in (1, 2, 3) if site.mode(n) == "follower"), None),
+                          "there is a follower")
     await_that(lambda: reconfig(site, follower, members=[1, 4, 5]) == OK, "the request is accepted")
     await_that(lambda: site.mode(2) == site.mode(3) == "observer", "2 and 3 observe")
     site.await_participants(1, 4, 5)

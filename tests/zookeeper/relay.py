@@ -7,7 +7,8 @@ import threading
 
 
 class Relay:
-    """`frames`: so many a client can send before its connection breaks. `change`: makes another of each, of the same length."""
+    """`frames`: so many a client can send before its connection breaks.
+    `change`: makes another of each, of the same length."""
 
     def __init__(self, port, frames=None, change=lambda request: request):
         self.target, self.frames, self.change = port, frames, change

@@ -1,7 +1,8 @@
 """Runs the tests of the registry's C++ API on a ZooKeeper ensemble.
 
 Usage: run_registry_tests.py apache|serve|ensemble PROGRAM [ARGUMENT...]
-apache: on Apache's server; serve: on one `quorate serve`; ensemble: on three, among which the components are divided."""
+apache: on Apache's server; serve: on one `quorate serve`;
+ensemble: on three, among which the components are divided."""
 
 import os
 import subprocess

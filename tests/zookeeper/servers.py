@@ -200,8 +200,8 @@ class Apaches:
         self.folder = tempfile.TemporaryDirectory(prefix="zookeeper_")
         file = pathlib.Path(self.folder.name) / "zoo.cfg"
         file.write_text(f"tickTime={tick_ms}\ndataDir={self.folder.name}\n"
-                            f"clientPort={self.port}\nclientPortAddress=127.0.0.1\n"
-                            "maxClientCnxns=0\nadmin.enableServer=false\n")
+                        f"clientPort={self.port}\nclientPortAddress=127.0.0.1\n"
+                        "maxClientCnxns=0\nadmin.enableServer=false\n")
         self.process = subprocess.Popen(
             ["java", "-Xmx256m", "-Dzookeeper.extendedTypesEnabled=true",
              "-Dzookeeper.forceSync=no",
