@@ -189,7 +189,7 @@ TEST(Reference, has_an_example_of_every_option_that_is_taken_as_it_stands) {
         EXPECT_EQ(left.erase("--" + name), 1u) << line;
         // These name files, which are read.
         const bool is_there = name != "key" && name != "authorized-keys" && name != "token-file";
-        if (is_there) all << *code_in(line).begin() << '\n';
+        if (is_there) all << first_code(cells_of(line)) << '\n';
     }
     all.close();
     EXPECT_EQ(left, Options{}) << "the page shows no example of these";
