@@ -36,7 +36,7 @@ TEST_F(RegistryImportInput, NamesTheCauseOfABadLineAndChangesNothing) {
         {R"({"path":"/k","data":{"base64":"AA==","base64":""}})", R"(duplicate key "base64")"},
         {R"({"data":"new"})", R"("path" is missing)"},
         {R"({"path":1})", R"("path" must be a string)"},
-        {R"({"path":"k"})", "begins with /"},
+        {R"({"path":"k"})", "expected a leading /"},
         {R"("/k")", "found a string"},
         {"{", "incomplete"},
         {R"({'path':'/k'})", "invalid JSON at byte 2"},
