@@ -41,6 +41,10 @@ struct Kept : testing::Test {
         const auto found = recover(folder, owner, nullptr);
         return found ? "none" : found.error().message;
     }
+    /// Returns true if `message` begins by naming `file` as the one that is at fault.
+    static bool is_about(const std::string& message, const std::string& file) {
+        return message.starts_with(file) || message.starts_with("cannot read " + file + ": ");
+    }
     /// Of all bytes of the log but for its last block, if nothing says of that that it was there.
     void expect_each_bit_told(bool last_block) {
         std::string& bytes = folder.bytes_of(log);
@@ -49,7 +53,7 @@ struct Kept : testing::Test {
             bytes[at] ^= 16;
             const std::string told = problem();
             const bool of_the_last = !last_block && at + Block::header_bytes >= end;
-            EXPECT_TRUE(told.starts_with(log) || of_the_last) << "byte " << at << ": " << told;
+            EXPECT_TRUE(is_about(told, log) || of_the_last) << "byte " << at << ": " << told;
             bytes[at] ^= 16;
         }
         EXPECT_EQ(problem(), "none");
@@ -77,7 +81,7 @@ TEST_F(Kept, TellsEachBitThatIsOther) {
     std::string& held = folder.bytes_of(state);
     for (char& byte : held) {
         byte ^= 16;
-        EXPECT_TRUE(problem().starts_with(state));
+        EXPECT_TRUE(is_about(problem(), state));
         byte ^= 16;
     }
 }
@@ -117,7 +121,7 @@ TEST_F(Kept, TellsANewerFormat) {
     for (const std::string& name : {log, state}) {
         ++folder.bytes_of(name)[word];
         const std::string told = problem();
-        EXPECT_TRUE(told.starts_with(name)) << told;
+        EXPECT_TRUE(is_about(told, name)) << told;
         EXPECT_NE(told.find("newer version"), std::string::npos) << told;
         --folder.bytes_of(name)[word];
     }
@@ -128,7 +132,7 @@ TEST_F(Kept, TellsThePlaceOfAHeaderThatIsDamaged) {
         for (const std::size_t byte : {std::size_t{0}, FileHeader::bytes - 1}) {
             folder.bytes_of(name)[byte] ^= 1;
             const std::string told = problem();
-            EXPECT_TRUE(told.starts_with(name)) << told;
+            EXPECT_TRUE(is_about(told, name)) << told;
             EXPECT_NE(told.find("at byte 0"), std::string::npos) << told;
             folder.bytes_of(name)[byte] ^= 1;
         }
@@ -177,7 +181,7 @@ TEST_F(Kept, TellsAFileThatIsMissingOrCutShort) {
     for (const std::size_t length : {folder.bytes_of(log).size() - 1, FileHeader::bytes - 1}) {
         folder.bytes_of(log).resize(length);
         const std::string told = problem();
-        EXPECT_TRUE(told.starts_with(log)) << told;
+        EXPECT_TRUE(is_about(told, log)) << told;
         const std::string end =
             length < FileHeader::bytes ? "ends at byte " : "is truncated: it has ";
         EXPECT_NE(told.find(end + std::to_string(length)), std::string::npos) << told;
