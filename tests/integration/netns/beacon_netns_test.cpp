@@ -219,8 +219,10 @@ TEST_P(WithoutADefaultRoute, a_member_says_that_it_has_no_network_until_it_has_o
     ip(0, "link set cable down");
     const auto one = member_on_cable(0);
     const auto other = member_on_cable(1);
-    EXPECT_NE(beacon_problem(0).find("no suitable network interface"), std::string::npos)
-        << beacon_problem(0);
+    const char* const cause = std::string(GetParam()).starts_with("10.")
+                                  ? "no interface is on that network"
+                                  : "no suitable network interface";
+    EXPECT_NE(beacon_problem(0).find(cause), std::string::npos) << beacon_problem(0);
     ip(0, "link set cable up");
     expect_to_meet(*one, *other);
     // It may hear before it can send: a new IPv6 address is tried out first.
