@@ -264,7 +264,8 @@ void TcpChecks::take_answer(std::size_t number, bool is_long, std::size_t bytes,
     } else if (check.call->long_packet() == DeliveryStatus::arrived) {
         ask(check, number, std::min(most_questions_at_once, 2 * full_packet / bytes), now);
     } else {
-        // The batch of queries would need a full-size outbound packet
+        // Skip the test: the batch of queries would itself need a full-size outbound packet, and
+        // none is known to get through.
         check.long_in = DeliveryStatus::untried;
     }
 }

@@ -2,7 +2,7 @@
 // frames, each into its own buffer.
 //
 //   IncomingStream stream(std::move(accepted), std::make_unique<NullMechanism>(false), id, now);
-//   if (!stream.read(scratch, allowance, events)) …      // close the connection
+//   if (!stream.read(scratch, budget, events)) …      // close the connection
 //
 // Not thread-safe. No call blocks.
 #pragma once
@@ -33,8 +33,8 @@ public:
         bool used_up() const { return frames == 0 || bytes == 0; }
     };
 
-    /// Sends the ZMTP greeting at once. On a reverse connection (way_back.h), waits for the peer to
-    /// send its greeting first.
+    /// Sends the ZMTP greeting at once, unless `way_back` is true: on a reverse connection
+    /// (reverse_connection.h), waits for the peer to send its greeting first.
     IncomingStream(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, io::ConnectionId id,
                    base::Nanos now, bool way_back = false);
 

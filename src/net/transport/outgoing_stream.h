@@ -59,7 +59,8 @@ public:
     bool dial(const SocketAddress& to, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
               base::Nanos timeout = longest_dial,
               const std::optional<AssignedAddress>& source = {});
-    /// Works like dial(), but uses an existing socket, such as a reverse connection (way_back.h).
+    /// Works like dial(), but uses an existing socket, such as a reverse connection
+    /// (reverse_connection.h).
     void take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mechanism, base::Nanos now,
                    base::Nanos timeout = longest_dial);
     /// Transfers the socket, still open, to the caller. The stream is then disconnected.

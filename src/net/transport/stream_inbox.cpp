@@ -137,7 +137,7 @@ void StreamInbox::share_memory(base::Nanos now) {
 void StreamInbox::collect(std::span<const pollfd> polled, std::size_t max,
                           std::vector<io::TransportEvent>& out) {
     has_more_ = false;
-    // add_to() has not been called since the last collect()
+    // There are no poll results if add_to() has not been called since the last collect().
     if (first_place_ >= polled.size()) return;
     const auto ready = polled.subspan(first_place_ + first_connection, connections_.size());
     const std::size_t first = place_of_next();

@@ -34,7 +34,7 @@ public:
     void collect(std::span<const pollfd> polled, std::size_t max,
                  std::vector<io::TransportEvent>& out);
 
-    // ---- reverse connections (way_back.h) ----
+    // ---- reverse connections (reverse_connection.h) ----
     /// Starts receiving on a socket that this side has dialled and offered as a reverse connection.
     /// Must not be called between add_to() and collect().
     void listen_to(Fd socket, base::Nanos now) { add(std::move(socket), now, true); }

@@ -77,7 +77,7 @@ public:
     /// Sets the source address that later connections prefer (bind_source()).
     void dial_from(const std::optional<AssignedAddress>& source) { source_ = source; }
 
-    // ---- reverse connections (way_back.h) ----
+    // ---- reverse connections (reverse_connection.h) ----
     /// Sends `offer` over a second connection to `endpoint`, if the first one is open.
     void offer_way_back(const std::string& endpoint, Payload offer);
     /// Returns and clears the sockets on which an offer has been sent. The caller must receive on

@@ -18,7 +18,7 @@ std::string below(const std::string& path, const std::string& name) {
 /// Sets the node's lifetime, session and TTL from ZooKeeper's ephemeralOwner field.
 void set_owner(registry::Node& node, std::uint64_t owner) {
     constexpr std::uint64_t container = std::uint64_t{1} << 63;
-    // The low 40 bits hold the TTL in ms
+    // The marker of a TTL znode. The low 40 bits of its `owner` hold the TTL in ms.
     constexpr std::uint64_t expiring = std::uint64_t{0xff} << 56;
     node.session = 0;
     node.expires_after_ms = 0;
