@@ -146,8 +146,8 @@ private:
     /// The node's session while it is first in line, else 0
     std::atomic<std::uint64_t> session_{0};
     std::uint64_t token_ = 0;
-    std::uint64_t reported_token_ =
-        0;  ///< the token last reported to `granted`; 0 after a loss or release
+    /// The token last reported to `granted`; 0 after a loss or release.
+    std::uint64_t reported_token_ = 0;
 };
 
 bool Lock::Impl::is_first(const registry::Node& own) {

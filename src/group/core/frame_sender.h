@@ -1,6 +1,6 @@
 // Sends frames to other members. Resolves member ids to endpoints and fills in the frame header.
 //
-//   post.send_to(leader, wire::Sync{round});
+//   sender.send_to(leader, wire::Sync{round});
 //
 // Sending never blocks. It returns false if the link is full or the endpoint is unknown. Owned by a
 // single GroupLoop.

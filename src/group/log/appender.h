@@ -2,8 +2,8 @@
 // forwards it to the leader.
 //
 //   appender.take(command, bytes);        // leader: a command from this member
-//   appender.handle_proposal(from, proposal);   // leader: a command that a follower forwarded
-//   appender.append(command);             // leader: a command of the leader's own protocol
+//   appender.handle_proposal(from, p);  // leader: a command that a follower forwarded
+//   appender.append(command);             // leader: an internal command, such as ExpirePoll
 //
 //   forwarder.add(request, command);      // follower: queue a command
 //   forwarder.flush();                    // follower: send at the end of the loop iteration

@@ -2,7 +2,7 @@
 // and compacts the log.
 //
 //   replica.begin_turn();
-//   replica.process_output();             // until Raft is idle or the budget is spent
+//   replica.process_output();    // until Raft is idle or the budget is spent
 //   if (!disk.take(written)) …   // a write failed, so this member must stop
 //   replica.written(written);    // a write completed: send the messages that waited for it
 #pragma once
@@ -147,8 +147,8 @@ private:
     std::size_t may_send_ = 0;
     raft::Index applied_index_ = 0;
     raft::Term applied_term_ = 0;
-    /// The term in which this member applied its first entry after the host rebooted, or 0 if the
-    /// host has not rebooted.
+    /// The term in which this member applied its first entry after the host rebooted. It is the
+    /// largest term until that entry is applied, and 0 if the host has not rebooted.
     raft::Term first_term_ = 0;
     std::size_t applied_bytes_ = 0;  ///< The bytes applied since the last compaction.
     /// Entries that compaction removed. Freeing 200,000 at once takes longer than a lease of the

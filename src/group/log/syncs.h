@@ -4,7 +4,7 @@
 //
 //   syncs.ask(request);             // queues the component's request
 //   syncs.on_turn();                // sends one query for all new requests
-//   keeper.asked(member, round);    // the leader handles the query
+//   handler.asked(member, round);   // the leader handles the query
 //   syncs.answered(round, index);   // the leader replied with its commit index
 //   syncs.applied(index);           // completes the requests that waited for `index`
 #pragma once

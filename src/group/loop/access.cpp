@@ -13,7 +13,8 @@ namespace {
 constexpr Nanos refusal_timeout = std::chrono::seconds(5);
 /// A rejection is forgotten if it is not repeated within this time.
 constexpr Nanos refusal_memory = std::chrono::seconds(2);
-/// The rate limit for notices: each text once per interval, and at most 10 notices in total.
+/// The rate limit for notices. In each interval, a text is posted at most once, and at most 10
+/// different texts are posted.
 constexpr Nanos notice_interval = std::chrono::minutes(1);
 constexpr std::size_t notices_an_interval = 10;
 

@@ -28,7 +28,8 @@ public:
     /// Records and reports that another member rejected this member's key or token.
     void refused(const std::string& reason);
     /// Returns the latest reason if this member has been rejected for 5 s and accepted by no peer,
-    /// otherwise nullopt. Call it only while this member has not found its group.
+    /// otherwise nullopt. Call it only while this member is alone: in no incarnation, and with no
+    /// other member in its leaderless group.
     std::optional<std::string> refused_by_all() const;
     /// Posts a SecurityNotice to the component. The same text is posted at most once a minute.
     void tell(const std::string& sentence);

@@ -314,9 +314,9 @@ void GroupLoop::Impl::on_heartbeat() {
     properties_.on_heartbeat();
     peers_.forget_silent(now(), context_.forgets_after(),
                          [&](MemberId id) { return group_.counts(id); });
-    // Only a member that has not found its group exits on authentication failures. Any other member
-    // keeps trying: keys may still be in distribution, and QuorumWatch decides when to abandon an
-    // incarnation.
+    // Only a member that is still alone exits on authentication failures. Any other member keeps
+    // trying: its key may not have reached all peers yet, and QuorumWatch decides when to abandon
+    // an incarnation.
     if (!inside_ && group_.members_met.size() <= 1 && !context_.leaving) {
         if (const auto why = access_.refused_by_all()) refuse(*why);
     }

@@ -243,8 +243,9 @@ bool GroupLoop::Impl::is_overruled() {
     return now() - std::max(not_overruled_at_, context_.stall_ended_at) >= 2 * election_max;
 }
 
-/// Stops or resets this member because the group continues without entries that it knows to be
-/// committed. That takes a member restored from disk, so it happens only in durable groups.
+/// Stops or resets this member because the group continues without entries that this member knows
+/// to be committed. That happens only after a data directory was restored from a backup, and so
+/// only in durable groups.
 void GroupLoop::Impl::give_way_to(MemberId leader) {
     if (context_.run == 0) return give_up("the leader's log conflicts with committed entries");
     refuse(

@@ -82,10 +82,14 @@ void Admission::admit_self() {
     consider(context_.self, context_.run, {sender_.introduction(), spec, 0}, answer);
 }
 
-/// Returns how a newcomer's spec differs from the required spec, or nullopt if it matches. While
-/// the group grows, the new size is required, so that every admitted member knows that size; the
-/// growth may depend on a restarted member that joins with it. Once the group has changed its
-/// timing, any timing is accepted, and the newcomer adopts the group's timing from the log.
+/// Returns how a newcomer's spec differs from the required spec, or nullopt if it matches.
+///
+/// A larger size is required as soon as it has been requested. That way no member is admitted
+/// without knowing the new size, and a member that was restarted with the new size, which the
+/// resize may need, can rejoin.
+///
+/// Once the group has changed its timing, any timing is accepted, and the newcomer adopts the
+/// group's timing from the log.
 std::optional<std::string> Admission::find_difference_in(const GroupSpec& theirs) const {
     GroupSpec ours = group_.machine->spec();
     ours.size = group_.machine->coming_size();

@@ -52,8 +52,8 @@ public:
     /// considered alive, regardless of any earlier Farewell or other evidence.
     bool starts_again(MemberId id, std::uint64_t run);
     /// Revives peers that are still in the roster 2 * peer_timeout after being declared dead, since
-    /// the leader would have evicted them if it did not hear them. Call it every heartbeat while
-    /// there is a leader.
+    /// the leader would have evicted them if it did not hear them. Peers that sent a Farewell stay
+    /// dead. Call it every heartbeat while there is a leader.
     void reconsider();
 
     /// Returns whether `id` has been silent for peer_timeout, and starts probing it after half that

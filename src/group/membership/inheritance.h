@@ -15,8 +15,9 @@
 
 namespace quorate::group {
 
-/// Returns the end of the log whose registry this member would carry over if it had no quorum, or
-/// nullopt if it has no registry to carry over.
+/// Returns this member's claim to be the heir if the quorum is lost: the epoch, last term and last
+/// index of the log that its registry comes from. Returns nullopt if it has no registry to carry
+/// over.
 std::optional<wire::LogEnd> claim_of_heir(const Context& context, const GroupState& group,
                                           const Peers& peers);
 

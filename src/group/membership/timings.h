@@ -52,7 +52,9 @@ public:
     std::optional<consensus::FinishRetime> finish();
 
     // ---- outside an incarnation ----
-    /// Adopts the peer's timing if it is newer, or if the peer is a leader that holds a lease.
+    /// Adopts the peer's timing if the peer is a leader that holds a lease, or if its timing is
+    /// newer. While `is_joining`, a newer timing counts only if the peer has a quorum. Also extends
+    /// the startup wait to the peer's election_min.
     void consider(MemberId from, const wire::HelloReply& reply, bool is_joining);
 
 private:

@@ -1,9 +1,9 @@
 // The `messages` directory implements unreplicated messages, which members send to each other
 // directly instead of through the log.
 //
-// Messages sends and delivers them. Each receiver gets a sender's messages in order, and losses are
-// counted. A frame from a sender that is not in the roster yet is queued for a limited time
-// (admit_waiting()). Frames that arrive out of order are held in message_order.h.
+// The class Messages sends and delivers them. Each receiver gets a sender's messages in order, and
+// losses are counted. A frame from a sender that is not in the roster yet is queued for a limited
+// time (admit_waiting()). MessageOrder holds frames that arrive out of order.
 //
 //   messages.send(to, address, request, data);   // adds to the current batch
 //   messages.flush();

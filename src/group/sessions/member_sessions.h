@@ -107,8 +107,8 @@ private:
     std::map<std::uint64_t, Nanos> ending_;
     raft::Term term_ = 0;  ///< The term in which this member leads or last led.
     Nanos leads_since_{};  ///< The start of that leadership (Moment::elapsed).
-    Nanos next_check_at_ =
-        base::never;  ///< The time at which on_turn() must run next (CLOCK_MONOTONIC).
+    /// The time at which on_turn() must run next (CLOCK_MONOTONIC).
+    Nanos next_check_at_ = base::never;
 };
 
 }  // namespace quorate::group

@@ -45,9 +45,9 @@ public:
     /// that were waiting for the group time. Reports an action as missed if the timeline on which
     /// it was agreed has been lost.
     void follow(const GroupClock& clock);
-    /// Sets the scheduled time of the last action that this member ran before its restart. While
-    /// the stored log is replayed, arm() refuses actions up to that time, so that no action runs
-    /// twice even if the clock has been set back.
+    /// Sets the scheduled time of the last action that this member ran before its restart. arm()
+    /// reports actions up to that time as missed, so that no action runs twice even if the clock
+    /// has been set back. recover() clears the value once it has re-armed the stored actions.
     void acted_before(Nanos moment) { acted_before_ = moment; }
     /// Records that the host has rebooted since this member's previous run.
     void machine_started_anew() { clock_is_new_ = true; }
