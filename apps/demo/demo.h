@@ -120,7 +120,8 @@ public:
     void narrate(const std::string& text, Colour colour = Colour::cyan);
     /// Prints a paragraph without time or heading. An empty `text` prints an empty line.
     void print_paragraph(const std::string& text);
-    /// Flushes standard output for up to 1 s. Returns the errno value of a failed write, or 0.
+    /// Flushes standard output, and gives up once it has accepted nothing for 1 s. Returns the
+    /// errno value of a failed write, or 0.
     int finish();
 
     /// Waits until `seen` returns true for every member of `targets`. Throws StepFailed after 15 s.

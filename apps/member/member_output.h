@@ -32,7 +32,7 @@ public:
     /// callers that cannot postpone their events.
     void drop_backlog();
     /// Writes the remaining output at shutdown. Stops waiting once standard output has accepted
-    /// nothing for one second.
+    /// nothing for one second, or after 30 s in total.
     void finish();
 
     Style style() const { return style_; }

@@ -11,8 +11,8 @@ MemberCommand parse_set(Words words);
 MemberCommand parse_announce(Words words);
 MemberCommand parse_remove(Words words);
 MemberCommand parse_view(Words words);
-/// Parses a JSON array of {"do": "check"|"create"|"set"|"remove", "path": …, "data": …, "version":
-/// …}.
+/// Parses a JSON array of operations, each of the form
+/// {"do": "check"|"create"|"set"|"remove", "path": …, "data": …, "version": …}.
 MemberCommand parse_transaction(Words words);
 
 /// Returns true if `path` begins with a slash. The library checks the remaining rules for paths.

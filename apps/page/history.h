@@ -28,7 +28,8 @@ public:
     /// Returns a counter that increases whenever the result of describe() may have changed.
     std::uint64_t version() const { return version_; }
 
-    /// Returns the fields `elections`, `votes` and `actions` of /data, each sorted newest first.
+    /// Returns the fields `elections`, `votes` and `actions` of /data. Each is sorted newest first,
+    /// except that pending polls precede finished ones.
     Json describe() const;
     /// Returns warnings about the ten minutes before `now_ms` (CLOCK_REALTIME).
     std::vector<std::string> warnings(std::int64_t now_ms) const;

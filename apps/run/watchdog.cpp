@@ -135,9 +135,10 @@ void Watchdog::identify(pid_t pid) {
     }
 }
 
-/// Returns true if the sender is a helper, whose keep-alives are ignored. A child is not a helper
-/// if its wrapper sent keep-alives only before starting it. A Quorate member is also a helper if a
-/// sibling process sends keep-alives, as in `controller | quorate member`.
+/// Returns true if the sender is a helper, whose keep-alives are ignored: an ancestor has sent a
+/// keep-alive since the sender started. A wrapper that sent keep-alives only before it started its
+/// child has thus handed the watchdog over. A Quorate member (`is_member`) is also a helper if any
+/// process other than a member has sent one since, as in `controller | quorate member`.
 bool Watchdog::is_helper(bool is_member) const {
     if (is_member && !sender_.ancestors.empty() && own_keep_alive_at_ > sender_.started)
         return true;

@@ -353,7 +353,7 @@ std::string endpoint_of(const EnsembleServer& server) {
 }
 
 Result<std::string> read_short_file(const std::string& file) {
-    // Bounds endless files such as /dev/zero
+    // The limit also stops reading an endless file, such as /dev/zero.
     constexpr std::size_t most_bytes = std::size_t{1} << 20;
     std::string text(most_bytes + 1, '\0');
     std::ifstream in(file);

@@ -1,4 +1,4 @@
-// Whitespace trimming for line-oriented files. Pure.
+// Whitespace trimming for line-oriented files.
 #pragma once
 
 #include <cstddef>
