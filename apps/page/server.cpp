@@ -89,7 +89,8 @@ Result<std::unique_ptr<Server>> Server::start(const std::string& address, Board&
     std::unique_ptr<Server> server(new Server(board));
     server->host_ = address.starts_with("*:") ? "0.0.0.0" : address.substr(0, colon);
 
-    const support::AddressLookup lookup(without_brackets(server->host_).c_str(), port.c_str());
+    const support::AddressLookup lookup(without_brackets(server->host_).c_str(), port.c_str(),
+                                        AI_V4MAPPED | AI_ADDRCONFIG);
     if (!lookup) return cannot(lookup.error());
     const addrinfo* const found = &lookup.first();
     char digits[NI_MAXHOST] = "";
