@@ -27,7 +27,7 @@ OptionGroups member_options() {
         ("kind", text("coordinated"), "coordinated: a Raft group with a leader; membership (alias: default): only membership and messaging")
         ("size", text("3"), "planned number of members, running or not, 1 to 1000")
         ("max-voters", text("7"), "maximum number of Raft voters (seats); an odd number from 1 to 15")
-        ("role", text("member"), "member; observer (never a Raft voter); or witness (a Raft voter that stores no data and never leads)");
+        ("role", text("member"), "member; observer (never a Raft voter, and takes no part in founding); or witness (a Raft voter that stores no data and never leads)");
     all.add("Leadership").add_options()
         ("priority", none(), "leadership priority, 0 to 255; the member with the highest priority leads (default: 0, or 1 for quorate run)")
         ("component-timeout", text("0"), "give up leadership after this many ms without a line on standard input, up to 86400000; 0 disables the timeout");

@@ -21,7 +21,8 @@ RequestDone outcome_of(const consensus::RegistryChanged& effect) {
     }
     if (!outcome.error) return done;
     done.parts.assign(outcome.count,
-                      {Error{ErrorCode::rolled_back, "another part of the transaction failed"}});
+                      {Error{ErrorCode::rolled_back,
+                             "rolled back because another operation in the transaction failed"}});
     done.parts[outcome.failed].error = outcome.error;
     return done;
 }

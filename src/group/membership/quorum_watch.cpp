@@ -152,7 +152,7 @@ std::optional<std::string> QuorumWatch::reason_to_abandon() const {
         if (seen_.leader_heard_at + *refound_after > context_.now()) return std::nullopt;
         return "no leader for " + in_ms(*refound_after) + " despite a quorum";
     }
-    if (!is_possible()) return "too many voters were declared dead to form a quorum";
+    if (!is_possible()) return "a quorum is impossible: too many voters were declared dead";
     if (seen_.quorum_at + *refound_after > context_.now()) return std::nullopt;
     return "no quorum for " + in_ms(*refound_after);
 }

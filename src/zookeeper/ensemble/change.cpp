@@ -42,11 +42,11 @@ std::string message_for(ErrorCode code) {
         case ErrorCode::node_exists:
             return "the node already exists";
         case ErrorCode::not_empty:
-            return "the node has children";
+            return "cannot remove a node that has children";
         case ErrorCode::bad_version:
             return "the node's version does not match the expected version";
         case ErrorCode::no_access:
-            return "the ACL does not permit this operation";
+            return "permission denied by an access list";
         case ErrorCode::ephemeral_parent:
             return "the parent is ephemeral and cannot have children";
         case ErrorCode::session_lost:
@@ -68,7 +68,7 @@ std::optional<Error> find_problem_in_part(const registry::Part& part) {
         return wrong;
     }
     if (create != nullptr && path == "/" && !numbered) {
-        return Error{ErrorCode::node_exists, "cannot create the root node: it always exists"};
+        return Error{ErrorCode::node_exists, "the root node already exists"};
     }
     if (std::holds_alternative<registry::Remove>(part) && path == "/") {
         return Error{ErrorCode::bad_argument, "cannot remove the root node"};

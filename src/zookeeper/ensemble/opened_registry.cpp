@@ -267,9 +267,8 @@ Result<RequestDone> OpenedRegistry::Impl::await(const Request& request, Duration
     {
         const std::scoped_lock lock(mutex_);
         if (!outstanding_.contains(*request)) {
-            return Error{ErrorCode::bad_argument, "cannot await request " +
-                                                      std::to_string(*request) +
-                                                      ": its outcome was already delivered"};
+            return Error{ErrorCode::bad_argument,
+                         "cannot wait for this request: its outcome has already been delivered"};
         }
     }
     const base::Nanos deadline =
@@ -288,9 +287,9 @@ Result<RequestDone> OpenedRegistry::Impl::await(const Request& request, Duration
         }
         pollfd more{events_wait_.get(), POLLIN, 0};
         if (group::wait_until({&more, 1}, deadline) == group::Woken::timeout) {
-            return Error{
-                ErrorCode::unknown_outcome,
-                "timed out waiting for the request: dispatch() will deliver its outcome later"};
+            return Error{ErrorCode::unknown_outcome,
+                         "timed out waiting for the request: its outcome will be delivered later "
+                         "as an event"};
         }
     }
 }
