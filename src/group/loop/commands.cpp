@@ -231,7 +231,7 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::Resign& command) const {
-        loop.board_.withdraw_lease();
+        loop.publisher_.withdraw_lease();
         loop.leadership_.resign(command.pause);
         context.done(command.request);
     }

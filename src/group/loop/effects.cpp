@@ -196,16 +196,16 @@ struct GroupLoop::Impl::Effects {
     }
 
     void operator()(const consensus::ClientOpened& effect) const {
-        loop.inside_->client_keeper.opened(effect.session);
-        loop.client_desk_.take(effect);
+        loop.inside_->client_sessions.opened(effect.session);
+        loop.client_proxy_.take(effect);
     }
 
     void operator()(const consensus::Malformed&) const { ++context.drops.garbage; }
 
     void operator()(const consensus::ClientChanged& effect) const {
-        loop.client_desk_.take(effect);
+        loop.client_proxy_.take(effect);
     }
-    void operator()(const consensus::ClientEnded& effect) const { loop.client_desk_.take(effect); }
+    void operator()(const consensus::ClientEnded& effect) const { loop.client_proxy_.take(effect); }
 };
 
 void GroupLoop::Impl::take_effect(consensus::Effect& effect) {
@@ -251,7 +251,7 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     std::set<PollId> known_actions;
     for (const auto& [id, action] : machine.actions()) known_actions.insert(id);
     machine = restored;
-    client_desk_.begin_anew();
+    client_proxy_.begin_anew();
     sizes_.restored();
     timings_.follow(snapshot.index);
     inside_->polls.restored();
@@ -267,7 +267,7 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
         context_.joined = false;
         if (was_in) context_.outbox.post(Evicted{group_.incarnation()});
     } else if (was_in) {
-        context_.outbox.post(StateRestored{snapshot.index, board_.status().members});
+        context_.outbox.post(StateRestored{snapshot.index, publisher_.status().members});
     } else {
         report_joined();
     }

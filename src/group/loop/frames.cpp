@@ -158,7 +158,7 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
             }
         }
         void operator()(const wire::ProposalReply& m) {
-            if (!loop.client_desk_.refused(m.request)) loop.proposer_.refused(m);
+            if (!loop.client_proxy_.refused(m.request)) loop.proposer_.refused(m);
         }
         void operator()(const wire::Sync& m) {
             const bool answers = loop.group_.leads() && loop.group_.has(from.sender);
@@ -167,8 +167,8 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         void operator()(const wire::SyncReply& m) { loop.take_sync_reply(from, m); }
         void operator()(const wire::KeepSession& m) {
             if (!loop.inside_) return;
-            loop.inside_->session_keeper.asked(from.sender, m,
-                                               loop.inside_->replica.applied_term());
+            loop.inside_->member_sessions.asked(from.sender, m,
+                                                loop.inside_->replica.applied_term());
         }
         void operator()(const wire::SessionKept& m) {
             const bool awaited = loop.inside_ && from.sender == loop.group_.leader();
@@ -177,11 +177,11 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
         void operator()(const wire::KeepClients& m) {
             if (!loop.inside_) return;
             const auto kept =
-                loop.inside_->client_keeper.asked(m, loop.inside_->replica.applied_term());
+                loop.inside_->client_sessions.asked(m, loop.inside_->replica.applied_term());
             if (kept) loop.sender_.send_to(from.sender, *kept);
         }
         void operator()(const wire::ClientsKept& m) {
-            if (from.sender == loop.group_.leader()) loop.client_desk_.kept(m);
+            if (from.sender == loop.group_.leader()) loop.client_proxy_.kept(m);
         }
         void operator()(const wire::AppMessages& m) { loop.messages_.arrived(from, m); }
         void operator()(const wire::Properties& m) {

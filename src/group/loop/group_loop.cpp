@@ -49,7 +49,7 @@ const consensus::StateMachine* GroupLoop::machine() const {
     return impl_->group_.machine.get();
 }
 GroupStatus GroupLoop::status() const {
-    return impl_->board_.status();
+    return impl_->publisher_.status();
 }
 const DropCounters& GroupLoop::drops() const {
     return impl_->context_.drops;
@@ -96,7 +96,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
       armed_actions_(context_, action_clocks_, alarm, poll_recorder_),
       timekeeper_(context_, group_, group_clock_, mailbox,
                   [this] { armed_actions_.follow(group_clock_); }),
-      client_desk_(
+      client_proxy_(
           context_, group_, sender_, mailbox,
           [this](std::uint64_t request, consensus::Command& command) {
               Payload bytes;
@@ -106,11 +106,12 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
               return inside_->forwarder.send_if_long();
           },
           [this](const wire::KeepClients& ask) {
-              const auto kept = inside_->client_keeper.asked(ask, inside_->replica.applied_term());
-              if (kept) client_desk_.kept(*kept);
+              const auto kept =
+                  inside_->client_sessions.asked(ask, inside_->replica.applied_term());
+              if (kept) client_proxy_.kept(*kept);
           }),
       inspections_(context_, group_, sender_, proposer_, observation_.elections(), poll_recorder_,
-                   [this] { return board_.status(); }) {
+                   [this] { return publisher_.status(); }) {
     context_.self = context_.random.id<MemberId>();
     context_.run = stored.run;
     context_.only_joins = stored.only_joins;
@@ -171,7 +172,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         proposer_.on_turn();
     }
     take_commands(inputs.commands);
-    for (io::ClientRequests& asked : inputs.clients) client_desk_.asked(asked);
+    for (io::ClientRequests& asked : inputs.clients) client_proxy_.asked(asked);
     messages_.flush();
     read_clock();
     if (!finished_) settle();
@@ -226,10 +227,10 @@ void GroupLoop::Impl::settle() {
     if (inside_) {
         inside_->syncs.on_turn();
         inside_->session_lease.on_turn();
-        inside_->session_keeper.on_turn();
-        inside_->client_keeper.on_turn();
+        inside_->member_sessions.on_turn();
+        inside_->client_sessions.on_turn();
     }
-    client_desk_.on_turn();
+    client_proxy_.on_turn();
     inspections_.on_turn();
     introductions_.on_turn();
     // Propose, send and apply whatever the steps above have produced.
@@ -240,8 +241,8 @@ void GroupLoop::Impl::settle() {
     notice_leader();
     observation_.on_raft_step();
     observation_.publish_elections();
-    client_desk_.publish();
-    board_.publish();
+    client_proxy_.publish();
+    publisher_.publish();
     if (inside_) inside_->session_lease.publish();
     // Complete syncs after publishing, so that the caller reads the state that it waited for.
     if (inside_) inside_->syncs.applied(inside_->replica.applied_index());
@@ -342,7 +343,7 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
     Nanos next = std::min({context_.housekeeping_at, introductions_.next_deadline(),
                            detection_.next_deadline(), joining_.next_deadline(),
                            leaving_.next_deadline(), questions_.next_deadline(),
-                           inspections_.next_deadline(), client_desk_.next_deadline()});
+                           inspections_.next_deadline(), client_proxy_.next_deadline()});
     // Poll during a replay, because the component does not signal when it frees mailbox space.
     if (context_.outbox.replays()) next = std::min(next, now() + context_.timing().heartbeat / 10);
     if (inside_) {
@@ -350,8 +351,8 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
         next = std::min({next, group_.raft->next_deadline(), leadership_.next_deadline(),
                          inside_->polls.next_deadline(group_.leads()),
                          inside_->syncs.next_deadline(), inside_->session_lease.next_deadline(),
-                         inside_->session_keeper.next_deadline(),
-                         inside_->client_keeper.next_deadline()});
+                         inside_->member_sessions.next_deadline(),
+                         inside_->client_sessions.next_deadline()});
     }
     return std::max(next, now());
 }

@@ -29,15 +29,15 @@ Incarnation::Incarnation(Context& context, const GroupState& group, const Peers&
       session_lease(context, group, mailbox,
                     [this, &context, &group, &sender](const wire::KeepSession& ask) {
                         if (group.leads()) {
-                            session_keeper.asked(context.self, ask, replica.applied_term());
+                            member_sessions.asked(context.self, ask, replica.applied_term());
                         } else if (group.leader()) {
                             sender.send_to(group.leader(), ask);
                         }
                     }),
-      session_keeper(context, group, sender, session_lease,
-                     [this](const consensus::Command& command) { appender.append(command); }),
-      client_keeper(context, group,
-                    [this](const consensus::Command& command) { appender.append(command); }),
+      member_sessions(context, group, sender, session_lease,
+                      [this](const consensus::Command& command) { appender.append(command); }),
+      client_sessions(context, group,
+                      [this](const consensus::Command& command) { appender.append(command); }),
       leadership_transfer(context),
       expiry(context, group,
              [this](const consensus::Command& command) { appender.append(command); }),

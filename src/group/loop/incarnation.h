@@ -46,8 +46,8 @@ struct Incarnation {
     Syncs syncs;
     SyncHandler sync_handler;
     SessionLease session_lease;
-    MemberSessionManager session_keeper;
-    ClientSessionManager client_keeper;
+    MemberSessionManager member_sessions;
+    ClientSessionManager client_sessions;
     LeadershipTransfer leadership_transfer;
     Expiry expiry;
     Admission admission;

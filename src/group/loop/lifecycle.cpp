@@ -110,13 +110,13 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
         context_, group_, peers_, sender_, detection_, watch_, sizes_, action_clocks_, proposer_,
         mailbox_, store_, last_write_,
         [this](std::uint64_t request) {
-            if (!client_desk_.refused(request)) proposer_.stuck(request);
+            if (!client_proxy_.refused(request)) proposer_.stuck(request);
         },
         Replica::Steps{
-            .before_output = [this] { board_.on_configuration(); },
+            .before_output = [this] { publisher_.on_configuration(); },
             .before_sending =
                 [this] {
-                    board_.withdraw_lease(group_.raft->lease_until());
+                    publisher_.withdraw_lease(group_.raft->lease_until());
                     timekeeper_.on_raft_step();
                 },
             .send = [this](const std::vector<raft::Outgoing>& messages) { send_raft(messages); },
@@ -124,7 +124,7 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
             .take_state = [this](const raft::Snapshot& snapshot) { take_state(snapshot); }});
     proposer_.entered(inside_->appender, inside_->forwarder);
     armed_actions_.restored(*group_.machine, {});
-    client_desk_.begin_anew();
+    client_proxy_.begin_anew();
     context_.status_changed();
     if (!group_.has(context_.self)) return;
     report_joined();
@@ -155,7 +155,7 @@ void GroupLoop::Impl::report_joined() {
     joining_.stop();
     context_.log_info("joined the group, which has " + std::to_string(group_.roster().size()) +
                       " members");
-    context_.outbox.post(Joined{group_.incarnation(), board_.status().members});
+    context_.outbox.post(Joined{group_.incarnation(), publisher_.status().members});
     if (!context_.is_leaderless()) watch_.report_quorum();
     messages_.admit_waiting();
 }
@@ -206,7 +206,7 @@ void GroupLoop::Impl::leave_incarnation() {
     context_.joined = false;
     proposer_.left();
     watch_.left();
-    client_desk_.begin_anew();
+    client_proxy_.begin_anew();
 }
 
 /// Takes a new id, which no peer knows yet, and resets all state that is keyed by member id.
@@ -223,7 +223,7 @@ void GroupLoop::Impl::reset_identity() {
 /// Withdraws the component's leader lease and session lease. Call it before sending any message
 /// that lets another member take over leadership or this member's locks.
 void GroupLoop::Impl::withdraw_leases() {
-    board_.withdraw_lease();
+    publisher_.withdraw_lease();
     if (inside_) inside_->session_lease.withdraw();
 }
 
@@ -292,8 +292,8 @@ void GroupLoop::Impl::finish() {
     finished_ = true;
     context_.status_changed();
     observation_.publish_elections();
-    client_desk_.publish();
-    board_.publish();
+    client_proxy_.publish();
+    publisher_.publish();
 }
 
 void GroupLoop::Impl::say_farewell() {

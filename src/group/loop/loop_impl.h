@@ -168,7 +168,7 @@ private:
     Properties properties_{
         context_, group_, sender_, leaderless_,
         [this](const consensus::Command& command) { proposer_.propose(command); }};
-    ClientProxy client_desk_;
+    ClientProxy client_proxy_;
     std::optional<Incarnation> inside_;
     /// Commands that exceeded their loop iteration's copy budget, in order. Empty unless the budget
     /// is spent.
@@ -191,8 +191,8 @@ private:
     Observation observation_{context_,   group_,     peers_, sender_,
                              transport_, detection_, watch_, mailbox_};
     SeatWatch seats_{context_, group_, peers_, detection_, watch_};
-    StatusPublisher board_{context_, group_,      transport_, watch_,
-                           seats_,   leadership_, disk_,      mailbox_};
+    StatusPublisher publisher_{context_, group_,      transport_, watch_,
+                               seats_,   leadership_, disk_,      mailbox_};
     Inspections inspections_;
     Links links_{context_,       group_,    peers_,   sender_,     transport_,
                  introductions_, messages_, joining_, inspections_};

@@ -21,12 +21,12 @@ std::size_t bytes_of(const wire::AppMessages& messages) {
 }
 }  // namespace
 
-Messages::Messages(Context& context, const GroupState& group, Peers& peers, FrameSender& post,
+Messages::Messages(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
                    TakeOther take_other)
     : context_(context),
       group_(group),
       peers_(peers),
-      sender_(post),
+      sender_(sender),
       take_other_(std::move(take_other)),
       sent_(context.options.member.peers, {}),
       order_(context.options.member.peers, {}) {

@@ -29,7 +29,7 @@ public:
     /// Receives the messages that other classes handle: questions and answers (questions.h), and
     /// published messages (news.h).
     using TakeOther = std::function<void(MemberId from, const wire::AppMessage&)>;
-    Messages(Context& context, const GroupState& group, Peers& peers, FrameSender& post,
+    Messages(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
              TakeOther take_other);
 
     // ---- sending ----
