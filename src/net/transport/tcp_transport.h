@@ -82,7 +82,7 @@ public:
     bool no_key_fits(const std::string& endpoint) const;
 
     /// For who waits for a frame of `group` at `endpoint`, to which something was sent: lets it
-    /// come though this side can't be dialled (way_back.h).
+    /// come though this side can't be dialled (reverse_connection.h).
     void offer_way_back(const std::string& endpoint, const std::string& group);
 
     /// Sleeps until there is something to collect, one of `others` (descriptors) may be read, or
