@@ -104,7 +104,7 @@ struct Standing {
   # unconfirmed growth; 0 if neither applies.
   otherSize @9 :UInt32;
   onlyJoins @10 :Bool;          # the sender never founds a group, because other members hold its data
-  unused @11 :Bool;             # for a durable group: the sender knows of no application entry in its incarnation
+  unused @11 :Bool;             # for a durable group: the sender knows of no committed entry and no application data
   inheritance @12 :LogEnd;      # set if the sender keeps the registry for the next incarnation: the end of its log
   retimings @13 :UInt32;        # the group's count of timing changes when the sender's current timing was set
 }

@@ -21,8 +21,7 @@
 // Any thread may make requests, and requests do not block. As in group.h, a request either returns
 // an error immediately or completes with a RequestDone, which has one PartDone per operation. A
 // change that is requested before this member has joined, or during an election, is queued until
-// there is a leader. Reads and views must be used on the component's thread, which also runs their
-// handlers.
+// there is a leader. The handlers of views run in dispatch() or next_event().
 #pragma once
 
 #include <cstddef>
@@ -304,6 +303,7 @@ public:
     void identify(std::vector<std::string> identities);
 
     // ---- reading ----
+    // Reads and views must be used on the component's thread.
 
     /// Returns the node at `path`, or an absent node if there is none. Never locks, copies or
     /// blocks. This member's own changes are visible once their outcome has been delivered. Other

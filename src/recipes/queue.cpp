@@ -148,7 +148,7 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     void recheck() {
         if (asks || waiting.empty()) return;
         for (const Node& each : registry.find(path).children()) {
-            if (!each.children().empty()) continue;  // another consumer holds this item
+            if (!each.children().empty()) continue;  // a consumer already holds this item
             asks = true;
             return waiting.front().take ? take(each) : hold(each);
         }

@@ -1,7 +1,7 @@
 // The LogStore of a durable member. It runs a LogWriter on a dedicated disk thread, so that the
 // group's loop never blocks on I/O.
 //
-//   auto disk = Disk::open(std::move(folder), owner, seed, std::move(found->standing), {}, wake);
+//   auto disk = Disk::open(std::move(folder), owner, seed, std::move(found->log_state), {}, wake);
 //   GroupLoop loop(…, disk->get(), found->stored);
 //   if (const auto written = (*disk)->take()) inputs.written.push_back(*written);   // once woken
 //

@@ -1,7 +1,7 @@
 // Reads history that the latest snapshot already covers but that is still on disk, for a component
 // that asks for past entries to be redelivered (MemberOptions::replay_from).
 //
-//   auto earlier = read_earlier(folder, owner, standing, 1200, read);
+//   auto earlier = read_earlier(folder, owner, log_state, 1200, read);
 //   if (earlier) …      // apply earlier->entries to earlier->base to reach the latest snapshot
 //
 // The whole history is loaded into memory at once. JournalLimits bounds its size.

@@ -1,11 +1,11 @@
 // Writes a member's log and snapshots to disk. Log records are appended as they arrive. A snapshot
 // for compaction is written in chunks, between log writes.
 //
-//   for (auto& write : all_that_wait) writer.add(write);
-//   writer.sync();                                 // one fsync for the whole batch
-//   if (writer.needs_preallocation()) writer.preallocate();   // preallocate the next segment
-//   if (writer.has_state()) writer.write_piece();
-//   if (nothing_waits) writer.mark();
+//   for (auto& write : pending) writer.add(write);
+//   writer.sync();  // one fsync for the whole batch
+//   if (writer.needs_preallocation()) writer.preallocate();
+//   if (writer.has_state()) writer.write_piece();  // the next chunk of a snapshot
+//   if (idle) writer.mark();
 //
 // Calls block, and return unusable_data on failure. After a failed log write, the writer must not
 // be used again (journal.h). Not thread-safe.

@@ -2,7 +2,7 @@
 //
 //   auto found = recover(folder, owner, read_state);
 //   if (!found) return found.error();               // names the damaged file and byte offset
-//   Journal journal(folder, owner, std::move(found->standing));
+//   Journal journal(folder, owner, seed, std::move(found->log_state));
 //
 // A power loss can tear any of the blocks written since the last fsync. Such blocks were never
 // acknowledged, so they are discarded. Any other unreadable block was once durable, and is reported

@@ -2,8 +2,8 @@
 // obsolete segments are recycled as spares. If there is no spare, the next segment is preallocated
 // by filling it with zeros, in chunks between log writes.
 //
-//   if (pool.needs_preallocation(bytes)) pool.preallocate(bytes);     // between log writes
-//   auto room = pool.take(bytes);                     // fills any remainder immediately
+//   if (pool.needs_preallocation(bytes)) pool.preallocate(bytes);  // between log writes
+//   auto room = pool.take(bytes);  // fills any remainder immediately
 //
 // Calls block, and pass on the errors of Folder. Not thread-safe.
 #pragma once

@@ -20,9 +20,8 @@ using Edit = std::function<std::optional<std::string>(std::string data)>;
 
 /// Applies `edit` to the node at `path`, without blocking. `done` is called once, with the error of
 /// the last attempt if that failed. unknown_outcome means that the change may or may not have been
-/// applied, for example because the group had no stable leader for 15 s. Otherwise the change was
-/// applied exactly once on success, and not at all on failure. Use it only on the component's
-/// thread.
+/// applied, for example because the group had no stable leader for 15 s. Any other error means that
+/// it was not applied. The change is never applied twice. Use it only on the component's thread.
 void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done = {});
 
 /// Atomically adds `amount` to the integer stored at `path`, using update(). A missing node counts
