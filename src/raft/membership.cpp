@@ -22,16 +22,16 @@ Result<Index> Raft::change_configuration(Moment, std::vector<MemberId> voters,
     }
     if (leading_.transfer || change_in_progress() || !established()) {
         return Error{ErrorCode::would_block,
-                     "a configuration change or this leader's first entry is not committed yet: "
-                     "retry after it commits"};
+                     "a leadership transfer, a configuration change or this leader's first entry "
+                     "is still pending: retry when it has completed"};
     }
     const Configuration& now_in_force = configuration();
     const std::uint32_t wanted_seats = seats.value_or(now_in_force.seats);
     const bool fewer_seats = wanted_seats < now_in_force.seats && voters.size() >= wanted_seats;
     if (voters.size() < now_in_force.voters.size() && !fewer_seats) {
         return Error{ErrorCode::bad_argument,
-                     "too few voters: a change must keep the number of voters, unless it reduces "
-                     "the seats to the new number"};
+                     "too few voters: a change may reduce the voters only if it also reduces the "
+                     "seats and leaves every seat filled"};
     }
     auto next = std::make_shared<Configuration>();
     next->voters = std::move(voters);
