@@ -34,7 +34,7 @@ std::string name_of(quorate::MemberId id, const quorate::Group& group) {
     for (const quorate::MemberInfo& member : group.members()) {
         if (member.id == id) return member.name;
     }
-    return "somebody who has left";
+    return "a former member";
 }
 
 void listen(quorate::Group& group, const std::string& name) {
@@ -45,7 +45,7 @@ void listen(quorate::Group& group, const std::string& name) {
     group.on_leader_elected([](const quorate::LeaderElected& elected) {
         std::cout << elected.name << " leads, term " << elected.term << '\n';
     });
-    group.on_leader_lost([](const quorate::LeaderLost&) { std::cout << "nobody leads\n"; });
+    group.on_leader_lost([](const quorate::LeaderLost&) { std::cout << "there is no leader\n"; });
     group.on_message_to_leader([&group, name](const quorate::MessageToLeader& message) {
         // It was sent to the leader; whether that is still this member counts now, when it acts.
         const auto token = group.fencing_token();

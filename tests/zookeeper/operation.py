@@ -79,9 +79,9 @@ def at_leader(three, **wanted):
 def the_first_runs_without_the_others(first):
     assert wire.word(first.port, "ruok") == "imok"
     assert not servers.serves(first.port)
-    for part in ("READY=1\n", "STATUS=doesn't serve clients", "WATCHDOG=1\n"):
+    for part in ("READY=1\n", "STATUS=does not serve clients", "WATCHDOG=1\n"):
         await_that(lambda: first.has_told(part), part)
-    await_that(lambda: first.has_logged("doesn't serve clients"), "the log doesn't say so")
+    await_that(lambda: first.has_logged("does not serve clients"), "the log doesn't say so")
     await_that(lambda: first.scraped().get("quorum_size") == 3, "it has no metrics")
 
 
@@ -138,7 +138,7 @@ def nobody_is_held_as_the_quorum_is_lost(three):
     os.waitpid(leader.process.pid, os.WUNTRACED)
     assert wire.Connection(last.port).session is None
     assert wire.word(last.port, "ruok") == "imok"
-    await_that(lambda: last.has_told("STATUS=doesn't serve clients: no quorum is reachable"), "systemd isn't told")
+    await_that(lambda: last.has_told("STATUS=does not serve clients: no quorum is reachable"), "systemd isn't told")
     uptime = last.scraped()["uptime"]
     await_that(lambda: last.scraped()["uptime"] > uptime, "the metrics stand still")
     assert last.scraped()["sessionless_connections_expired"] == expired, "the client was held until its time was over"

@@ -36,7 +36,7 @@ std::optional<ServingMode::Mode> ServingMode::of(const GroupStatus& status) {
 std::string describe_serving(std::optional<ServingMode::Mode> mode, const GroupStatus& status) {
     using Mode = ServingMode::Mode;
     if (!mode) {
-        return std::string("doesn't serve clients: ") +
+        return std::string("does not serve clients: ") +
                (find_member(status, status.id) == nullptr ? "this server has not joined an ensemble"
                 : !status.quorum                          ? "no quorum is reachable"
                                                           : "this server has not caught up yet");
