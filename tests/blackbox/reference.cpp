@@ -260,7 +260,7 @@ TEST(Reference, has_all_that_registry_does) {
         const std::string form = line.substr(2);  // and two blanks behind it
         all.insert(form.substr(0, form.find("  ")));
     }
-    EXPECT_EQ(first_cells("What registry does"), all);
+    EXPECT_EQ(first_cells("Registry operations"), all);
 }
 
 Words fields_of(const Json& object) {
@@ -290,10 +290,10 @@ TEST(Reference, has_all_that_inspect_tells) {
     std::filesystem::remove_all(folder);
     EXPECT_EQ(ended.status, 73) << ended.errors;
     const Json told = Json::parse(ended.output);
-    EXPECT_EQ(fields_below("What inspect tells"), fields_of(told));
+    EXPECT_EQ(fields_below("Output of inspect"), fields_of(told));
     Words of_a_file;
     for (const Json& file : told["files"]) of_a_file.merge(fields_of(file));
-    EXPECT_EQ(fields_below("What inspect tells of a file"), of_a_file);
+    EXPECT_EQ(fields_below("File fields of inspect"), of_a_file);
 }
 
 TEST(Reference, has_every_error) {
