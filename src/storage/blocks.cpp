@@ -87,14 +87,14 @@ void put_block(std::string& bytes, const FileKey& key, const Block& block) {
 
 void close_block(std::string& bytes, std::size_t begin, const FileKey& key, const Block& about) {
     const std::string_view content = std::string_view(bytes).substr(begin + Block::header_bytes);
-    std::string told;
-    put_word(told, checksum(key, content));
-    put_word(told, about.number);
-    put_word(told, about.synced);
-    put_word(told, content.size() | std::uint64_t{static_cast<std::uint8_t>(about.kind)} << 32);
+    std::string fields;
+    put_word(fields, checksum(key, content));
+    put_word(fields, about.number);
+    put_word(fields, about.synced);
+    put_word(fields, content.size() | std::uint64_t{static_cast<std::uint8_t>(about.kind)} << 32);
     std::string header;
-    put_word(header, checksum(key, told));
-    header += told;
+    put_word(header, checksum(key, fields));
+    header += fields;
     bytes.replace(begin, Block::header_bytes, header);
     bytes.resize(begin + whole_words(bytes.size() - begin));
 }

@@ -115,12 +115,12 @@ Result<> write_beginning(const std::string& path, const Metadata& metadata, base
 Result<KeptData> inspect_data(const std::string& path) {
     auto folder = RealFolder::open_read_only(path);
     if (!folder) return folder.error();
-    const auto whose = storage::find_metadata(**folder, path);
-    if (!whose) return whose.error();
-    const storage::Survey found = survey(**folder, whose->metadata.owner);
+    const auto metadata_file = storage::find_metadata(**folder, path);
+    if (!metadata_file) return metadata_file.error();
+    const storage::Survey found = survey(**folder, metadata_file->metadata.owner);
     const storage::LogEnd& end = found.log_state.end;
     KeptData kept;
-    kept.group = whose->metadata.group;
+    kept.group = metadata_file->metadata.group;
     kept.id = end.self;
     kept.runs = end.run;
     kept.in_use = (*folder)->in_use();
@@ -130,7 +130,7 @@ Result<KeptData> inspect_data(const std::string& path) {
     kept.state_index = end.state.index;
     kept.last_index = end.last;
     kept.told_index = std::max(end.applied, end.state.index);
-    kept.damage = found.damage ? found.damage : whose->damage;
+    kept.damage = found.damage ? found.damage : metadata_file->damage;
     kept.files = files_in(**folder, found.files);
     if (const auto machine = replay(found.stored)) {
         kept.state_bytes = found.stored.base->state.size();
@@ -154,14 +154,14 @@ Result<std::string> recover_data(const std::string& path) {
     const auto finished = storage::finish_replacement(**folder, path);
     if (!finished) return finished.error();
     if (*finished) return **finished;
-    const auto whose = storage::find_metadata(**folder, path);
-    if (!whose) return whose.error();
+    const auto metadata_file = storage::find_metadata(**folder, path);
+    if (!metadata_file) return metadata_file.error();
     std::uint64_t seed = 0;
     if (getrandom(&seed, sizeof seed, 0) != sizeof seed) {
         return unusable_directory(path, "getrandom() failed, so no new ids can be generated");
     }
     base::Random random(seed);
-    const storage::Survey found = survey(**folder, whose->metadata.owner);
+    const storage::Survey found = survey(**folder, metadata_file->metadata.owner);
     const auto machine = replay(found.stored);
     if (!machine) {
         return unusable_directory(
@@ -181,7 +181,7 @@ Result<std::string> recover_data(const std::string& path) {
     snapshot->configuration.voters = {self};  // more voters are added as members join
     snapshot->state = raft::State(std::make_shared<const codec::SnapshotImage>(beginning));
 
-    const Metadata metadata{whose->metadata.group, random.id<MemberId>()};
+    const Metadata metadata{metadata_file->metadata.group, random.id<MemberId>()};
     return storage::replace(**folder, path, [&](const std::string& beside) {
         return write_beginning(beside, metadata, random,
                                {.self = self,

@@ -143,10 +143,10 @@ bool Disk::wait_for(Shortage shortage) {
     }
     std::unique_lock lock(mutex_);
     if (!std::exchange(full_, true)) {
-        io::Written told = written_.value_or(io::Written{});
-        told.full = true;
-        told.no_descriptor = shortage == Shortage::descriptors;
-        publish(lock, std::move(told));
+        io::Written report = written_.value_or(io::Written{});
+        report.full = true;
+        report.no_descriptor = shortage == Shortage::descriptors;
+        publish(lock, std::move(report));
     }
     return !wanted_.wait_until(lock, deadline_after(pause), [this] { return ends_; });
 }

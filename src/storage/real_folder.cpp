@@ -171,10 +171,11 @@ Result<std::unique_ptr<RealFolder>> RealFolder::open_read_only(const std::string
     struct flock whole = whole_file();
     const bool in_use =
         lock.get() >= 0 && fcntl(lock.get(), F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
-    std::unique_ptr<RealFolder> looked_at(new RealFolder(path, std::move(folder), Descriptor(-1)));
-    looked_at->only_read_ = true;
-    looked_at->in_use_ = in_use;
-    return looked_at;
+    std::unique_ptr<RealFolder> read_only_folder(
+        new RealFolder(path, std::move(folder), Descriptor(-1)));
+    read_only_folder->only_read_ = true;
+    read_only_folder->in_use_ = in_use;
+    return read_only_folder;
 }
 
 Result<std::vector<std::string>> RealFolder::names() const {

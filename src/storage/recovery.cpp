@@ -23,8 +23,8 @@ Survey salvage(Folder& folder, MemberId owner, const raft::MakeStateReader& read
         LogReading each = all;
         place = each.read_from(place, read, damaged);
         stopped = each.stopped();
-        const raft::HardState& told = each.found().log_state.end.hard_state;
-        if (told.term >= last.term) last = told;
+        const raft::HardState& hard_state = each.found().log_state.end.hard_state;
+        if (hard_state.term >= last.term) last = hard_state;
         if (!longest || each.extent() > longest->extent()) longest.emplace(std::move(each));
     }
     Survey seen{std::move(longest->found()), stopped, {}, {}};

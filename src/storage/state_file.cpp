@@ -132,8 +132,9 @@ Result<std::shared_ptr<const raft::Snapshot>> read_state(Folder& folder, MemberI
     if (!configuration) return pieces.damage();
     snapshot->configuration = std::move(*configuration);
 
-    const std::uint64_t said = header.more[2] >> 32;
-    const std::uint64_t piece_bytes = said == 0 ? StateWriter::usual_piece : said;
+    const std::uint64_t stored_piece_bytes = header.more[2] >> 32;
+    const std::uint64_t piece_bytes =
+        stored_piece_bytes == 0 ? StateWriter::usual_piece : stored_piece_bytes;
     const auto reader = read ? read() : nullptr;
     std::string state;
     for (std::uint64_t left = header.more[3]; left > 0;) {
