@@ -34,7 +34,7 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
     Registry& registry;
     const std::string path;
     const std::size_t participants;
-    enum class Waits { for_nothing, for_all, for_nobody } waits = Waits::for_nothing;
+    enum class Waits { for_nothing, for_all, for_all_to_leave } waits = Waits::for_nothing;
     std::function<void()> all_there = {};
     std::function<void()> all_gone = {};
     std::function<void(const Error&)> refused = {};
@@ -63,18 +63,18 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
     void enter() {
         waits = Waits::for_all;
         others.clear();
-        const auto told = [weak = weak_from_this()](const PartDone& done) {
+        const auto on_status = [weak = weak_from_this()](const PartDone& done) {
             const auto state = weak.lock();
             if (!state) return;
             done.error ? state->refuse(*done.error) : state->recheck();
         };
-        presence = registry.announce(path + "/", "", {.sequential = true}, told);
+        presence = registry.announce(path + "/", "", {.sequential = true}, on_status);
     }
 
     void recheck() {
         // The node is looked up twice, because a handler in between may await() and invalidate it.
         if (waits == Waits::for_all) check_all_entered(registry.find(path));
-        if (waits == Waits::for_nobody) check_all_left(registry.find(path));
+        if (waits == Waits::for_all_to_leave) check_all_left(registry.find(path));
     }
     void check_all_entered(const Node& node) {
         if (!presence || !presence->exists()) return;
@@ -146,7 +146,7 @@ void Barrier::enter() {
     state_->enter();
 }
 void Barrier::leave() {
-    state_->waits = State::Waits::for_nobody;
+    state_->waits = State::Waits::for_all_to_leave;
     state_->presence.reset();
     state_->watch();  // the other participants may have left already
 }

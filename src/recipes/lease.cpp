@@ -32,11 +32,11 @@ Duration length_for_leader(Duration length) {
 class Lease::Taking : public std::enable_shared_from_this<Taking> {
 public:
     Taking(Registry& registry, std::string path, LeaseOptions options,
-           std::function<void(const Result<Lease>&)> told)
+           std::function<void(const Result<Lease>&)> callback)
         : registry_(registry),
           path_(std::move(path)),
           options_(std::move(options)),
-          told_(std::move(told)) {}
+          callback_(std::move(callback)) {}
 
     void begin() {
         if (options_.holder.empty() || options_.holder.find('/') != std::string::npos) {
@@ -97,14 +97,14 @@ private:
         end(Lease(asked_at_ + options_.length, token));
     }
     void end(const Result<Lease>& outcome) const {
-        if (told_) told_(outcome);
+        if (callback_) callback_(outcome);
     }
     std::string own_path() const { return path_ + "/" + options_.holder; }
 
     Registry& registry_;
     const std::string path_;
     const LeaseOptions options_;
-    const std::function<void(const Result<Lease>&)> told_;
+    const std::function<void(const Result<Lease>&)> callback_;
     Duration asked_at_{};
 };
 

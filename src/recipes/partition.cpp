@@ -62,12 +62,12 @@ struct Partition::State : std::enable_shared_from_this<Partition::State> {
         });
     }
     void gain(const std::string& name) {
-        if (mine.insert(name).second) tell();
+        if (mine.insert(name).second) notify_changed();
     }
     void lose(const std::string& name) {
-        if (mine.erase(name) > 0) tell();
+        if (mine.erase(name) > 0) notify_changed();
     }
-    void tell() const {
+    void notify_changed() const {
         if (const auto handler = changed) handler(mine);  // copied, as it may replace itself
     }
     void refuse(const Error& why) const {
@@ -87,11 +87,11 @@ Partition::Partition(Registry& registry, const std::string& path, std::vector<st
         if (const auto state = weak.lock()) state->share_out(registry.find(members));
     };
     // This member's position is known only once its node exists, so reassign the items then.
-    const auto told = [recheck, weak = state_->weak_from_this()](const PartDone& done) {
+    const auto on_status = [recheck, weak = state_->weak_from_this()](const PartDone& done) {
         if (!done.error) return recheck();
         if (const auto state = weak.lock()) state->refuse(*done.error);
     };
-    state_->presence = registry.announce(members + "/", "", {.sequential = true}, told);
+    state_->presence = registry.announce(members + "/", "", {.sequential = true}, on_status);
     state_->members = registry.watch(members, [recheck](const Change&) { recheck(); });
 }
 Partition::Partition(Partition&&) noexcept = default;

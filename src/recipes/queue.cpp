@@ -84,11 +84,11 @@ void Queue::Held::finish(const Completion& done) {
     recipes::retry_until_known(
         work->registry,
         [&where = work->registry, parts = Transaction{}.remove(work->held_mark).remove(work->node)](
-            Completion told) { return where.commit(parts, std::move(told)); },
+            Completion completion) { return where.commit(parts, std::move(completion)); },
         recipes::RetryLimit::lasting,
-        [&where = work->registry, held_mark = work->held_mark, done](const RequestDone& told) {
-            if (is_outcome_unknown(told)) give_back(where, held_mark);
-            if (done) done(told);
+        [&where = work->registry, held_mark = work->held_mark, done](const RequestDone& outcome) {
+            if (is_outcome_unknown(outcome)) give_back(where, held_mark);
+            if (done) done(outcome);
         });
 }
 

@@ -74,15 +74,15 @@ private:
         });
     }
     void end(const RequestDone& done) {
-        RequestDone told = done;
+        RequestDone outcome = done;
         const bool over = is_transient(done) || (done.error && done.error->code == ErrorCode::left);
         const bool forgotten = done.error && done.error->code == ErrorCode::too_late;
         if (forgotten || (over && unknown_)) {
-            told.error =
+            outcome.error =
                 Error{ErrorCode::unknown_outcome,
                       "the change may or may not have been applied: read the registry to check"};
         }
-        if (done_) done_(told);
+        if (done_) done_(outcome);
     }
 
     Registry& registry_;
