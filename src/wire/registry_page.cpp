@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t words_per_node = 13;
 constexpr std::size_t words_per_part = 8;
 
-std::size_t words_of_sentence(const std::optional<Error>& error) {
+std::size_t words_for_error(const std::optional<Error>& error) {
     return error ? words_for(error->message.size() + 1) : 0;
 }
 
@@ -62,9 +62,9 @@ void write_page(capn::RegistryPage::Builder to, const RegistryPage& page) {
 }
 
 std::size_t words_of_change(const RequestDone& done) {
-    std::size_t words = 1 + words_of_sentence(done.error);
+    std::size_t words = 1 + words_for_error(done.error);
     for (const quorate::PartDone& part : done.parts) {
-        words += words_per_part + words_for(part.path.size() + 1) + words_of_sentence(part.error);
+        words += words_per_part + words_for(part.path.size() + 1) + words_for_error(part.error);
     }
     return words;
 }
