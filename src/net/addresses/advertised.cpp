@@ -79,9 +79,9 @@ Result<std::string> choose_advertised(const std::string& bound, const std::strin
                      "invalid MemberOptions::advertise \"" + advertise +
                          "\": expected tcp://HOST:PORT with a port other than 0"};
     }
-    const std::string& told = advertise.empty() ? bound : advertise;
-    auto where = base::parse_endpoint(told);
-    if (!where) return told;
+    const std::string& configured = advertise.empty() ? bound : advertise;
+    auto where = base::parse_endpoint(configured);
+    if (!where) return configured;
     if (is_wildcard(where->host)) {
         const SelectedAddress selected = choose_own_address(surroundings, where->ipv6());
         where->host = selected.host;

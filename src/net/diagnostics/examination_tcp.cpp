@@ -38,9 +38,9 @@ std::string names_of(const EndpointChecks& checks) {
     constexpr std::size_t most_named = 8;
     std::string names;
     for (std::size_t i = 0; i < std::min(checks.size(), most_named); ++i) {
-        const HeardPeer& who = checks[i]->who;
-        names += (i == 0 ? "" : ", ") + who.endpoint;
-        if (!who.name.empty()) names += " (" + who.name + ")";
+        const HeardPeer& peer = checks[i]->peer;
+        names += (i == 0 ? "" : ", ") + peer.endpoint;
+        if (!peer.name.empty()) names += " (" + peer.name + ")";
     }
     if (checks.size() <= most_named) return names;
     return names + " and " + std::to_string(checks.size() - most_named) + " more";
@@ -53,7 +53,7 @@ std::string rule_for(std::uint16_t port) {
 
 std::string remote_firewall_advice(const EndpointChecks& checks) {
     return "On the remote host, allow inbound TCP to that port, " +
-           rule_for(place_of(checks.front()->who.endpoint).port) +
+           rule_for(place_of(checks.front()->peer.endpoint).port) +
            ". If the port is already open, check this host's outbound rules and any firewall "
            "between the hosts.";
 }
@@ -63,7 +63,7 @@ constexpr const char* both_ways =
     "group.";
 
 Finding judge_seed(const EndpointCheck& check) {
-    const std::string& seed = check.who.endpoint;
+    const std::string& seed = check.peer.endpoint;
     const Called answer = answer_to(check);
     if (check.itself) return {"seed", Verdict::ok, seed + " is this member itself", "", ""};
     if (answer == Called::greeted || answer == Called::no_greeting) {
@@ -93,7 +93,7 @@ void judge_refusals(const EndpointChecks& heard, bool one_host, std::vector<Find
     EndpointChecks ended;
     for (const EndpointCheck* each : heard) {
         if (!each->itself && answer_to(*each) != Called::refused) continue;
-        const bool loopback = !one_host && is_loopback(place_of(each->who.endpoint).host);
+        const bool loopback = !one_host && is_loopback(place_of(each->peer.endpoint).host);
         (loopback || each->itself ? elsewhere
          : each->refused_alive    ? rejected
                                   : ended)

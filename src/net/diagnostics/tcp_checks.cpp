@@ -50,15 +50,15 @@ bool has_answered(const EndpointCheck& check, TestConnection::Answer answer) {
 
 EndpointCheck* TcpChecks::find(const std::string& endpoint) {
     const auto found = std::find_if(checks_.begin(), checks_.end(), [&](const EndpointCheck& each) {
-        return each.who.endpoint == endpoint;
+        return each.peer.endpoint == endpoint;
     });
     return found == checks_.end() ? nullptr : &*found;
 }
 
-EndpointCheck* TcpChecks::add(const HeardPeer& who, base::Nanos now) {
-    if (!base::is_dialable(who.endpoint)) return nullptr;
+EndpointCheck* TcpChecks::add(const HeardPeer& peer, base::Nanos now) {
+    if (!base::is_dialable(peer.endpoint)) return nullptr;
     if (checks_.size() < max_endpoints)
-        return &checks_.emplace_back(EndpointCheck{.who = who, .begun = now});
+        return &checks_.emplace_back(EndpointCheck{.peer = peer, .begun = now});
     skipped_endpoints_ = true;
     return nullptr;
 }
@@ -68,15 +68,15 @@ void TcpChecks::add_seed(const std::string& endpoint, base::Nanos now) {
     if (EndpointCheck* check = add({"", endpoint}, now)) check->seed = true;
 }
 
-void TcpChecks::hear(const HeardPeer& who, bool is_wanted, base::Nanos now) {
-    EndpointCheck* check = find(who.endpoint);
-    if (check == nullptr && is_wanted) check = add(who, now);
+void TcpChecks::hear(const HeardPeer& peer, bool is_wanted, base::Nanos now) {
+    EndpointCheck* check = find(peer.endpoint);
+    if (check == nullptr && is_wanted) check = add(peer, now);
     if (check == nullptr) return;
     if (!check->heard_at) {
-        check->who = who;
-        if (who.examination) check->needed_until = now + dials_back_within;
+        check->peer = peer;
+        if (peer.examination) check->needed_until = now + dials_back_within;
     }
-    if (check->who.name.empty()) check->who.name = who.name;
+    if (check->peer.name.empty()) check->peer.name = peer.name;
     check->heard_at = now;
 }
 
@@ -135,7 +135,7 @@ void TcpChecks::test_outbound(EndpointCheck& check, bool seeds_may_come, base::N
                        (lives || (seeds_may_come && !check.heard_at &&
                                   now >= check.refused_at + check_retry_interval));
     if (!check.call || again) {
-        const auto addresses = resolver_.look_up(*base::parse_endpoint(check.who.endpoint));
+        const auto addresses = resolver_.look_up(*base::parse_endpoint(check.peer.endpoint));
         if (addresses.empty()) return;
         check.call.emplace(addresses, now);
         check.refused_alive = lives;
@@ -151,20 +151,21 @@ void TcpChecks::test_outbound(EndpointCheck& check, bool seeds_may_come, base::N
 /// known. Sending such a query would only add a security notice to the member's log.
 std::string TcpChecks::find_obstacle(const EndpointCheck& check) const {
     const bool own_keys = static_cast<bool>(transport_->key());
-    const base::PublicKey& key = check.who.key;
-    const bool named = !check.who.name.empty();  // a named peer has announced its key on the beacon
-    const auto told = check.call ? check.call->has_keys() : std::nullopt;
-    if (told.value_or(named ? static_cast<bool>(key) : own_keys) != own_keys) {
+    const base::PublicKey& key = check.peer.key;
+    // A named peer has announced its key on the beacon.
+    const bool named = !check.peer.name.empty();
+    const auto peer_has_keys = check.call ? check.call->has_keys() : std::nullopt;
+    if (peer_has_keys.value_or(named ? static_cast<bool>(key) : own_keys) != own_keys) {
         return own_keys
                    ? "the peer uses plaintext, but this member has a key (Security::secret_key)"
                    : "the peer uses encryption, but this member has no key (Security::secret_key)";
     }
     if ((own_keys && key && !transport_->lets_in(key)) ||
-        transport_->no_key_fits(check.who.endpoint)) {
+        transport_->no_key_fits(check.peer.endpoint)) {
         return "the peer's key is not among this member's authorized keys "
                "(Security::authorized_keys)";
     }
-    if (is_loopback(host_in(endpoint_)) && !is_of_this_host(host_in(check.who.endpoint))) {
+    if (is_loopback(host_in(endpoint_)) && !is_of_this_host(host_in(check.peer.endpoint))) {
         return "this member advertises a loopback address, which other hosts cannot connect to";
     }
     return "";
@@ -178,14 +179,14 @@ void TcpChecks::test_inbound(EndpointCheck& check, std::size_t number, base::Nan
     const bool may_have_ended =
         has_answered(check, TestConnection::Answer::refused) && !check.refused_alive;
     const bool expected =
-        greeted || (check.who.examination && check.call->is_over() && !may_have_ended);
+        greeted || (check.peer.examination && check.call->is_over() && !may_have_ended);
     const bool open =
         check.short_in == DeliveryStatus::untried || check.short_in == DeliveryStatus::under_way;
     if (expected && open) {
         check.skip_reason = find_obstacle(check);
         if (!check.skip_reason.empty()) {
             check.short_in = DeliveryStatus::untried;
-            transport_->close(check.who.endpoint);
+            transport_->close(check.peer.endpoint);
             return;
         }
         if (check.short_in == DeliveryStatus::untried) {
@@ -213,7 +214,7 @@ void TcpChecks::ask(EndpointCheck& check, std::size_t number, std::size_t times,
         check.answers_wanted = times;
         check.bytes_answered = 0;
     }
-    transport_->learn_key(check.who.endpoint, check.who.key);
+    transport_->learn_key(check.peer.endpoint, check.peer.key);
     for (std::size_t each = 0; each < times; ++each) {
         wire::Frame frame;
         frame.header.sender = id_;
@@ -222,7 +223,7 @@ void TcpChecks::ask(EndpointCheck& check, std::size_t number, std::size_t times,
                                             (is_long ? long_question : 0) + each,
                                    .reply_to = endpoint_,
                                    .path = doctors_path};
-        (void)transport_->send(check.who.endpoint, wire::encode(frame));
+        (void)transport_->send(check.peer.endpoint, wire::encode(frame));
     }
 }
 
@@ -243,11 +244,11 @@ void TcpChecks::take(const io::TransportEvent& event, base::Nanos now) {
     if (question != nullptr && question->path == doctors_path) {
         answer(frame->header.sender, *question, now);
     }
-    const auto* said = std::get_if<wire::Inspection>(&frame->body);
-    if (said == nullptr || frame->header.receiver != id_) return;
-    if (said->nonce >> check_index_shift >= checks_.size()) return;
-    take_answer(static_cast<std::size_t>(said->nonce >> check_index_shift),
-                (said->nonce & long_question) != 0, arrived->bytes.size(), now);
+    const auto* response = std::get_if<wire::Inspection>(&frame->body);
+    if (response == nullptr || frame->header.receiver != id_) return;
+    if (response->nonce >> check_index_shift >= checks_.size()) return;
+    take_answer(static_cast<std::size_t>(response->nonce >> check_index_shift),
+                (response->nonce & long_question) != 0, arrived->bytes.size(), now);
 }
 
 /// Records a response. The status of a small group does not fill a packet, so in that case the
@@ -305,7 +306,7 @@ void TcpChecks::answer(MemberId asker, const wire::Inspect& question, base::Nano
 void TcpChecks::send_long_answer(EndpointCheck& check, base::Nanos now) {
     const bool will_ask = !check.long_asked && check.call && !check.call->is_over();
     if (!check.long_answer || will_ask || now < check.asked_at + in_flight_grace) return;
-    (void)transport_->send(check.who.endpoint, wire::encode(*check.long_answer));
+    (void)transport_->send(check.peer.endpoint, wire::encode(*check.long_answer));
     check.long_answer.reset();
     check.needed_until = now + in_flight_grace;
 }

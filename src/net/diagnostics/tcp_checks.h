@@ -40,7 +40,7 @@ struct HeardPeer {
 
 /// The state and results of the connectivity check for one endpoint, in both directions.
 struct EndpointCheck {
-    HeardPeer who;
+    HeardPeer peer;
     bool seed = false;
     bool itself = false;  ///< the endpoint leads back to this process
     base::Nanos begun{};
@@ -85,7 +85,7 @@ public:
     void add_seed(const std::string& endpoint, base::Nanos now);
     /// Records that a peer was heard. Starts a check for a new endpoint only if `is_wanted` is
     /// true.
-    void hear(const HeardPeer& who, bool is_wanted, base::Nanos now);
+    void hear(const HeardPeer& peer, bool is_wanted, base::Nanos now);
     /// Advances all checks, blocking for up to 10 ms. If `seeds_may_come` is true, redials seeds
     /// that refused the connection, since they may still be starting.
     void advance(bool seeds_may_come);
@@ -99,7 +99,7 @@ public:
 
 private:
     EndpointCheck* find(const std::string& endpoint);
-    EndpointCheck* add(const HeardPeer& who, base::Nanos now);
+    EndpointCheck* add(const HeardPeer& peer, base::Nanos now);
     void test_outbound(EndpointCheck& check, bool seeds_may_come, base::Nanos now);
     void send_long_answer(EndpointCheck& check, base::Nanos now);
     void test_inbound(EndpointCheck& check, std::size_t number, base::Nanos now);

@@ -302,17 +302,17 @@ bool CurveDialler::take_welcome(std::string_view command, std::string& answer) {
     const std::string vouch_drawn = draw(drawn_bytes);
     std::string vouched(text_of(key_->ephemeral_public_key()));
     vouched += text_of(server_);
-    std::string who(text_of(own_.public_key()));
-    who += vouch_drawn;
-    who +=
+    std::string plaintext(text_of(own_.public_key()));
+    plaintext += vouch_drawn;
+    plaintext +=
         box(vouched, nonce_of(vouch_purpose, vouch_drawn), peer_ephemeral_key, own_.secret_key());
-    who += zmtp::properties_of(true);
+    plaintext += zmtp::properties_of(true);
     std::string names;
     for (const std::string_view each : ciphers_) names.append(each).append(" ");
-    if (!names.empty()) zmtp::put_property(who, cipher_property, names);
+    if (!names.empty()) zmtp::put_property(plaintext, cipher_property, names);
     answer = initiate_command;
     answer += text->substr(key_bytes);  // the cookie
-    key_->seal(initiate_purpose, who, answer);
+    key_->seal(initiate_purpose, plaintext, answer);
     return true;
 }
 
@@ -370,11 +370,11 @@ zmtp::Mechanism::Step CurveListener::take_initiate(std::string_view command, std
     if (!command.starts_with(initiate_command)) return Step::broken;
     command.remove_prefix(initiate_command.size());
     if (!command.starts_with(cookie_)) return Step::broken;
-    const auto who = key_->unseal(initiate_purpose, command.substr(cookie_bytes));
+    const auto plaintext = key_->unseal(initiate_purpose, command.substr(cookie_bytes));
     constexpr std::size_t vouch_at = key_bytes + drawn_bytes;
     constexpr std::size_t vouch_bytes = 2 * key_bytes + mac_bytes;
-    if (!who || who->size() < vouch_at + vouch_bytes) return Step::broken;
-    const std::string_view text = *who;
+    if (!plaintext || plaintext->size() < vouch_at + vouch_bytes) return Step::broken;
+    const std::string_view text = *plaintext;
     sender_ = key_in(text);
     const auto vouched = unbox(text.substr(vouch_at, vouch_bytes),
                                nonce_of(vouch_purpose, text.substr(key_bytes, drawn_bytes)),

@@ -100,8 +100,8 @@ OutgoingStream::StreamEvent OutgoingStream::advance(short revents, base::Nanos n
     if ((revents & ~POLLOUT) != 0) {
         // A member sends nothing after the handshake. So the peer has either closed the connection,
         // or is another program that sends keepalives, which are discarded.
-        std::array<char, 256> said;
-        const ssize_t got = recv(socket_.get(), said.data(), said.size(), MSG_DONTWAIT);
+        std::array<char, 256> received;
+        const ssize_t got = recv(socket_.get(), received.data(), received.size(), MSG_DONTWAIT);
         const bool alive = got > 0 || (got < 0 && (errno == EAGAIN || errno == EINTR));
         if (!alive) return give_up(StreamEvent::lost);
     }

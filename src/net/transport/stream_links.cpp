@@ -34,7 +34,7 @@ constexpr std::size_t least_share = 64 * 1024;
 constexpr std::size_t short_wait_bytes = 64 * 1024;
 /// The maximum number of addresses that a one-shot dial tries. The host name comes from an
 /// unauthenticated datagram, and may resolve to unrelated hosts.
-constexpr std::ptrdiff_t addresses_a_knock = 4;
+constexpr std::ptrdiff_t max_addresses_per_dial = 4;
 constexpr base::Nanos dead_check_interval = std::chrono::milliseconds(500);
 
 /// Returns the current backoff, and doubles `pause` up to `longest_pause`.
@@ -146,8 +146,8 @@ StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::
     } else {
         link.by_name = true;
     }
-    const auto told = key_hints_.find(endpoint);
-    if (told != key_hints_.end()) link.search.hint(told->second);
+    const auto hint = key_hints_.find(endpoint);
+    if (hint != key_hints_.end()) link.search.hint(hint->second);
     return &links_.emplace(endpoint, std::move(link)).first->second;
 }
 
@@ -321,7 +321,8 @@ bool StreamLinks::knock(const std::string& endpoint, const PublicKey& key, const
     if (addresses.empty()) ++knocks_;  // the name is being resolved for a later call
     bool sent = false;
     for (const SocketAddress& address : addresses) {
-        if (knocks_ >= knocks_a_second || (&address - addresses.data()) >= addresses_a_knock) break;
+        if (knocks_ >= knocks_a_second || (&address - addresses.data()) >= max_addresses_per_dial)
+            break;
         ++knocks_;
         Link once;
         once.endpoint = endpoint;
@@ -403,7 +404,7 @@ void StreamLinks::redial_dead_connections(base::Nanos now) {
     });
 }
 
-void StreamLinks::tell(std::vector<io::TransportEvent>& out) {
+void StreamLinks::take_events(std::vector<io::TransportEvent>& out) {
     for (io::TransportEvent& event : news_) out.push_back(std::move(event));
     news_.clear();
 }

@@ -72,7 +72,7 @@ public:
     /// number of links that were ready.
     std::size_t advance(std::span<const pollfd> polled, base::Nanos now);
     bool has_news() const { return !news_.empty(); }
-    void tell(std::vector<io::TransportEvent>& out);
+    void take_events(std::vector<io::TransportEvent>& out);
 
     /// Sets the source address that later connections prefer (bind_source()).
     void dial_from(const std::optional<AssignedAddress>& source) { source_ = source; }

@@ -124,7 +124,7 @@ void TcpTransport::Impl::collect(std::vector<io::TransportEvent>& out, std::size
     if (found(names) && resolver_.collect()) links_.names_resolved();
     if (prober_.next_deadline() != base::never) prober_.collect(io::read_monotonic(), out);
     if (found(datagrams)) beacon_.collect(max_datagrams_per_turn, out);
-    links_.tell(out);
+    links_.take_events(out);
     inbox_.collect(fds_, max_frames, out);
     for (ReverseConnection& offered : inbox_.take_offers())
         links_.take_way_back(std::move(offered));

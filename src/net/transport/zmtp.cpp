@@ -129,9 +129,9 @@ Handshake::State Handshake::take_greeting(std::string& answer) {
 }
 
 Handshake::State Handshake::take_command(std::string_view command, std::string& answer) {
-    std::string said;
-    const Mechanism::Step step = mechanism_->take(command, said);
-    if (!said.empty()) put_command(answer, said);
+    std::string reply;
+    const Mechanism::Step step = mechanism_->take(command, reply);
+    if (!reply.empty()) put_command(answer, reply);
     switch (step) {
         case Mechanism::Step::incomplete:
             return State::incomplete;
