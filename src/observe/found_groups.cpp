@@ -39,12 +39,12 @@ public:
     }
 
     void add(const observe::QueryClient::Answer& answer) {
-        const auto* status = std::get_if<GroupStatus>(&answer.said.answer);
+        const auto* status = std::get_if<GroupStatus>(&answer.response.answer);
         if (status == nullptr) return;
         const std::string group(answer.from.group);
         const bool leaderless = status->state != State::outside && !status->incarnation;
         DiscoveredMember seen{
-            {.id = answer.from.sender, .name = answer.said.name, .endpoint = status->endpoint},
+            {.id = answer.from.sender, .name = answer.response.name, .endpoint = status->endpoint},
             status->incarnation,
             leaderless,
             status->quorum,

@@ -58,7 +58,7 @@ Result<observe::QueryClient::Answer> Inspector::Impl::ask(wire::Inspect question
     if (auto ready = get_ready(); !ready) return ready.error();
     auto answer = asker_.ask(endpoint_, std::move(question));
     is_lost_ = !answer && options_.endpoint.empty();
-    const auto* status = answer ? std::get_if<GroupStatus>(&answer->said.answer) : nullptr;
+    const auto* status = answer ? std::get_if<GroupStatus>(&answer->response.answer) : nullptr;
     if (status != nullptr && !status->members.empty()) {
         others_.clear();
         for (const MemberInfo& member : status->members) others_.push_back(member.endpoint);
@@ -98,18 +98,19 @@ Error wrong_answer() {
 Result<InspectedStatus> Inspector::status() {
     auto answer = impl_->ask({.subject = wire::Inspect::Subject::status, .reply_to = {}});
     if (!answer) return answer.error();
-    auto* status = std::get_if<GroupStatus>(&answer->said.answer);
+    auto* status = std::get_if<GroupStatus>(&answer->response.answer);
     if (status == nullptr) return wrong_answer();
     status->id = answer->from.sender;
-    return InspectedStatus{std::string(answer->from.group), answer->said.name, std::move(*status)};
+    return InspectedStatus{std::string(answer->from.group), answer->response.name,
+                           std::move(*status)};
 }
 
 Result<InspectedElections> Inspector::elections() {
     auto answer = impl_->ask({.subject = wire::Inspect::Subject::elections, .reply_to = {}});
     if (!answer) return answer.error();
-    auto* elections = std::get_if<std::vector<ElectionRecord>>(&answer->said.answer);
+    auto* elections = std::get_if<std::vector<ElectionRecord>>(&answer->response.answer);
     if (elections == nullptr) return wrong_answer();
-    return InspectedElections{std::string(answer->from.group), answer->said.name,
+    return InspectedElections{std::string(answer->from.group), answer->response.name,
                               answer->from.sender, std::move(*elections)};
 }
 
@@ -117,10 +118,10 @@ Result<InspectedPolls> Inspector::polls() {
     auto answer = impl_->ask({.subject = wire::Inspect::Subject::polls, .reply_to = {}});
     if (!answer) return answer.error();
     InspectedPolls told{
-        std::string(answer->from.group), answer->said.name, answer->from.sender, {}};
+        std::string(answer->from.group), answer->response.name, answer->from.sender, {}};
     // An older member doesn't know the question.
-    if (std::holds_alternative<GroupStatus>(answer->said.answer)) return told;
-    auto* polls = std::get_if<std::vector<PollRecord>>(&answer->said.answer);
+    if (std::holds_alternative<GroupStatus>(answer->response.answer)) return told;
+    auto* polls = std::get_if<std::vector<PollRecord>>(&answer->response.answer);
     if (polls == nullptr) return wrong_answer();
     told.polls = std::move(*polls);
     return told;
@@ -138,9 +139,9 @@ Result<InspectedRegistry> Inspector::registry(const std::string& path, std::uint
     for (bool more = true; more;) {
         auto answer = impl_->ask(question);
         if (!answer) return answer.error();
-        const auto* refused = std::get_if<RequestDone>(&answer->said.answer);
+        const auto* refused = std::get_if<RequestDone>(&answer->response.answer);
         if (refused != nullptr && refused->error) return *refused->error;
-        const auto* page = std::get_if<wire::RegistryPage>(&answer->said.answer);
+        const auto* page = std::get_if<wire::RegistryPage>(&answer->response.answer);
         if (page == nullptr) return wrong_answer();
         if (all.nodes.empty()) all.changed_at = page->changed_at;
         for (const wire::RegistryNode& node : page->nodes) {
@@ -165,7 +166,7 @@ Result<RequestDone> Inspector::change(const Transaction& parts) {
         unknown.message += "; the change may still have been applied";
         return unknown;
     }
-    auto* done = std::get_if<RequestDone>(&answer->said.answer);
+    auto* done = std::get_if<RequestDone>(&answer->response.answer);
     if (done == nullptr) return wrong_answer();
     return std::move(*done);
 }

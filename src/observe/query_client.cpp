@@ -192,15 +192,15 @@ void QueryClient::take_frame(const Payload& bytes) {
         return;
     }
     wire::Frame& frame = std::get<wire::Frame>(decoded);
-    auto* said = std::get_if<wire::Inspection>(&frame.body);
-    if (said == nullptr || frame.header.receiver != self_) return;
+    auto* response = std::get_if<wire::Inspection>(&frame.body);
+    if (response == nullptr || frame.header.receiver != self_) return;
     const std::string group(frame.header.group);
     for (Question& question : questions_) {
-        if (said->nonce == question.asked.nonce) {
-            question.answer = Answer{std::move(frame.header), std::move(*said)};
+        if (response->nonce == question.asked.nonce) {
+            question.answer = Answer{std::move(frame.header), std::move(*response)};
             return;
         }
-        if (said->nonce == companion_nonce(question.asked.nonce) && group != options_.group) {
+        if (response->nonce == companion_nonce(question.asked.nonce) && group != options_.group) {
             question.other_group = group;
         }
     }

@@ -35,7 +35,7 @@ public:
 
     struct Answer {
         wire::Header from;
-        wire::Inspection said;
+        wire::Inspection response;
     };
     struct Outcome {
         std::string endpoint;

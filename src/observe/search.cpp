@@ -102,7 +102,7 @@ bool Search::take(const QueryClient::Outcome& outcome) {
         failed(outcome.endpoint, outcome.answer.error());
         return false;
     }
-    const auto* status = std::get_if<GroupStatus>(&outcome.answer->said.answer);
+    const auto* status = std::get_if<GroupStatus>(&outcome.answer->response.answer);
     if (status == nullptr) return false;
     if (has_full_state(*status)) return true;
     if (second_best_.empty() || status->state != State::outside) second_best_ = outcome.endpoint;
@@ -171,8 +171,8 @@ Error Search::not_found_error() const {
 }  // namespace
 
 std::optional<Error> find_problem_in(const InspectorOptions& options) {
-    const auto bad = [](std::string sentence) {
-        return Error{ErrorCode::bad_argument, std::move(sentence)};
+    const auto bad = [](std::string message) {
+        return Error{ErrorCode::bad_argument, std::move(message)};
     };
     if (!options.endpoint.empty() && !base::is_dialable(options.endpoint)) {
         return bad(
