@@ -172,7 +172,7 @@ void Raft::suspect(MemberId id) {
 
 void Raft::declare_dead(Moment now, MemberId id, Proof proof) {
     if (!id || id == options_.self) return;
-    if (proof == Proof::farewell) former_leases_.said_farewell(id);
+    if (proof == Proof::farewell) former_leases_.on_farewell(id);
     if (is_dead(id)) return;
     const bool backed = promise_.to == id && now.raw < promise_.until;
     const bool led = role_ != Role::leader && (following_.last_leader == id || backed);

@@ -31,7 +31,7 @@ void FormerLeases::handed_on(Term term) {
     std::erase_if(backed_, [&](const Backed& each) { return each.term == term; });
 }
 
-void FormerLeases::said_farewell(MemberId leader) {
+void FormerLeases::on_farewell(MemberId leader) {
     std::erase_if(backed_, [&](const Backed& each) { return each.leader == leader; });
 }
 

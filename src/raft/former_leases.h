@@ -29,7 +29,7 @@ public:
     /// Forgets the lease of `term`, whose leader released it by transferring leadership.
     void handed_on(Term term);
     /// Forgets the lease of `leader`, which has announced that it is leaving.
-    void said_farewell(MemberId leader);
+    void on_farewell(MemberId leader);
 
     /// Returns the time until which a member other than `candidate` may hold a lease, or long_ago
     /// if no lease is recorded.
