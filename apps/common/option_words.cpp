@@ -58,14 +58,14 @@ constexpr Name names[] = {
 
 }  // namespace
 
-std::string translate_option_names(std::string sentence) {
+std::string translate_option_names(std::string message) {
     for (const Name& name : names) {
-        for (std::size_t at = 0; (at = sentence.find(name.in_library, at)) != std::string::npos;) {
-            sentence.replace(at, name.in_library.size(), name.here);
+        for (std::size_t at = 0; (at = message.find(name.in_library, at)) != std::string::npos;) {
+            message.replace(at, name.in_library.size(), name.here);
             at += name.here.size();
         }
     }
-    return sentence;
+    return message;
 }
 
 }  // namespace quorate::apps

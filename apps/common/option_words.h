@@ -6,7 +6,7 @@
 
 namespace quorate::apps {
 
-/// Returns `sentence` with each C++ option name replaced by its command-line or zoo.cfg name.
-std::string translate_option_names(std::string sentence);
+/// Returns `message` with each C++ option name replaced by its command-line or zoo.cfg name.
+std::string translate_option_names(std::string message);
 
 }  // namespace quorate::apps

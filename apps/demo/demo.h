@@ -75,9 +75,9 @@ inline std::int64_t demo_now_ns() {
 
 using MemberList = std::vector<DemoMember*>;
 
-/// Thrown when a step of the scenario fails. `sentence` names the step and the reason.
+/// Thrown when a step of the scenario fails. `message` names the step and the reason.
 struct StepFailed {
-    std::string sentence;
+    std::string message;
 };
 
 /// The web page of `quorate demo --page`.
@@ -140,7 +140,7 @@ private:
     void write(const std::string& text);
     void wait();
     void wait_for(Duration time, const std::function<bool()>& is_over);
-    void show_story(bool has_ended);
+    void publish_narration(bool has_ended);
     StepFailed step_failed(const std::string& why) const;
 
     const std::size_t size_;

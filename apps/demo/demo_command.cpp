@@ -69,7 +69,7 @@ int play(const DemoOptions& options) {
     try {
         run_scenario(demo);
     } catch (const StepFailed& step_failed) {
-        problem = step_failed.sentence;
+        problem = step_failed.message;
     }
     if (const int failure = demo.finish(); failure != 0) {
         complain("demo",

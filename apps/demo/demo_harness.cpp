@@ -130,7 +130,7 @@ StepFailed DemoHarness::step_failed(const std::string& why) const {
 
 void DemoHarness::await_browser() {
     if (!has_page()) return;
-    show_story(false);
+    publish_narration(false);
     // With --json, standard output carries only events, so print the URL to standard error.
     if (raw_) std::cerr << page_->server->url() << '\n';
     write(page_->server->url() + '\n');
@@ -147,7 +147,7 @@ void DemoHarness::show_group_at(const std::string& endpoint) {
     if (has_page()) page_->watch.emplace(options, page_->board);
 }
 
-void DemoHarness::show_story(bool has_ended) {
+void DemoHarness::publish_narration(bool has_ended) {
     page_->board.show("story",
                       {{"story", {{"sentences", page_->sentences}, {"ended", has_ended}}}});
 }
@@ -170,7 +170,7 @@ void DemoHarness::narrate(const std::string& text, Colour colour) {
     if (!has_page()) return;
     page_->sentences.push_back({{"step", step_}, {"text", text}});
     // Mark the demo as ended once all members have left, so that the page reports no outage.
-    show_story(members().empty());
+    publish_narration(members().empty());
     wait_for(page_->pause, [] { return false; });
 }
 

@@ -51,7 +51,7 @@ void GroupSession::report(const Event& event) {
         if (!awaited.empty()) reply_when_done(awaited.mapped(), *done);
     } else if (const auto* asked = std::get_if<VoteRequest>(&event)) {
         polls_.opened(asked->poll);
-        if (options_.vote) owed_votes_.push_back(asked->poll);
+        if (options_.vote) unsent_votes_.push_back(asked->poll);
         vote();
     } else if (const auto* result = std::get_if<VoteResult>(&event)) {
         polls_.closed(result->poll);
@@ -79,10 +79,10 @@ void GroupSession::report(const Event& event) {
 }
 
 void GroupSession::vote() {
-    while (!owed_votes_.empty()) {
-        const Request sent = group_.send_vote(owed_votes_.front(), *options_.vote);
+    while (!unsent_votes_.empty()) {
+        const Request sent = group_.send_vote(unsent_votes_.front(), *options_.vote);
         if (!sent && sent.error().code == ErrorCode::would_block) return;
-        owed_votes_.pop_front();
+        unsent_votes_.pop_front();
     }
 }
 
@@ -116,7 +116,7 @@ void GroupSession::answer_all() {
 std::int64_t GroupSession::next_wake_up_ms() const {
     if (gone()) return never_ms;
     if (leaving()) return leave_deadline_ms_;
-    if (!owed_votes_.empty()) return now_ms() + vote_again_ms;
+    if (!unsent_votes_.empty()) return now_ms() + vote_again_ms;
     const std::int64_t overdue = std::min(registry_.next_deadline_ms(), reads_.deadline_ms());
     return lines_wait() ? std::min(room_deadline_ms_, overdue) : overdue;
 }
@@ -146,8 +146,8 @@ void GroupSession::write(const Json& described) {
     output_.write(group_.name(), line, group_.members());
 }
 
-void GroupSession::complain(const std::string& sentence) {
-    output_.complain(options_.only_one ? sentence : group_.name() + ": " + sentence);
+void GroupSession::complain(const std::string& message) {
+    output_.complain(options_.only_one ? message : group_.name() + ": " + message);
 }
 
 }  // namespace quorate::apps

@@ -129,7 +129,7 @@ private:
     void answer(const OrderedReads::Read& read);
     void reply_when_done(const Awaited& awaited, const RequestDone& done);
     void write(const Json& described);
-    void complain(const std::string& sentence);
+    void complain(const std::string& message);
 
     const GroupOptions options_;
     Coordinator& coordinator_;
@@ -137,7 +137,7 @@ private:
     MemberOutput& output_;
     bool started_ = false;
     std::map<RequestId, Awaited> awaited_;
-    std::deque<PollId> owed_votes_;
+    std::deque<PollId> unsent_votes_;
     KnownPolls polls_;
     KnownQuestions questions_;
     RegistryHandler registry_;

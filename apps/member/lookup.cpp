@@ -15,8 +15,8 @@ std::string lower(std::string text) {
     return text;
 }
 
-Error bad(std::string sentence) {
-    return {ErrorCode::bad_argument, std::move(sentence)};
+Error bad(std::string message) {
+    return {ErrorCode::bad_argument, std::move(message)};
 }
 
 std::string list_of(const std::vector<MemberInfo>& members) {

@@ -64,10 +64,10 @@ void MemberOutput::notice_failure() {
              "): this member keeps running, but its events and replies are lost");
 }
 
-void MemberOutput::complain(const std::string& sentence) {
+void MemberOutput::complain(const std::string& message) {
     errors_.resume();
     if (!errors_.full())
-        errors_.add("quorate " + subcommand_ + ": " + translate_option_names(sentence) + '\n');
+        errors_.add("quorate " + subcommand_ + ": " + translate_option_names(message) + '\n');
     errors_.flush();
 }
 

@@ -24,7 +24,7 @@ public:
     /// Queues human-readable text for standard output, verbatim.
     void write_text(const std::string& lines) { report(lines); }
     /// Writes "quorate SUBCOMMAND: MESSAGE" to standard error.
-    void complain(const std::string& sentence);
+    void complain(const std::string& message);
 
     /// Writes as much queued output as possible without blocking.
     void flush();

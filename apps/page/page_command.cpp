@@ -22,9 +22,9 @@ Result<> serve_page(const InspectCommandOptions& options) {
     pollfd signals{take_over_signals({SIGINT, SIGTERM, SIGHUP}), POLLIN, 0};
     (void)allow_descriptors(4096);  // each member needs a few descriptors
     // An invalid option is fatal. An unreachable group is not, because it may start later.
-    InspectorOptions trial = options.inspector;
-    trial.search_time = std::chrono::milliseconds(1);
-    if (const auto opened = Inspector::open(trial);
+    InspectorOptions probe_options = options.inspector;
+    probe_options.search_time = std::chrono::milliseconds(1);
+    if (const auto opened = Inspector::open(probe_options);
         !opened && opened.error().code != ErrorCode::no_answer) {
         return opened.error();
     }

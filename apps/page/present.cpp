@@ -13,24 +13,24 @@ namespace {
 /// A lease is short, so a leader's response that is older than this does not show whether the
 /// leader still holds it.
 constexpr Duration lease_is_known = std::chrono::milliseconds(500);
-constexpr std::size_t longest_sentence = 400;
+constexpr std::size_t max_message_length = 400;
 
 /// Collects the group's problems, most severe first. The first problem sets the health and the
 /// headline.
 class Findings {
 public:
     /// Adds a problem that prevents the group from working.
-    void critical(const char* headline, const std::string& sentence) {
-        add("critical", headline, sentence);
+    void critical(const char* headline, const std::string& message) {
+        add("critical", headline, message);
     }
     /// Adds a warning. Must be called after all critical problems have been added.
-    void warning(const std::string& sentence) { add("warning", "Needs attention", sentence); }
-    void add(const char* severity, const char* headline, const std::string& sentence) {
+    void warning(const std::string& message) { add("warning", "Needs attention", message); }
+    void add(const char* severity, const char* headline, const std::string& message) {
         if (all_.empty()) {
             health_ = severity;
             headline_ = headline;
         }
-        all_.push_back({{"severity", severity}, {"text", sentence}});
+        all_.push_back({{"severity", severity}, {"text", message}});
     }
     void write(Json& now) const {
         now["health"] = health_;
@@ -139,7 +139,7 @@ void find_absent_members(const View& view, const std::vector<Present::Gone>& gon
             silent.push_back(as_text(member.name));
         } else if (const std::string its = view.why_no_answer(member); !its.empty()) {
             unreachable.push_back(as_text(member.name));
-            why = as_text(its, longest_sentence);
+            why = as_text(its, max_message_length);
         }
     }
     if (!silent.empty()) {
@@ -177,7 +177,7 @@ void find_member_problems(const View& view, Findings& findings) {
     }
     for (const auto& [problem, names] : beacons) {
         findings.warning("The discovery beacon of " + some_of(names) + " is not working (" +
-                         as_text(problem, longest_sentence) + ").");
+                         as_text(problem, max_message_length) + ").");
     }
 }
 
@@ -258,7 +258,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
                               "The group is down or unreachable from this page's server, which "
                               "keeps retrying. The data below is out of date.");
             const std::string& why = samples.front().why_not;
-            if (!why.empty()) findings.critical("", as_text(why, longest_sentence));
+            if (!why.empty()) findings.critical("", as_text(why, max_message_length));
         }
         for (const MemberInfo& each : members_) {
             members.push_back(describe_member(each, "unknown", false));
@@ -292,7 +292,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         find_absent_members(view, gone_, missing, findings);
         find_risks(view, findings);
         find_member_problems(view, findings);
-        for (const std::string& sentence : warnings) findings.warning(sentence);
+        for (const std::string& message : warnings) findings.warning(message);
         now.update({{"term", status.term},
                     {"epoch", status.epoch},
                     {"quorum", status.quorum},

@@ -23,11 +23,11 @@ Json describe(const InspectedNode& node, bool exists) {
 
 }  // namespace
 
-std::vector<Json> KnownNodes::look(Inspector& inspector, std::uint64_t commit_index) {
+std::vector<Json> KnownNodes::poll(Inspector& inspector, std::uint64_t commit_index) {
     if (known_at_ == commit_index) return {};
     // Check the root first, so that the whole tree is fetched only if something has changed.
     const auto root = inspector.registry("/");
-    const bool same = root && looked_ && root->changed_at == changed_at_;
+    const bool same = root && has_polled_ && root->changed_at == changed_at_;
     if (same || (!root && has_none(root.error()))) known_at_ = commit_index;
     if (!root || same) return {};
     const auto all = inspector.registry("/", whole_tree);
@@ -49,7 +49,7 @@ std::vector<Json> KnownNodes::look(Inspector& inspector, std::uint64_t commit_in
         gone.path = path;
         changes.push_back(describe(gone, false));
     }
-    return std::exchange(looked_, true) ? changes : std::vector<Json>();
+    return std::exchange(has_polled_, true) ? changes : std::vector<Json>();
 }
 
 }  // namespace quorate::apps

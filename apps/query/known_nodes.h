@@ -18,7 +18,7 @@ public:
     /// Returns a `node` event for each node that was created, removed or modified since the
     /// previous call. Returns no events on the first call, if the member does not respond, or if
     /// `commit_index` has not changed since the last successful poll.
-    std::vector<Json> look(Inspector& inspector, std::uint64_t commit_index);
+    std::vector<Json> poll(Inspector& inspector, std::uint64_t commit_index);
 
 private:
     struct Known {
@@ -27,7 +27,7 @@ private:
     };
     std::map<std::string, Known> nodes_;
     std::uint64_t changed_at_ = 0;
-    bool looked_ = false;
+    bool has_polled_ = false;
     std::optional<std::uint64_t> known_at_;  ///< commit index at the last successful poll
 };
 

@@ -31,7 +31,7 @@ public:
         auto first = inspector_.status();
         if (!first) return first.error();
         tell("watching", describe_status(*first), *first);
-        nodes_.look(inspector_, first->status.commit_index);
+        nodes_.poll(inspector_, first->status.commit_index);
         while (wait_for_next_poll(options_.interval)) look();
         return Done{};
     }
@@ -52,7 +52,7 @@ private:
             tell(silent_ ? "answers" : "changed", changes, *answer);
         }
         silent_ = false;
-        for (const Json& change : nodes_.look(inspector_, answer->status.commit_index)) {
+        for (const Json& change : nodes_.poll(inspector_, answer->status.commit_index)) {
             write(change);
         }
     }

@@ -46,8 +46,10 @@ struct Seen {
     bool is_as_known(const std::vector<InspectedNode>& alone) const {
         if (!node || alone.empty()) return !node && alone.empty();
         const InspectedNode& now = alone.front();
-        const bool told = now.children_changed_at != 0 || (now.children == 0 && children.empty());
-        return told && now.created_at == node->created_at && now.changed_at == node->changed_at &&
+        const bool children_comparable =
+            now.children_changed_at != 0 || (now.children == 0 && children.empty());
+        return children_comparable && now.created_at == node->created_at &&
+               now.changed_at == node->changed_at &&
                now.children_changed_at == node->children_changed_at;
     }
     bool is(const Seen& other) const {
@@ -75,10 +77,10 @@ Json describe(const std::string& path, const Seen& before, const Seen& now) {
 Result<> watch_node(Inspector& inspector, const InspectCommandOptions& options,
                     const std::string& path) {
     // Registry responses do not name the group, so the name comes from a status query.
-    const auto whom = inspector.status();
-    if (!whom) return whom.error();
+    const auto member_status = inspector.status();
+    if (!member_status) return member_status.error();
     const auto report = [&](const Seen& before, const Seen& now) {
-        std::cout << format_line(options.json ? Style::json : Style::readable, whom->group,
+        std::cout << format_line(options.json ? Style::json : Style::readable, member_status->group,
                                  describe(path, before, now))
                   << std::flush;
     };

@@ -368,9 +368,9 @@ private:
     void report(Report kind, int number = 0) { line_.send_message(GuardReport{kind, number}); }
     /// Sends a message for the member to print. The guard does not print it, because a write to
     /// standard error may block.
-    void trouble(std::string_view sentence) {
+    void trouble(std::string_view message) {
         GuardReport report{Report::trouble};
-        sentence.copy(report.sentence.data(), report.sentence.size() - 1);
+        message.copy(report.message.data(), report.message.size() - 1);
         line_.send_message(report);
     }
 
@@ -440,7 +440,7 @@ void clean_up(ProgramPlan plan) {
         poll(&line, 1, -1);
         const auto report = guard.line.receive<GuardReport>();
         if (report && report->kind == GuardReport::Kind::trouble)
-            complain("run", report->sentence.data());
+            complain("run", report->message.data());
     }
     waitpid(guard.pid, nullptr, 0);
 }

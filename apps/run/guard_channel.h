@@ -99,10 +99,10 @@ struct GuardReport {
         stopped,   ///< the program has stopped acting in this activation
         released,  ///< the activation is over; `number` is 1 if it failed
         ready,     ///< --on-standby has finished, so the next activation can begin
-        trouble,   ///< `sentence` holds a message for the member to print
+        trouble,   ///< `message` holds text for the member to print
     } kind = Kind::trouble;
     int number = 0;
-    std::array<char, 384> sentence = {};
+    std::array<char, 384> message = {};
 };
 
 /// One end of the socket pair between the member and the guard. Both run the same executable, so

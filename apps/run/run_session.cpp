@@ -214,7 +214,7 @@ void RunSession::take(const GuardReport& report) {
             plan_.cleans_up = false;
             return apply_for_lease();
         case GuardReport::Kind::trouble:
-            return output_.complain(report.sentence.data());
+            return output_.complain(report.message.data());
     }
 }
 

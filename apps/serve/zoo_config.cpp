@@ -16,8 +16,8 @@ namespace quorate::apps {
 
 namespace {
 
-Error wrong(const std::string& sentence) {
-    return {ErrorCode::bad_argument, sentence};
+Error wrong(const std::string& message) {
+    return {ErrorCode::bad_argument, message};
 }
 
 /// Returns the text of `file` in UTF-8, with \n as its line end and without a byte-order mark.
@@ -90,13 +90,14 @@ Result<EnsembleConfig> take_servers(ZooSettings& settings) {
 /// Returns the server list as published to clients. Curator replaces its configured addresses with
 /// the published ones, so client ports are omitted unless every server has a usable client address.
 std::string text_for_clients(EnsembleConfig ensemble) {
-    const bool all_tell = std::ranges::all_of(ensemble.servers, [](const auto& each) {
-        const EnsembleServer& server = each.second;
-        return server.client_port != 0 &&
-               !is_any_address(server.client_host.empty() ? server.host : server.client_host);
-    });
+    const bool all_have_client_address =
+        std::ranges::all_of(ensemble.servers, [](const auto& each) {
+            const EnsembleServer& server = each.second;
+            return server.client_port != 0 &&
+                   !is_any_address(server.client_host.empty() ? server.host : server.client_host);
+        });
     for (auto& [id, server] : ensemble.servers) {
-        if (!all_tell) server.client_port = 0;
+        if (!all_have_client_address) server.client_port = 0;
     }
     return to_string(ensemble);
 }

@@ -19,14 +19,14 @@ TEST(KnownNodes, TellLaterOfWhatHasChangedWhenNobodyAnswered) {
     const auto asks_in_vain = Inspector::open({.endpoint = nowhere});
     ASSERT_TRUE(asks && asks_in_vain);
     KnownNodes nodes;
-    EXPECT_TRUE(nodes.look(**asks, 1).empty());
+    EXPECT_TRUE(nodes.poll(**asks, 1).empty());
     ASSERT_TRUE(member.group.await(member.group.registry().create("/a")));
-    EXPECT_TRUE(nodes.look(**asks, 1).empty()) << "nothing was decided";
-    EXPECT_TRUE(nodes.look(**asks_in_vain, 2).empty());
-    const std::vector<Json> changes = nodes.look(**asks, 2);
+    EXPECT_TRUE(nodes.poll(**asks, 1).empty()) << "nothing was decided";
+    EXPECT_TRUE(nodes.poll(**asks_in_vain, 2).empty());
+    const std::vector<Json> changes = nodes.poll(**asks, 2);
     ASSERT_EQ(changes.size(), 1u);
     EXPECT_EQ(changes[0]["path"], "/a");
-    EXPECT_TRUE(nodes.look(**asks, 3).empty());
+    EXPECT_TRUE(nodes.poll(**asks, 3).empty());
 }
 
 }  // namespace
