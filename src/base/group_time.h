@@ -39,7 +39,7 @@ struct GroupTime {
     }
     /// Returns the clock error accumulated since `strayed` had the value `then`. A time that was
     /// agreed at that point may be off by this much.
-    Nanos strayed_since(Nanos then) const {
+    Nanos error_accumulated_since(Nanos then) const {
         return strayed > then ? strayed - then : then - strayed;
     }
 

@@ -39,7 +39,7 @@ struct Store {
     std::atomic_flag busy;
     std::array<SizeClass, large_sizes> shelves = {};
     std::size_t kept_bytes = 0;
-    Nanos looked_at{};
+    Nanos last_sweep_at{};
 };
 /// Never destroyed, because threads may still use it during static destruction.
 constinit Store store;
@@ -169,8 +169,8 @@ void let_go_of_idle_blocks(Nanos now) {
     std::array<Block*, large_sizes> idle{};
     {
         const TryLock lock;
-        if (!lock || now < store.looked_at + idle_for) return;
-        store.looked_at = now;
+        if (!lock || now < store.last_sweep_at + idle_for) return;
+        store.last_sweep_at = now;
         for (std::size_t at = 0; at < large_sizes; ++at) {
             SizeClass& shelf = store.shelves[at];
             for (std::size_t unneeded = shelf.least; unneeded > 0; --unneeded) {

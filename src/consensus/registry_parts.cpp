@@ -16,7 +16,7 @@ using PartReader = schema_log::RegistryPart::Reader;
 
 void write_access(AccessBuilder builder, const std::vector<registry::Access>& access) {
     for (unsigned i = 0; i < access.size(); ++i) {
-        builder[i].setWho(as_text(access[i].who));
+        builder[i].setWho(as_text(access[i].identity));
         builder[i].setRights(access[i].rights);
     }
 }
@@ -77,7 +77,8 @@ struct PartMeasure {
 
     static std::size_t of(const std::vector<registry::Access>& access) {
         std::size_t words = 1;
-        for (const registry::Access& entry : access) words += 4 + words_for(entry.who.size() + 1);
+        for (const registry::Access& entry : access)
+            words += 4 + words_for(entry.identity.size() + 1);
         return words;
     }
     std::size_t operator()(const registry::Create& part) const {

@@ -29,10 +29,10 @@ inline constexpr std::string_view own_session = "session:own";
 /// The identity that has every permission, regardless of the ACL.
 inline constexpr std::string_view super_user = "super:";
 
-/// An ACL entry, which grants `rights` to the identity `who`. The identity is `anyone`,
+/// An ACL entry, which grants `rights` to `identity`. The identity is `anyone`,
 /// `own_session`, or SCHEME:ID, such as "digest:ann:kd8…".
 struct Access {
-    std::string who;
+    std::string identity;
     std::uint8_t rights = may_do_all;
     bool operator==(const Access&) const = default;
 };
@@ -53,9 +53,9 @@ inline bool permits(const Shared<AccessList>& list, std::uint8_t rights,
     }
     for (const Access& access : list->entries) {
         if ((access.rights & rights) != rights) continue;
-        if (access.who == anyone || (owns && access.who == own_session)) return true;
+        if (access.identity == anyone || (owns && access.identity == own_session)) return true;
         for (const std::string_view identity : identities) {
-            if (access.who == identity) return true;
+            if (access.identity == identity) return true;
         }
     }
     return false;

@@ -63,16 +63,16 @@ Differences differences(const Children& before, const Children& after) {
             fresh.open();
         } else {
             const int order = view(was.entry->name).compare(view(is.entry->name));
-            const bool anew =
+            const bool recreated =
                 order == 0 && was.entry->node->created_at != is.entry->node->created_at;
-            if (order < 0 || anew) found.went.push_back(view(was.entry->name));
-            if (order > 0 || anew) found.came.push_back(view(is.entry->name));
+            if (order < 0 || recreated) found.went.push_back(view(was.entry->name));
+            if (order > 0 || recreated) found.came.push_back(view(is.entry->name));
             const bool written =
                 order == 0 && was.entry->node->changed_at != is.entry->node->changed_at;
-            if (written && !anew) found.changed.push_back(view(is.entry->name));
+            if (written && !recreated) found.changed.push_back(view(is.entry->name));
             const bool below = order == 0 && was.entry->node->children.first().get() !=
                                                  is.entry->node->children.first().get();
-            if (below && !anew) found.changed_below.push_back(view(is.entry->name));
+            if (below && !recreated) found.changed_below.push_back(view(is.entry->name));
             if (order <= 0) old.drop();
             if (order >= 0) fresh.drop();
         }

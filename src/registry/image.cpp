@@ -113,7 +113,7 @@ bool read_access(std::string_view bytes, Shared<AccessList>& list) {
         take(bytes, access.rights);
         take(bytes, length);
         if (length > bytes.size() || length > max_identity_bytes) return false;
-        access.who = bytes.substr(0, length);
+        access.identity = bytes.substr(0, length);
         bytes.remove_prefix(length);
         entries.push_back(std::move(access));
     }
@@ -163,9 +163,9 @@ void write_node(std::string_view name, const Node& node, Window& window) {
         if (node.access) {
             for (const Access& access : node.access->entries) {
                 char prefix[access_numbers_bytes];
-                put(static_cast<std::uint32_t>(access.who.size()), put(access.rights, prefix));
+                put(static_cast<std::uint32_t>(access.identity.size()), put(access.rights, prefix));
                 window.add({prefix, sizeof prefix});
-                window.add(access.who);
+                window.add(access.identity);
             }
         }
     }
@@ -177,7 +177,8 @@ void write_node(std::string_view name, const Node& node, Window& window) {
 std::size_t access_bytes(const Shared<AccessList>& list) {
     std::size_t bytes = 0;
     if (!list) return bytes;
-    for (const Access& access : list->entries) bytes += access_numbers_bytes + access.who.size();
+    for (const Access& access : list->entries)
+        bytes += access_numbers_bytes + access.identity.size();
     return bytes;
 }
 

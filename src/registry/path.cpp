@@ -32,8 +32,8 @@ std::optional<Error> find_excess_in_path(std::string_view path) {
 }
 
 std::optional<Error> find_problem_in_path(std::string_view path) {
-    const auto problem = [](const char* sentence) {
-        return Error{ErrorCode::bad_argument, sentence};
+    const auto problem = [](const char* message) {
+        return Error{ErrorCode::bad_argument, message};
     };
     if (!path.starts_with('/')) return problem("invalid path: expected a leading /");
     if (path == "/") return std::nullopt;

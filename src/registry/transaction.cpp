@@ -10,8 +10,8 @@ namespace quorate::registry {
 
 namespace {
 
-Error problem(ErrorCode code, std::string_view path, std::string_view sentence) {
-    return {code, std::string(path) + ": " + std::string(sentence)};
+Error problem(ErrorCode code, std::string_view path, std::string_view message) {
+    return {code, std::string(path) + ": " + std::string(message)};
 }
 
 bool is_other(std::int64_t wanted, std::uint32_t version) {
@@ -39,8 +39,8 @@ std::optional<Error> find_problem_in(const std::vector<Access>& access) {
             "access list too long: " + std::to_string(access.size()) + " entries, the limit is 64"};
     }
     for (const Access& entry : access) {
-        if (entry.who.size() > max_identity_bytes || entry.who.find(':') == std::string::npos ||
-            (entry.rights & ~may_do_all) != 0) {
+        if (entry.identity.size() > max_identity_bytes ||
+            entry.identity.find(':') == std::string::npos || (entry.rights & ~may_do_all) != 0) {
             return Error{
                 ErrorCode::bad_argument,
                 "invalid access list entry: expected an identity SCHEME:ID of at most 1024 bytes, "
@@ -93,7 +93,7 @@ std::size_t bytes_of(const Part& part) {
             std::size_t bytes = one.path.size();
             if constexpr (requires { one.data; }) bytes += one.data.size();
             if constexpr (requires { one.access; }) {
-                for (const Access& entry : one.access) bytes += entry.who.size() + 1;
+                for (const Access& entry : one.access) bytes += entry.identity.size() + 1;
             }
             return bytes;
         },

@@ -19,7 +19,7 @@ protected:
     registry::Tree change(registry::Part part) {
         changed_.apply({.at = ++at_}, std::span(&part, 1));
         published_.registry().show(changed_.tree());
-        library_.tell();
+        library_.dispatch();
         return changed_.tree();
     }
     registry::Tree make(const std::string& path) {

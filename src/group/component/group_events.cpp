@@ -76,7 +76,7 @@ std::size_t Group::Impl::dispatch(std::size_t& budget) {
     const ShowAtEnd show_at_end{*this};
     if (pending_.size() < budget) collect(budget);
     // What an event tells of is in the registry by now, and whoever looks at it is told first.
-    std::size_t handled = registry_.tell();
+    std::size_t handled = registry_.dispatch();
     // What waits now, not what comes of it: a handler that answers each event with a request must
     // not keep dispatch() from returning.
     for (std::size_t left = std::min(pending_.size(), budget); left > 0 && !in_child(); --left) {
@@ -98,9 +98,9 @@ std::optional<Event> Group::Impl::next_event() {
     if (not_told_ || pending_.empty() || now >= told_at_ + between_looks) {
         not_told_ = false;
         told_at_ = now;
-        registry_.tell();
+        registry_.dispatch();
     } else {
-        registry_.tell_due();
+        registry_.dispatch_due();
     }
     const std::optional<Taken> taken = take_next();
     show_pending();

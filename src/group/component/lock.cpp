@@ -80,7 +80,7 @@ public:
                                .lifetime = registry::Lifetime::lock,
                                .numbered = true,
                                .make_parents = true},
-                              [this](const PartDone& told) { report_refusal(told); })) {}
+                              [this](const PartDone& handled) { report_refusal(handled); })) {}
 
     void begin() { node_->set_dependent(weak_from_this()); }
     void acquire() {
@@ -131,9 +131,9 @@ private:
     bool is_first(const registry::Node& own);
     /// Passes an error from `node_` to the `refused` handler. `node_` calls this only while the
     /// lock is wanted, so never after the Lock is destroyed.
-    void report_refusal(const PartDone& told) const {
+    void report_refusal(const PartDone& done) const {
         const auto handler = refused;  // copied, because it may be replaced while it runs
-        if (told.error && handler) handler(*told.error);
+        if (done.error && handler) handler(*done.error);
     }
 
     const LockOptions options_;
@@ -184,21 +184,21 @@ std::size_t Lock::Impl::recheck() {
         backend_->look_later(weak_from_this(), backend_->monotonic() + until_confirmed);
     }
     if (now == reported_token_) return 0;
-    std::size_t told = 0;
+    std::size_t handled = 0;
     if (std::exchange(reported_token_, 0) != 0 && lost) {
-        ++told;
+        ++handled;
         const auto handler = lost;  // copied, because it may be replaced while it runs
         handler();
     }
     // The `lost` handler may have released the lock, so check the token again.
-    if (now == 0 || token() != now) return told;
+    if (now == 0 || token() != now) return handled;
     reported_token_ = now;
     if (granted) {
-        ++told;
+        ++handled;
         const auto handler = granted;
         handler(now);
     }
-    return told;
+    return handled;
 }
 
 Lock::Lock(Registry& registry, std::string path, LockOptions options)

@@ -39,8 +39,8 @@ public:
     using StatusCallback = std::function<void(const PartDone&)>;
 
     PersistentNode(std::shared_ptr<const RegistryBackend> backend, registry::Create how,
-                   StatusCallback told)
-        : backend_(std::move(backend)), how_(std::move(how)), callback_(std::move(told)) {}
+                   StatusCallback callback)
+        : backend_(std::move(backend)), how_(std::move(how)), callback_(std::move(callback)) {}
 
     void want();
     void drop();

@@ -52,7 +52,7 @@ std::vector<Access> Node::access() const {
     std::vector<Access> list;
     if (!node_ || !node_->access) return list;
     for (const registry::Access& each : node_->access->entries) {
-        list.push_back({.who = each.who,
+        list.push_back({.who = each.identity,
                         .read = (each.rights & registry::may_read) != 0,
                         .write = (each.rights & registry::may_write) != 0,
                         .create = (each.rights & registry::may_create) != 0,
@@ -348,7 +348,7 @@ void Registry::Impl::follow() {
     if (next_ == 0 && published_.registry().follow()) ++trees_read_;
 }
 
-std::size_t Registry::Impl::tell() {
+std::size_t Registry::Impl::dispatch() {
     published_.take_news();
     struct WakeOnExit {  // schedules another dispatch, also if a handler throws
         const group::RegistryBackend& backend;
@@ -360,18 +360,18 @@ std::size_t Registry::Impl::tell() {
     const bool resumes = next_ != 0;
     follow();
     const std::uint64_t read = trees_read_;
-    std::size_t told = notify_session();
+    std::size_t handled = notify_session();
     const bool changed = session_has_changed() || checked_tree_ != trees_read_;
-    told += changed ? run_all_listeners() : run_due_listeners();
+    handled += changed ? run_all_listeners() : run_due_listeners();
     std::erase_if(kept_, [](const auto& node) { return node->is_over() && node.use_count() == 1; });
     std::erase_if(listeners_, [](const auto& listener) { return listener.expired(); });
-    told += notify_views();
+    handled += notify_views();
     const bool others = published_.is_watched() && publish_watched_paths();
     follow();  // a handler may have awaited a request, whose change must now be visible
     // The worker checked any newer tree against the old set of watched paths, and may not have
     // woken the component for it. Dispatch again in that case.
     wake_on_exit.wanted = (others || resumes) && trees_read_ != read;
-    return told;
+    return handled;
 }
 
 Session Registry::Impl::session() const {
@@ -397,24 +397,24 @@ std::size_t Registry::Impl::notify_session() {
     // If the session was replaced between two dispatches, report `lost` first: the old session's
     // ephemeral nodes and locks are gone.
     const bool another = former != 0 && number != 0 && number != former;
-    const std::size_t told = another ? notify_session(Session::lost) : 0;
-    return told + notify_session(now);
+    const std::size_t handled = another ? notify_session(Session::lost) : 0;
+    return handled + notify_session(now);
 }
 
 std::size_t Registry::Impl::notify_session(Session now) {
-    std::size_t told = 0;
+    std::size_t handled = 0;
     // Views that a handler adds are notified in the next dispatch.
     const std::size_t count = session_views_.size();
     for (std::size_t i = 0; i < count; ++i) {
         const auto view = session_views_[i].lock();  // the handler may destroy its own view
         if (!view || std::exchange(view->notified_session, now) == now) continue;
-        ++told;
+        ++handled;
         view->session(now);
     }
-    return told;
+    return handled;
 }
 
-std::size_t Registry::Impl::tell_due() {
+std::size_t Registry::Impl::dispatch_due() {
     return session_has_changed() ? run_all_listeners() : run_due_listeners();
 }
 
@@ -426,12 +426,12 @@ std::size_t Registry::Impl::run_all_listeners() {
     backend_->later_at = base::never;
     // Iterate by index, because a handler may append to these vectors.
     for (std::size_t i = 0; i < kept_.size(); ++i) std::shared_ptr(kept_[i])->recheck();
-    std::size_t told = 0;
+    std::size_t handled = 0;
     for (std::size_t i = 0; i < listeners_.size(); ++i) {
-        if (const auto listener = listeners_[i].lock()) told += listener->recheck();
+        if (const auto listener = listeners_[i].lock()) handled += listener->recheck();
     }
     checked_tree_ = read;
-    return told;
+    return handled;
 }
 
 std::size_t Registry::Impl::run_due_listeners() {
@@ -444,18 +444,18 @@ std::size_t Registry::Impl::run_due_listeners() {
     }
     if (due.empty()) return 0;
     const std::uint64_t before = std::exchange(checked_tree_, not_by_all);
-    std::size_t told = 0;
+    std::size_t handled = 0;
     for (const auto& each : due) {
-        if (const auto listener = each.lock()) told += listener->recheck();
+        if (const auto listener = each.lock()) handled += listener->recheck();
     }
     checked_tree_ = before;
-    return told;
+    return handled;
 }
 
 std::shared_ptr<group::PersistentNode> Registry::Impl::keep(
-    registry::Create how, group::PersistentNode::StatusCallback told) {
+    registry::Create how, group::PersistentNode::StatusCallback callback) {
     kept_.push_back(
-        std::make_shared<group::PersistentNode>(backend_, std::move(how), std::move(told)));
+        std::make_shared<group::PersistentNode>(backend_, std::move(how), std::move(callback)));
     request_notifications();
     return kept_.back();
 }
@@ -467,24 +467,24 @@ void Registry::Impl::add_listener(std::weak_ptr<group::TreeListener> listener) {
 
 std::size_t Registry::Impl::notify_views() {
     group::LatestValue<registry::Tree>& shown = published_.registry();
-    if (next_ == 0 && !fresh_ && shown.told() == shown.now()) return 0;
-    std::size_t told = 0;
+    if (next_ == 0 && !fresh_ && shown.last_notified() == shown.now()) return 0;
+    std::size_t handled = 0;
     while (next_ < views_.size()) {
         const auto view = views_[next_++].lock();  // the handler may destroy its own view
-        if (view && tell(*view)) ++told;
+        if (view && notify_view(*view)) ++handled;
     }
     next_ = 0;
     ++round_;
     fresh_ = false;
     shown.mark_notified();
     if (views_.size() >= prune_threshold_) forget_ended();
-    return told;
+    return handled;
 }
 
-bool Registry::Impl::tell(View::Watching& view) const {
+bool Registry::Impl::notify_view(View::Watching& view) const {
     const group::LatestValue<registry::Tree>& shown = published_.registry();
     const bool known = std::exchange(view.notified_round, round_) != 0;
-    const registry::Node* was = known ? shown.told().find(view.path) : nullptr;
+    const registry::Node* was = known ? shown.last_notified().find(view.path) : nullptr;
     const registry::Node* now = shown.now().find(view.path);
     if (known && was == now) return false;
     static const registry::Children none;

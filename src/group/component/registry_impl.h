@@ -65,7 +65,7 @@ public:
     /// Creates a PersistentNode, and keeps it alive until it is no longer in use and its node is
     /// removed.
     std::shared_ptr<group::PersistentNode> keep(registry::Create how,
-                                                group::PersistentNode::StatusCallback told);
+                                                group::PersistentNode::StatusCallback callback);
     /// Registers `listener` to run whenever the tree or the session changes.
     void add_listener(std::weak_ptr<group::TreeListener> listener);
 
@@ -89,11 +89,11 @@ public:
     void follow();
     /// Switches to the latest tree, updates persistent nodes and locks, and notifies views. Returns
     /// the number of handlers that ran.
-    std::size_t tell();
+    std::size_t dispatch();
     /// Runs only the scheduled listeners, or all listeners if the session has changed. It is a
-    /// cheap alternative to tell() for use before every event, as events may far outnumber tree
+    /// cheap alternative to dispatch() for use before every event, as events may far outnumber tree
     /// changes. Returns the number of handlers that ran.
-    std::size_t tell_due();
+    std::size_t dispatch_due();
 
 private:
     std::size_t notify_session();
@@ -102,7 +102,7 @@ private:
     bool session_has_changed();
     std::size_t run_all_listeners();
     std::size_t run_due_listeners();
-    bool tell(View::Watching& view) const;
+    bool notify_view(View::Watching& view) const;
     void forget_ended();
     void request_notifications();
     bool publish_watched_paths();

@@ -70,8 +70,8 @@ const std::string& FrameSender::endpoint_of(MemberId id) const {
     if (const auto moved = moved_.find(id); moved != moved_.end()) return moved->second;
     if (const MemberRecord* member = group_.find(id)) {
         const Peer* again = has_started_since(*member) ? peers_.find(id) : nullptr;
-        const bool says_where = again != nullptr && !again->intro.endpoint.empty();
-        return says_where ? again->intro.endpoint : member->endpoint;
+        const bool has_endpoint = again != nullptr && !again->intro.endpoint.empty();
+        return has_endpoint ? again->intro.endpoint : member->endpoint;
     }
     const auto left = endpoints_.find(id);
     if (left != endpoints_.end()) return left->second;

@@ -3,14 +3,14 @@
 namespace quorate::group {
 
 void GroupState::for_each_unapplied(
-    const std::function<void(const consensus::Command&)>& look) const {
+    const std::function<void(const consensus::Command&)>& visit) const {
     const raft::Log& log = raft->log();
     // applied() is the index of the last command, which may lie far before the start of the log.
     const raft::Index from = std::max(machine->applied() + 1, log.first_index());
     for (raft::Index index = from; index <= log.last_index(); ++index) {
         const raft::Entry& entry = log.at(index);
         if (entry.kind != raft::EntryKind::command) continue;
-        if (const auto command = consensus::decode(entry.data)) look(*command);
+        if (const auto command = consensus::decode(entry.data)) visit(*command);
     }
 }
 

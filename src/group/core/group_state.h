@@ -90,9 +90,9 @@ struct GroupState {
     /// Returns whether this member is the Raft leader.
     bool leads() const { return raft && raft->role() == raft::Role::leader; }
 
-    /// Calls `look` for each command in the log that is not yet applied, in log order. Skips
+    /// Calls `visit` for each command in the log that is not yet applied, in log order. Skips
     /// application entries. This member must be in an incarnation.
-    void for_each_unapplied(const std::function<void(const consensus::Command&)>& look) const;
+    void for_each_unapplied(const std::function<void(const consensus::Command&)>& visit) const;
 };
 
 /// The callback by which Founding and Joining make the loop enter an incarnation. `snapshot` and

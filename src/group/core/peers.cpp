@@ -68,9 +68,9 @@ void Peers::keep(MemberId id, bool kept) {
     if (Peer* peer = look_up(id)) peer->kept = kept;
 }
 
-bool Peers::mark_dead(MemberId id, bool said_farewell, Nanos now) {
+bool Peers::mark_dead(MemberId id, bool sent_farewell, Nanos now) {
     Peer& peer = at(id, now);
-    peer.said_farewell |= said_farewell;
+    peer.sent_farewell |= sent_farewell;
     if (std::exchange(peer.dead, true)) return false;
     peer.dead_at = now;
     return true;
@@ -81,13 +81,13 @@ void Peers::mark_left(MemberId id) {
 }
 
 void Peers::revive(MemberId id) {
-    if (Peer* peer = look_up(id)) peer->dead = peer->said_farewell = false;
+    if (Peer* peer = look_up(id)) peer->dead = peer->sent_farewell = false;
 }
 
 void Peers::starts_again(MemberId id, std::uint64_t run, Nanos now) {
     set_run(id, run);
     Peer& peer = at(id, now);
-    peer.located = peer.said_farewell = false;
+    peer.located = peer.sent_farewell = false;
     peer.run_known_at = now;
 }
 
@@ -126,7 +126,7 @@ HelloTarget& Peers::greet(const std::string& endpoint, Nanos now, bool seed) {
     HelloTarget& greeting = add_greeting(endpoint, now);
     greeting.seed = seed;
     greeting.next_at = now;
-    if (!seed) ++company_;
+    if (!seed) ++peer_count_;
     return greeting;
 }
 
@@ -195,8 +195,8 @@ std::vector<wire::Contact> Peers::contacts(Nanos now, Nanos fresh, std::size_t m
     return contacts;
 }
 
-void Peers::count_company() {
-    company_ = static_cast<std::size_t>(
+void Peers::recount_peers() {
+    peer_count_ = static_cast<std::size_t>(
         std::count_if(greetings_.begin(), greetings_.end(), [](const auto& each) {
             const HelloTarget& greeting = each.second;
             return greeting.answered || !(greeting.hinted || greeting.seed);

@@ -46,7 +46,7 @@ struct Peer {
     bool dead = false;   ///< True if Detection has declared the peer dead.
     Nanos dead_at{};     ///< The time when the peer was declared dead.
     /// True if the peer sent a Farewell. A volatile peer never uses its id again after that.
-    bool said_farewell = false;
+    bool sent_farewell = false;
     /// True if the peer left voluntarily, or to carry the registry over to a new incarnation.
     bool left_cleanly = false;
     /// The time when this member learned of the peer's latest restart.
@@ -102,7 +102,7 @@ public:
 
     // ---- liveness, as determined by Detection ----
     /// Marks the peer as dead. Returns false if it was already marked.
-    bool mark_dead(MemberId id, bool said_farewell, Nanos now);
+    bool mark_dead(MemberId id, bool sent_farewell, Nanos now);
     void revive(MemberId id);
     void mark_left(MemberId id);
     /// Records that a durable peer has restarted. Its earlier Farewell and endpoint no longer
@@ -132,8 +132,8 @@ public:
     const std::map<std::string, HelloTarget>& greetings() const { return greetings_; }
     /// Returns the number of endpoints that have replied or may still reply, as of the last count.
     /// Beacon hints and seeds are counted only once they have replied.
-    std::size_t company() const { return company_; }
-    void count_company();
+    std::size_t peer_count() const { return peer_count_; }
+    void recount_peers();
     /// Returns up to `most` live peers that replied within `fresh`, for other members to contact.
     /// The peers are in id order, starting at `from` and wrapping around.
     std::vector<wire::Contact> contacts(Nanos now, Nanos fresh, std::size_t most,
@@ -174,7 +174,7 @@ private:
     HelloTarget& add_greeting(const std::string& endpoint, Nanos now);
 
     std::size_t most_;
-    std::size_t company_ = 0;
+    std::size_t peer_count_ = 0;
     std::map<MemberId, Peer> peers_;
     std::map<MemberId, std::uint64_t> runs_;
     std::map<std::string, HelloTarget> greetings_;

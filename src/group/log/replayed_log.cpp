@@ -10,14 +10,14 @@ namespace quorate::group {
 ReplayedLog replay_log(const io::LogStore::Stored& stored, Role role,
                        std::optional<raft::Index> wanted) {
     ReplayedLog again;
-    const bool says = wanted && role != Role::witness;
+    const bool collects_messages = wanted && role != Role::witness;
     const auto apply = [&](consensus::StateMachine& to, const raft::Entries& entries) {
         for (const raft::Entry& entry : entries) {
             if (entry.index > stored.applied) break;
             if (!codec::changes_state(entry, role)) continue;
             for (consensus::Effect& effect : to.apply(entry.index, entry.data)) {
                 auto* ordered = std::get_if<consensus::Ordered>(&effect);
-                if (ordered != nullptr && says && entry.index >= *wanted) {
+                if (ordered != nullptr && collects_messages && entry.index >= *wanted) {
                     again.messages.push_back({std::move(*ordered), entry.term});
                 }
             }

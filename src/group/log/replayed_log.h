@@ -15,12 +15,12 @@
 namespace quorate::group {
 
 struct ReplayedLog {
-    struct Said {
+    struct ReplayedMessage {
         consensus::Ordered message;
         raft::Term term = 0;
     };
     std::unique_ptr<consensus::StateMachine> machine;
-    std::deque<Said> messages;
+    std::deque<ReplayedMessage> messages;
     raft::Index from = 0;  ///< `messages` contains every ordered message from this log index on.
 };
 

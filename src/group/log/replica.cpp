@@ -149,13 +149,13 @@ void Writes::add(base::Moment now, raft::Output& output) {
         return send_(output.send_after_persist);
     }
     if (persists) {
-        const raft::Index told =
+        const raft::Index applied_index =
             output.committed.empty() ? raft_.handed_out() : output.committed.front().index - 1;
         store_->write(++number_, {.hard_state = output.hard_state,
                                   .received = output.snapshot,
                                   .truncate_from = output.truncate_from,
                                   .entries = std::move(output.entries),
-                                  .applied = told});
+                                  .applied = applied_index});
     }
     waiting_.push_back({number_, output.last_persisting, raft_.term(),
                         std::exchange(output.send_after_persist, {})});

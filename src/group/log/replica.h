@@ -105,7 +105,7 @@ public:
 
     /// Persists the initial state. Call it first in a new incarnation.
     void begin() { writes_.begin(context_.time, context_.self); }
-    void machine_started_anew() { first_term_ = ~raft::Term{0}; }
+    void note_reboot() { first_term_ = ~raft::Term{0}; }
 
     void begin_turn() {
         may_apply_ = context_.options.applied_a_turn;

@@ -32,7 +32,7 @@ public:
     /// other member in its leaderless group.
     std::optional<std::string> refused_by_all() const;
     /// Posts a SecurityNotice to the component. The same text is posted at most once a minute.
-    void tell(const std::string& sentence);
+    void post_notice(const std::string& message);
 
 private:
     Context& context_;
@@ -43,7 +43,7 @@ private:
     Nanos refused_since_ = base::never;
     Nanos refused_at_ = base::long_ago;  ///< The time of the latest rejection.
     std::string reason_;
-    std::map<std::string, Nanos> told_;  ///< Recent notices and when they were posted.
+    std::map<std::string, Nanos> posted_at_;  ///< Recent notices and when they were posted.
 };
 
 }  // namespace quorate::group

@@ -237,21 +237,21 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     poll_recorder_.will_restore(restored);
     // Report the poll results and missed actions that the skipped entries would have produced.
     for (const auto& missed : restored.results_since(machine.applied())) {
-        own_votes.tell(missed);
+        own_votes.report_result(missed);
         if (restored.actions().contains(missed.poll)) continue;
         const consensus::Poll* open = machine.find_poll(missed.poll);
         armed_actions_.report_missed(missed, open != nullptr ? open->topic : Payload());
     }
-    std::set<PollId> told;
+    std::set<PollId> already_asked;
     for (const auto& [id, poll] : machine.open_polls()) {
-        told.insert(id);
+        already_asked.insert(id);
         // The poll's result is lost: so many polls have closed since that the snapshot omits it.
         if (!restored.find_poll(id) && !restored.find_result(id)) own_votes.report_lost(poll);
     }
     std::set<PollId> known_actions;
     for (const auto& [id, action] : machine.actions()) known_actions.insert(id);
     machine = restored;
-    client_proxy_.begin_anew();
+    client_proxy_.reset();
     sizes_.restored();
     timings_.follow(snapshot.index);
     inside_->polls.restored();
@@ -272,7 +272,7 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
         report_joined();
     }
     poll_recorder_.restored();
-    own_votes.ask_for_missed(told);
+    own_votes.ask_for_missed(already_asked);
     own_votes.cast_early();
 }
 

@@ -41,9 +41,9 @@ std::optional<wire::Frame> FrameGate::read(const Payload& bytes) {
             break;
         case wire::Drop::other_version:
             ++drops.other_version;
-            access_.tell("dropped a frame with protocol " + error.detail +
-                         ": this member supports only version " +
-                         std::to_string(wire::protocol_version));
+            access_.post_notice("dropped a frame with protocol " + error.detail +
+                                ": this member supports only version " +
+                                std::to_string(wire::protocol_version));
             break;
         case wire::Drop::other_group:
             ++drops.other_group;

@@ -31,7 +31,7 @@ void GroupLoop::Impl::take(const io::TransportEvent& event) {
         void operator()(const io::ProbeAnswered& e) { loop.detection_.probe_answered(e); }
         void operator()(const io::BeaconHeard& e) { loop.take_datagram(e.bytes); }
         void operator()(const io::RefusedByPeer& e) { loop.access_.refused(e.reason); }
-        void operator()(const io::SecurityNotice& e) { loop.access_.tell(e.sentence); }
+        void operator()(const io::SecurityNotice& e) { loop.access_.post_notice(e.sentence); }
         void operator()(const io::SeveralAddresses& e) { loop.introductions_.found_several(e); }
     };
     std::visit(Visitor{*this}, event);

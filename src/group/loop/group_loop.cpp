@@ -304,7 +304,7 @@ void GroupLoop::Impl::on_heartbeat() {
     }
     if (is_overruled()) give_way_to(group_.leader());
     if (finished_) return;
-    peers_.count_company();
+    peers_.recount_peers();
     if (context_.is_leaderless()) leaderless_.on_heartbeat();
     if (inside_ && group_.machine->level() > context_.options.level) {
         return refuse(outdated_level_message(context_.options.group));

@@ -61,14 +61,14 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
                       std::to_string(stored.applied));
     sizes_.came_back(again.machine->coming_size());
     armed_actions_.acted_before(stored.acted);
-    if (stored.rebooted) armed_actions_.machine_started_anew();
+    if (stored.rebooted) armed_actions_.note_reboot();
     enter(std::make_unique<Raft>(raft_options(promises_.withhold_until()), context_.time,
                                  std::move(stored.base), stored.hard_state,
                                  std::move(stored.entries), stored.applied),
           std::move(again.machine));
     timings_.extend_startup_wait();
     armed_actions_.acted_before(base::long_ago);
-    if (stored.rebooted) inside_->replica.machine_started_anew();
+    if (stored.rebooted) inside_->replica.note_reboot();
     for (const auto& [poll, action] : group_.machine->actions()) persist_if_missed(action);
     // Peers may have restarted at other endpoints, so a refusal at a stored endpoint proves
     // nothing.
@@ -85,8 +85,8 @@ void GroupLoop::Impl::replay(ReplayedLog again) {
     std::deque<Event> events{Replay{again.from}};
     // Move the messages one by one, so that a replay of a million messages is not in memory twice.
     for (; !again.messages.empty(); again.messages.pop_front()) {
-        ReplayedLog::Said& said = again.messages.front();
-        events.emplace_back(message_of(std::move(said.message), said.term));
+        ReplayedLog::ReplayedMessage& replayed = again.messages.front();
+        events.emplace_back(message_of(std::move(replayed.message), replayed.term));
     }
     context_.outbox.replay(std::move(events));
 }
@@ -124,7 +124,7 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
             .take_state = [this](const raft::Snapshot& snapshot) { take_state(snapshot); }});
     proposer_.entered(inside_->appender, inside_->forwarder);
     armed_actions_.restored(*group_.machine, {});
-    client_proxy_.begin_anew();
+    client_proxy_.reset();
     context_.status_changed();
     if (!group_.has(context_.self)) return;
     report_joined();
@@ -206,15 +206,15 @@ void GroupLoop::Impl::leave_incarnation() {
     context_.joined = false;
     proposer_.left();
     watch_.left();
-    client_proxy_.begin_anew();
+    client_proxy_.reset();
 }
 
 /// Takes a new id, which no peer knows yet, and resets all state that is keyed by member id.
 void GroupLoop::Impl::reset_identity() {
     context_.take_another_id();
     sender_.forget_all();
-    links_.begin_anew();
-    messages_.begin_anew();
+    links_.reset();
+    messages_.reset();
     detection_.forget_all();
     // The group may continue from backups, whose runs are lower than those seen so far.
     if (context_.run == 0) peers_.forget_runs();
@@ -257,8 +257,8 @@ void GroupLoop::Impl::give_way_to(MemberId leader) {
 
 /// Reports that the group has permanently refused this member, and stops the member.
 void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
-    const std::string who = by ? " by member " + by.hex().substr(0, 8) : "";
-    context_.log_info("refused" + who + ": " + why);
+    const std::string by_member = by ? " by member " + by.hex().substr(0, 8) : "";
+    context_.log_info("refused" + by_member + ": " + why);
     context_.outbox.post(Refused{why});
     finish();
 }
@@ -266,7 +266,7 @@ void GroupLoop::Impl::refuse(const std::string& why, MemberId by) {
 void GroupLoop::Impl::finish() {
     if (finished_) return;
     withdraw_leases();
-    say_farewell();
+    send_farewell();
     if (inside_) watch_.report_leader_lost();
     armed_actions_.disarm_all("this member has left the group");
     proposer_.finished();
@@ -296,17 +296,17 @@ void GroupLoop::Impl::finish() {
     publisher_.publish();
 }
 
-void GroupLoop::Impl::say_farewell() {
-    if (context_.is_leaderless()) return leaderless_.say_farewell();
+void GroupLoop::Impl::send_farewell() {
+    if (context_.is_leaderless()) return leaderless_.send_farewell();
     if (!inside_ || leadership_.is_kept()) return;
     const raft::Configuration& configuration = group_.raft->configuration();
     const wire::Farewell farewell{group_.term(), context_.leaving};
     // If this member's Leave is committed, the log informs the others. Only voters also need a
     // Farewell, to avoid a delay in the next election.
-    const bool told = !group_.has(context_.self);
+    const bool leave_committed = !group_.has(context_.self);
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
-        if (told && !configuration.is_voter(member.id)) continue;
+        if (leave_committed && !configuration.is_voter(member.id)) continue;
         sender_.send(member.id, sender_.endpoint_of(member), farewell);
     }
     for (const MemberId& id : configuration.distinct_voters()) {

@@ -38,7 +38,7 @@ public:
     /// that frames do not accumulate.
     bool reaches(MemberId id);
     /// Resets the retry times. Called when this member abandons its incarnation.
-    void begin_anew() { retry_at_.clear(); }
+    void reset() { retry_at_.clear(); }
 
 private:
     bool in_a_crowd() const;

@@ -123,7 +123,7 @@ private:
     void refuse(const std::string& why, MemberId by = {});
     void finish();
     void withdraw_leases();
-    void say_farewell();
+    void send_farewell();
     void leave_incarnation();
     void reset_identity();
 

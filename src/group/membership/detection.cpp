@@ -75,7 +75,7 @@ void Detection::speaks(MemberId id) {
     if (peer == nullptr || !peer->dead) return;
     // Only a durable member can return after a Farewell. If it was restored from a backup, its run
     // number is not higher, so starts_again() does not revive it.
-    if (peer->said_farewell && !context_.options.spec.durable) return;
+    if (peer->sent_farewell && !context_.options.spec.durable) return;
     if (peer->dead_at + 4 * context_.timing().election_max < context_.now()) lift(id);
 }
 
@@ -87,10 +87,10 @@ bool Detection::starts_again(MemberId id, std::uint64_t run) {
 }
 
 void Detection::reconsider() {
-    const Nanos patience = 2 * context_.timing().peer_timeout;
+    const Nanos timeout = 2 * context_.timing().peer_timeout;
     for (const auto& [id, peer] : peers_.all()) {
-        const bool doubtful = peer.dead && !peer.said_farewell && group_.has(id);
-        if (doubtful && peer.dead_at + patience < context_.now()) lift(id);
+        const bool doubtful = peer.dead && !peer.sent_farewell && group_.has(id);
+        if (doubtful && peer.dead_at + timeout < context_.now()) lift(id);
     }
 }
 
@@ -101,12 +101,12 @@ void Detection::lift(MemberId id) {
 }
 
 bool Detection::is_silent(MemberId id, Nanos since) {
-    const Nanos patience = context_.timing().peer_timeout;
+    const Nanos timeout = context_.timing().peer_timeout;
     // Restart the count at a timing change, so that a shorter timeout does not apply retroactively.
     const Nanos sign =
         std::max({last_heard_at(id), since, context_.stall_ended_at, context_.retimed.at});
-    if (sign + patience <= context_.now()) return true;
-    if (sign + patience / 2 <= context_.now()) suspect(id);
+    if (sign + timeout <= context_.now()) return true;
+    if (sign + timeout / 2 <= context_.now()) suspect(id);
     return false;
 }
 

@@ -28,9 +28,9 @@ bool Founding::may_have_kept_lease() const {
     return context_.options.member.keeps_lease && promises_.withholds(context_.time);
 }
 
-bool Founding::waits_for_heir() const {
+bool Founding::waits_for_better_claim() const {
     return std::any_of(peers_.all().begin(), peers_.all().end(), [&](const auto& each) {
-        return is_better_heir(context_, group_, each.first, each.second) &&
+        return has_better_claim(context_, group_, each.first, each.second) &&
                may_found(context_, peers_, each.second);
     });
 }
@@ -47,7 +47,7 @@ void Founding::begin_if_possible() {
     const std::size_t members = visible.size() + 1 - witnesses;
     // At most half of the voters may be witnesses.
     const std::size_t present = members + std::min(witnesses, members);
-    if (present < spec.founders() || waits_for_heir()) {
+    if (present < spec.founders() || waits_for_better_claim()) {
         restart_wait();
         return;
     }
@@ -116,7 +116,7 @@ bool Founding::proposed(const wire::Header& from, const wire::FoundingProposal& 
     const bool promised =
         promises_.keeps_from(proposal.founding, context_.time) || may_have_kept_lease();
     const bool loses_data =
-        group_.inheritance && !(peer && is_better_heir(context_, group_, from.sender, *peer));
+        group_.inheritance && !(peer && has_better_claim(context_, group_, from.sender, *peer));
     answer.accepted = !group_.raft && !context_.leaving && !context_.only_joins && !own_ &&
                       !promised && !loses_data && proposal.spec == context_.options.spec;
     if (answer.accepted) {

@@ -70,7 +70,7 @@ private:
     /// Enters the incarnation. `inheritance` is the initial registry, or null for an empty
     /// registry.
     void enter(const wire::FoundingDone& done, const Inheritance* inheritance);
-    bool waits_for_heir() const;
+    bool waits_for_better_claim() const;
     bool may_have_kept_lease() const;
     Nanos age_limit() const;
     Nanos random_backoff();

@@ -26,8 +26,8 @@ bool misses_leavers(const raft::Configuration& configuration, const Peers& peers
 
 }  // namespace
 
-std::optional<wire::LogEnd> claim_of_heir(const Context& context, const GroupState& group,
-                                          const Peers& peers) {
+std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
+                                             const Peers& peers) {
     const GroupSpec& spec = context.options.spec;
     const bool founds = context.options.member.role == Role::member && !context.leaving;
     if (!founds || spec.durable || !spec.refound_after) return std::nullopt;
@@ -40,7 +40,7 @@ std::optional<wire::LogEnd> claim_of_heir(const Context& context, const GroupSta
 
 std::optional<Inheritance> inherit(const Context& context, const GroupState& group,
                                    const Peers& peers) {
-    const auto claim = claim_of_heir(context, group, peers);
+    const auto claim = carry_over_claim(context, group, peers);
     if (!claim || group.inheritance) return group.inheritance;
     consensus::StateMachine machine = *group.machine;
     machine.record_registry_into(nullptr);
@@ -54,8 +54,8 @@ std::optional<Inheritance> inherit(const Context& context, const GroupState& gro
                        *claim};
 }
 
-bool is_better_heir(const Context& context, const GroupState& group, MemberId id,
-                    const Peer& peer) {
+bool has_better_claim(const Context& context, const GroupState& group, MemberId id,
+                      const Peer& peer) {
     const auto& theirs = peer.standing.inheritance;
     if (!theirs || !group.inheritance) return theirs.has_value();
     const wire::LogEnd& ours = group.inheritance->as_of;

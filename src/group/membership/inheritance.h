@@ -18,8 +18,8 @@ namespace quorate::group {
 /// Returns this member's claim to be the heir if the quorum is lost: the epoch, last term and last
 /// index of the log that its registry comes from. Returns nullopt if it has no registry to carry
 /// over.
-std::optional<wire::LogEnd> claim_of_heir(const Context& context, const GroupState& group,
-                                          const Peers& peers);
+std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
+                                             const Peers& peers);
 
 /// Returns the state to carry over when this member abandons its incarnation, or nullopt if there
 /// is none. This member must be in an incarnation.
@@ -29,7 +29,8 @@ std::optional<Inheritance> inherit(const Context& context, const GroupState& gro
 /// Returns whether `peer` should found the next incarnation instead of this member, because it
 /// carries over a more up-to-date registry. The smaller id wins a tie. This member must not be in
 /// an incarnation.
-bool is_better_heir(const Context& context, const GroupState& group, MemberId id, const Peer& peer);
+bool has_better_claim(const Context& context, const GroupState& group, MemberId id,
+                      const Peer& peer);
 
 /// Returns the number of peers that could found the next incarnation with this member: those that
 /// are in no incarnation, or that also wait to carry over a registry.

@@ -28,7 +28,7 @@ void Introductions::write_standing(wire::Standing& standing) const {
     standing.other_size = sizes_.other();
     standing.retimings = context_.retimed.count;
     standing.inheritance =
-        watch_.has_quorum() ? std::nullopt : claim_of_heir(context_, group_, peers_);
+        watch_.has_quorum() ? std::nullopt : carry_over_claim(context_, group_, peers_);
     if (!group_.raft) return;
     const auto& growing = group_.machine->growing();
     standing.other_size = growing ? growing->size : 0;
@@ -108,8 +108,8 @@ void Introductions::announce_move() {
 
 /// Returns whether a member reports a new endpoint without having restarted. The frame may be stale
 /// or forged, so the caller must verify the endpoint with a Hello.
-bool Introductions::says_it_has_moved(const wire::Header& from,
-                                      const wire::Introduction& self) const {
+bool Introductions::reports_new_endpoint(const wire::Header& from,
+                                         const wire::Introduction& self) const {
     if (from.run != sender_.run_of(from.sender) || !group_.counts(from.sender)) return false;
     const std::string& known = sender_.endpoint_of(from.sender);
     return !known.empty() && known != self.endpoint;
@@ -125,7 +125,7 @@ void Introductions::follow(MemberId id, const std::string& endpoint, Nanos asked
     context_.membership_changed();
 }
 
-void Introductions::say_hellos() {
+void Introductions::send_hellos() {
     for (auto& [endpoint, greeting] : peers_.greetings()) {
         if (context_.now() < greeting.next_at || greeting.hinted) continue;
         greeting.interval = greeting_interval(greeting);
@@ -196,7 +196,7 @@ void Introductions::introduce(const wire::Header& from, const wire::Introduction
 /// Sends a Hello to verify a member's new endpoint. Sends at most one per heartbeat, because each
 /// Hello invalidates the nonce of the previous one.
 void Introductions::look_for(const wire::Header& from, const wire::Introduction& self) {
-    if (!says_it_has_moved(from, self)) return;
+    if (!reports_new_endpoint(from, self)) return;
     const HelloTarget* last = peers_.find_greeting(self.endpoint);
     if (last != nullptr && last->sent_at + context_.timing().heartbeat > context_.now()) return;
     peers_.greet_now(self.endpoint, context_.now());
@@ -208,8 +208,8 @@ Nanos Introductions::announcement_interval() const {
     const std::size_t crowd = context_.options.crowd;
     const bool hears_few = peers_.greetings().size() <= crowd;  // This includes beacon hints.
     if (!is_settled() && hears_few) return 2 * context_.timing().heartbeat;
-    const std::size_t company = std::max(peers_.company(), group_.roster().size());
-    return std::clamp<Nanos>(resting_interval * company / crowd, resting_interval,
+    const std::size_t peer_count = std::max(peers_.peer_count(), group_.roster().size());
+    return std::clamp<Nanos>(resting_interval * peer_count / crowd, resting_interval,
                              3 * resting_interval);
 }
 
@@ -364,7 +364,7 @@ void Introductions::heard_beacon(const wire::Header& from, const wire::Beacon& b
             : !reaches_leader() || beacon.standing.incarnation != group_.incarnation();
     // Beacons are unauthenticated. To limit abuse, each beacon causes at most one dial, and each
     // endpoint is dialled at most once in two heartbeats.
-    if (!stranger && !says_it_has_moved(from, beacon.self)) return;
+    if (!stranger && !reports_new_endpoint(from, beacon.self)) return;
     if (!transport_.lets_in(beacon.key)) return;
     HelloTarget& greeting = peers_.greet_hinted(beacon.self.endpoint, context_.now());
     const Nanos pause = 2 * context_.timing().heartbeat;

@@ -35,7 +35,7 @@ public:
 
     void on_turn() {
         if (sender_.own_endpoint() != announced_endpoint_) announce_move();
-        say_hellos();
+        send_hellos();
         announce();
     }
     Nanos next_deadline() const;
@@ -66,10 +66,10 @@ public:
 private:
     /// Notifies all peers that this member's address changed (docs/internals/protocol.md, Moving).
     void announce_move();
-    bool says_it_has_moved(const wire::Header& from, const wire::Introduction& self) const;
+    bool reports_new_endpoint(const wire::Header& from, const wire::Introduction& self) const;
     void look_for(const wire::Header& from, const wire::Introduction& self);
     void follow(MemberId id, const std::string& endpoint, Nanos asked_at);
-    void say_hellos();
+    void send_hellos();
     /// Announces this member on the beacon, if the beacon is enabled and an announcement is due.
     void announce();
     wire::Hello hello_for(HelloTarget& greeting);

@@ -98,7 +98,7 @@ void LeaderlessGroup::show(MemberRecord& member, const std::vector<Property>& pr
     context_.outbox.post(MemberChanged{member.id, member.name, properties});
 }
 
-void LeaderlessGroup::say_farewell() {
+void LeaderlessGroup::send_farewell() {
     for (const MemberRecord& member : group_.members_met) {
         if (member.id != context_.self) sender_.send(member.id, member.endpoint, wire::Farewell{});
     }

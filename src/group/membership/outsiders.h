@@ -15,7 +15,7 @@ namespace quorate::group {
 /// Returns whether there are so many peers that this member must keep its traffic from growing with
 /// their number.
 inline bool in_a_crowd(const Context& context, const Peers& peers) {
-    return peers.company() > context.options.crowd;
+    return peers.peer_count() > context.options.crowd;
 }
 
 /// Returns the interval between Hellos to one endpoint during discovery. It is normally one
@@ -24,7 +24,7 @@ inline bool in_a_crowd(const Context& context, const Peers& peers) {
 inline Nanos greeting_beat(const Context& context, const Peers& peers) {
     const Nanos heartbeat = context.timing().heartbeat;
     if (!in_a_crowd(context, peers)) return heartbeat;
-    return std::min<Nanos>(heartbeat * peers.company(), context.forgets_after() / 2);
+    return std::min<Nanos>(heartbeat * peers.peer_count(), context.forgets_after() / 2);
 }
 
 /// Returns how long a HelloReply stays valid: until the next reply is three heartbeats overdue.

@@ -133,7 +133,7 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     }
     report_quorum();
     std::optional<std::string> why = reason_to_abandon();
-    if (seen_.has_quorum || !claim_of_heir(context_, group_, peers_)) return why;
+    if (seen_.has_quorum || !carry_over_claim(context_, group_, peers_)) return why;
     // This member holds a registry to carry over, so it stays until a founding is possible. If the
     // quorum may still return, it leaves only when enough others could found without it, because
     // those members are waiting for its registry.

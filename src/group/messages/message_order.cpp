@@ -39,9 +39,9 @@ MessageOrder::Place MessageOrder::place(const wire::Header& from, const wire::Ap
     if (messages.before < sender.next) {
         // Frame sequence numbers only increase, so a newer frame with a lower message count means
         // that the sender has restarted its count.
-        const bool anew = messages.sequence > sender.sequence;
-        if (!anew && !is_persistently_behind(sender, messages, now)) return Place::late;
-        if (!anew) add_lost(sender, messages.before - sender.behind_from);
+        const bool restarted = messages.sequence > sender.sequence;
+        if (!restarted && !is_persistently_behind(sender, messages, now)) return Place::late;
+        if (!restarted) add_lost(sender, messages.before - sender.behind_from);
         drop_all(sender);
         sender.next = messages.before;
     }
@@ -214,7 +214,7 @@ void SentMessages::heard_again(MemberId id, Nanos since, Nanos now) {
     }
 }
 
-void SentMessages::told(Receiver& receiver, Nanos now) {
+void SentMessages::mark_count_sent(Receiver& receiver, Nanos now) {
     receiver.send_count_at = receiver.repeat_count ? now + reconnect_time : base::never;
     receiver.repeat_count = false;
 }

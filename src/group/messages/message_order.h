@@ -130,15 +130,15 @@ public:
     /// Call when member `id` is heard again after being silent from time `since`. Schedules another
     /// count-only frame if the previous frames may have been lost with a connection.
     void heard_again(MemberId id, Nanos since, Nanos now);
-    /// Calls tell(id, count) for each receiver whose count-only frame is due.
-    template <class Tell>
-    void send_due_counts(Nanos now, Tell&& tell) {
+    /// Calls send(id, count) for each receiver whose count-only frame is due.
+    template <class Send>
+    void send_due_counts(Nanos now, Send&& send) {
         if (now < next_) return;
         next_ = base::never;
         for (auto& [id, receiver] : receivers_) {
             if (receiver.send_count_at <= now) {
-                tell(id, receiver.count);
-                told(receiver, now);
+                send(id, receiver.count);
+                mark_count_sent(receiver, now);
             }
             next_ = std::min(next_, receiver.send_count_at);
         }
@@ -149,7 +149,7 @@ public:
     void clear() { receivers_.clear(); }
 
 private:
-    static void told(Receiver& receiver, Nanos now);
+    static void mark_count_sent(Receiver& receiver, Nanos now);
     void schedule_count(Receiver& receiver, Nanos now);
 
     std::size_t most_;

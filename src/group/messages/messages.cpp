@@ -246,7 +246,7 @@ void Messages::starts_again(MemberId id) {
     }
 }
 
-void Messages::begin_anew() {
+void Messages::reset() {
     sent_.clear();
     order_.clear();
     waiting_.clear();

@@ -70,7 +70,7 @@ public:
     /// Call when member `id` has restarted. Resets the message counts in both directions.
     void starts_again(MemberId id);
     /// Forgets all message counts and queued frames. Call when this member takes a new id.
-    void begin_anew();
+    void reset();
 
 private:
     /// The messages that the component has sent to one receiver in this loop iteration.

@@ -30,7 +30,7 @@ const consensus::Turn* turn_in(const consensus::Command& command) {
 }  // namespace
 
 void ClientProxy::asked(io::ClientRequests& requests) {
-    if (!std::exchange(serves_, true)) begin_anew();
+    if (!std::exchange(serves_, true)) reset();
     for (consensus::Command& command : requests.commands) {
         std::uint64_t key = 0;
         if (auto* open = std::get_if<consensus::OpenClient>(&command)) {
@@ -72,7 +72,7 @@ void ClientProxy::replace_if_refused(consensus::ChangeRegistry& change, RequestQ
     change.identities.clear();
 }
 
-void ClientProxy::begin_anew() {
+void ClientProxy::reset() {
     if (!serves_) return;
     queues_.clear();
     unsent_.clear();

@@ -48,7 +48,7 @@ public:
     void asked(io::ClientRequests& requests);
     /// Discards all pending requests and has the server resynchronise. Call when the state machine
     /// has been replaced or removed, because the results of the skipped entries are unknown.
-    void begin_anew();
+    void reset();
 
     // ---- results ----
     void take(const consensus::ClientOpened& effect);

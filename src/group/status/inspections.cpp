@@ -30,7 +30,7 @@ constexpr std::size_t page_bytes = std::size_t{256} << 10;
 /// without a request.
 constexpr Nanos longest_silence = std::chrono::seconds(10);
 constexpr std::size_t max_visitors = 65536;
-constexpr Nanos between_looks = std::chrono::seconds(1);
+constexpr Nanos sweep_interval = std::chrono::seconds(1);
 
 std::size_t bytes_of(const wire::Inspect& question) {
     std::size_t bytes = sizeof question + question.path.size() + question.after.size();
@@ -155,8 +155,8 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
 }
 
 void Inspections::change(const wire::Header& from, const wire::Inspect& question) {
-    if (looked_for_old_at_ + between_looks <= context_.now()) {
-        looked_for_old_at_ = context_.now();
+    if (last_sweep_at_ + sweep_interval <= context_.now()) {
+        last_sweep_at_ = context_.now();
         std::erase_if(change_requests_, [&](const auto& visitor) {
             return visitor.second.since + longest_silence < context_.now();
         });

@@ -91,7 +91,7 @@ private:
     std::map<std::uint64_t, ChangeRequest> change_requests_;  ///< Recent change requests, by nonce.
     /// The nonce of each client's latest change request.
     std::map<MemberId, std::uint64_t> latest_;
-    Nanos looked_for_old_at_ = base::long_ago;
+    Nanos last_sweep_at_ = base::long_ago;
     std::map<std::pair<MemberId, std::uint64_t>, View> views_;
 };
 

@@ -59,7 +59,7 @@ Seats count_seats(const raft::Configuration& committed, const raft::Configuratio
     return {latest.seats, fewest.voters(), fewest.to_spare()};
 }
 
-void SeatWatch::look() {
+void SeatWatch::refresh() {
     if (!group_.raft || !context_.joined) reported_.reset();
     if (!group_.raft) return;
     const Seats seats = count();
@@ -77,13 +77,13 @@ void SeatWatch::on_configuration() {
 /// first reads old heartbeats, and its configuration may be out of date.
 raft::Backing SeatWatch::reported_by_leader() {
     if (group_.leads() || !group_.raft->hears_leader(context_.time)) {
-        hearing_since_ = base::never;
+        leader_heard_since_ = base::never;
         return {};
     }
-    if (hearing_since_ == base::never || hearing_since_ < context_.stall_ended_at) {
-        hearing_since_ = context_.now();
+    if (leader_heard_since_ == base::never || leader_heard_since_ < context_.stall_ended_at) {
+        leader_heard_since_ = context_.now();
     }
-    const bool settled = hearing_since_ + context_.timing().election_max <= context_.now();
+    const bool settled = leader_heard_since_ + context_.timing().election_max <= context_.now();
     return settled ? group_.raft->backing() : raft::Backing{};
 }
 
@@ -112,10 +112,11 @@ Seats SeatWatch::count() {
     const bool judges = this->judges();
     Seats seats = count_seats(log.configuration_at(raft.commit_index()), log.configuration(),
                               [&](MemberId id) { return answers(id, judges); });
-    const raft::Backing told = reported_by_leader();
+    const raft::Backing reported = reported_by_leader();
     if (!judges) {
-        if (told.voters > 0) seats.voters = std::min<std::uint32_t>(seats.voters, told.voters);
-        seats.may_fail = std::min<std::uint32_t>(seats.may_fail, told.may_fail);
+        if (reported.voters > 0)
+            seats.voters = std::min<std::uint32_t>(seats.voters, reported.voters);
+        seats.may_fail = std::min<std::uint32_t>(seats.may_fail, reported.may_fail);
     }
     if (group_.leads()) {
         counted_by_ = raft.configuration_index();

@@ -29,7 +29,7 @@ public:
 
     /// Recounts the voters, and posts a Seats event if the result has changed. Call whenever the
     /// status may have changed.
-    void look();
+    void refresh();
     /// On the leader, recounts if the configuration has changed. The leader must not send a new
     /// configuration with the old failure tolerance: if it then crashed, its followers would keep
     /// reporting the wrong value.
@@ -54,7 +54,7 @@ private:
     /// The last reported counts. Empty while this member has not joined.
     std::optional<Seats> reported_;
     /// The time since which the leader has been heard without interruption.
-    Nanos hearing_since_ = base::never;
+    Nanos leader_heard_since_ = base::never;
 };
 
 }  // namespace quorate::group

@@ -79,7 +79,7 @@ void StatusPublisher::publish() {
     show_registry();
     if (group_.raft) notice_other_token();
     if (context_.status_is_new()) {
-        seats_.look();
+        seats_.refresh();
         show();
     }
     // Publish a new lease after the status that contains its fencing token, so that a reader never

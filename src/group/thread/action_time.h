@@ -54,7 +54,8 @@ public:
         const std::optional<base::Nanos> error = seen.time.error_at(now);
         if (!error) return std::nullopt;
         const base::Nanos stood_still = read(now.raw) - seen.time.read(now.raw);
-        const base::Nanos strayed = then ? seen.time.strayed_since(*then) : base::Nanos{0};
+        const base::Nanos strayed =
+            then ? seen.time.error_accumulated_since(*then) : base::Nanos{0};
         return *error + std::max(stood_still, base::Nanos{0}) + strayed;
     }
 

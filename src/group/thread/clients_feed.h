@@ -2,7 +2,7 @@
 // updates (io::ClientNews) travel through the mailbox, and the resulting tree is published
 // separately. This class keeps the two in step.
 //
-//   feed.tell(std::move(news), tree, send);                        // worker
+//   feed.publish(std::move(news), tree, send);                     // worker
 //
 //   feed.add(std::move(news));                                     // component, on arrival
 //   feed.follow(collect, [&](const io::ClientNews& news) { … });   // updates up to feed.tree()
@@ -26,7 +26,7 @@ public:
     /// Passes `news` to `send`, and then publishes `tree`. If too many registry changes are in
     /// flight already, drops the changes from `news` and clears its `lists_all`.
     template <class Send>
-    void tell(io::ClientNews news, const registry::Tree& tree, Send&& send) {
+    void publish(io::ClientNews news, const registry::Tree& tree, Send&& send) {
         constexpr std::size_t most_changes = 1'000'000;
         if (changes_.load(std::memory_order_relaxed) > most_changes) {
             news.changes.clear();

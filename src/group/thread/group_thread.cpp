@@ -169,7 +169,7 @@ private:
         loop_->turn(inputs_);
         transport_->set_redial_after(redial_after_by(loop_->timing()));
         const std::size_t decided = mailbox_.flush();
-        if (disk_) write_delay_.told(decided, read_monotonic(), disk_->sync_took());
+        if (disk_) write_delay_.record_outcomes(decided, read_monotonic(), disk_->sync_took());
         if (idle) base::let_go_of_idle_blocks(read_monotonic());
     }
 

@@ -252,7 +252,7 @@ void InprocMailbox::publish_session(std::uint64_t session, base::Nanos until) {
 }
 
 void InprocMailbox::tell_clients(io::ClientNews news, const registry::Tree& tree) {
-    published_.clients().tell(std::move(news), tree, [this](io::ClientNews&& sent) {
+    published_.clients().publish(std::move(news), tree, [this](io::ClientNews&& sent) {
         send_up(std::make_unique<io::ClientNews>(std::move(sent)).release());
     });
     events_wait_.raise();

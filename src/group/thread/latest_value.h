@@ -6,7 +6,7 @@
 //
 //   if (latest.follow()) …                    // component: switches to the latest version
 //   latest.now().find("/config");             // unchanged until the next follow()
-//   compare(latest.told(), latest.now()); latest.mark_notified();
+//   compare(latest.last_notified(), latest.now()); latest.mark_notified();
 //
 // Only one thread may write, and only one may read.
 #pragma once
@@ -22,9 +22,9 @@ public:
     // ---- the worker ----
     /// Publishes `value` in a slot that the reader is not using.
     void show(const Value& value) {
-        // Load now_ before told_, because the reader moves a slot from now_ to told_.
+        // Load now_ before notified_, because the reader moves a slot from now_ to notified_.
         unsigned free = 0;
-        while (free == newest_.load() || free == now_.load() || free == told_.load()) ++free;
+        while (free == newest_.load() || free == now_.load() || free == notified_.load()) ++free;
         values_[free] = value;
         newest_.store(free);
     }
@@ -48,14 +48,14 @@ public:
     const Value& now() const { return values_[now_.load()]; }
     /// Returns the value that now() had at the last mark_notified(), which is the last value
     /// reported to the component's views.
-    const Value& told() const { return values_[told_.load()]; }
-    void mark_notified() { told_.store(now_.load()); }
+    const Value& last_notified() const { return values_[notified_.load()]; }
+    void mark_notified() { notified_.store(now_.load()); }
 
 private:
     std::array<Value, 4> values_;  ///< up to three slots are in use while show() fills another
     std::atomic<unsigned> newest_{0};
-    std::atomic<unsigned> now_{0};   ///< the slot of now(); written by the component
-    std::atomic<unsigned> told_{0};  ///< the slot of told(); written by the component
+    std::atomic<unsigned> now_{0};       ///< the slot of now(); written by the component
+    std::atomic<unsigned> notified_{0};  ///< the slot of last_notified(); written by the component
 };
 
 }  // namespace quorate::group

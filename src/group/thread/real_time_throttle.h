@@ -31,14 +31,15 @@ public:
         ++sleeps_;
         slept = std::max(slept - switch_cost_, base::Nanos(0));
         const base::Nanos worked = std::max(now - counted_ - slept, base::Nanos(0));
-        owed_ = std::clamp(owed_ + worked / work_for_each_rest - slept, base::Nanos(0), longest);
+        pause_due_ =
+            std::clamp(pause_due_ + worked / work_for_each_rest - slept, base::Nanos(0), longest);
         counted_ = now;
         const base::Nanos next = now - now % period + period;
-        const bool others_rest = now >= next - owed_;
-        const bool missed_that = owed_ == longest;
+        const bool others_rest = now >= next - pause_due_;
+        const bool missed_that = pause_due_ == longest;
         if (!others_rest && !missed_that) return std::nullopt;
-        counted_ = std::min(next, now + owed_);
-        owed_ -= counted_ - now;
+        counted_ = std::min(next, now + pause_due_);
+        pause_due_ -= counted_ - now;
         return counted_;
     }
 
@@ -62,8 +63,8 @@ private:
     static constexpr int work_for_each_rest = 4;
     static constexpr base::Nanos longest = std::chrono::microseconds(2500);
 
-    base::Nanos counted_;  ///< the time up to which work and pauses are accounted for
-    base::Nanos owed_{};   ///< the pause time that the worker has accumulated but not taken
+    base::Nanos counted_;      ///< the time up to which work and pauses are accounted for
+    base::Nanos pause_due_{};  ///< the pause time that the worker has accumulated but not taken
     base::Nanos switch_cost_{};
     // The time and CPU time of the last calibration, and the awake time and sleeps since then.
     base::Nanos calibrated_ = counted_;

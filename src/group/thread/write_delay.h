@@ -2,9 +2,9 @@
 // A component that receives many outcomes at once usually responds with as many new requests, one
 // at a time. If the first request were written alone, the others would wait for two disk syncs.
 //
-//   delay.told(outcomes, now, sync);                       // at the end of a loop iteration
-//   mailbox.may_sleep(delay.enough());                     // sleep until delay.until() at most
-//   if (mailbox.presses()) delay.end();                    // an urgent request ends the delay
+//   delay.record_outcomes(outcomes, now, sync);  // at the end of a loop iteration
+//   mailbox.may_sleep(delay.enough());           // sleep until delay.until() at most
+//   if (mailbox.presses()) delay.end();          // an urgent request ends the delay
 //   if (!delay.goes_on(mailbox.waiting(), now)) take_requests();
 //
 // If a delay collects too few requests, delaying is suspended for a while. The class makes no
@@ -23,7 +23,7 @@ public:
     /// Records that the outcomes of `outcomes` logged requests were delivered, and starts a delay
     /// if it is likely to help. `sync` is the duration of the last disk sync; if that is short,
     /// batching gains nothing.
-    void told(std::size_t outcomes, base::Nanos now, base::Nanos sync) {
+    void record_outcomes(std::size_t outcomes, base::Nanos now, base::Nanos sync) {
         if (outcomes < 2 || sync < shortest_sync) return;
         if (backoff_left_ > 0) {
             --backoff_left_;

@@ -19,7 +19,7 @@ std::optional<Nanos> ActionClocks::error_of(ActionClock clock) const {
 std::optional<Nanos> ActionClocks::error_for(const consensus::ActionTerms& terms) const {
     std::optional<Nanos> error = error_of(terms.clock);
     if (error && terms.clock == ActionClock::group && terms.strayed != Nanos{0}) {
-        *error += group_clock_.known().strayed_since(terms.strayed);
+        *error += group_clock_.known().error_accumulated_since(terms.strayed);
     }
     return error;
 }
@@ -87,7 +87,7 @@ void ActionClocks::put_stamp_on(consensus::Command& command,
     const consensus::ActionTerms& terms = armed->second.terms;
     cancel.stamp = stamp(terms.clock);
     if (terms.clock != ActionClock::group || cancel.stamp.latest == base::never) return;
-    const Nanos strayed = group_clock_.known().strayed_since(terms.strayed);
+    const Nanos strayed = group_clock_.known().error_accumulated_since(terms.strayed);
     cancel.stamp.earliest -= strayed;
     cancel.stamp.latest += strayed;
 }

@@ -104,7 +104,7 @@ void ArmedActions::follow(const GroupClock& clock) {
         const consensus::Action& action = armed->second.action;
         const consensus::ActionTerms& terms = action.terms;
         if (terms.clock != ActionClock::group) continue;
-        if (clock.known().strayed_since(terms.strayed) >= GroupClock::lost) {
+        if (clock.known().error_accumulated_since(terms.strayed) >= GroupClock::lost) {
             if (!cancel_alarm(armed)) continue;
             miss(action,
                  "the group clock was reset after the action was agreed on, because the leader "

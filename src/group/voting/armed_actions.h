@@ -50,7 +50,7 @@ public:
     /// has been set back. recover() clears the value once it has re-armed the stored actions.
     void acted_before(Nanos moment) { acted_before_ = moment; }
     /// Records that the host has rebooted since this member's previous run.
-    void machine_started_anew() { clock_is_new_ = true; }
+    void note_reboot() { clock_is_new_ = true; }
     /// Records that `poll` was opened before the reboot.
     void opened_before_start(PollId poll) { opened_before_start_.insert(poll); }
     /// Returns true if the action is scheduled on the CLOCK_MONOTONIC of an earlier boot.

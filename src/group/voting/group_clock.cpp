@@ -8,7 +8,7 @@ namespace {
 
 /// The cap on the accumulated error. Real elections never reach it; it keeps values from forged
 /// frames from overflowing.
-constexpr Nanos most_strayed = base::never / 8;
+constexpr Nanos max_accumulated_error = base::never / 8;
 
 }  // namespace
 
@@ -18,7 +18,7 @@ void GroupClock::enter(IncarnationId incarnation, const Moment& now) {
     time_.slept = now.elapsed - now.raw;
     awake_since_ = now.raw;  // ignore measurements of a previous run, which may predate a suspend
     leads_ = false;
-    reported_strayed_ = {};
+    reported_error_ = {};
     answers_.clear();
 }
 
@@ -34,7 +34,7 @@ void GroupClock::notice_sleep(const Moment& now) {
         // The group time now has an unbounded error, so mark the old timeline as lost and make the
         // followers measure again.
         time_.offset += longer;
-        time_.strayed = reported_strayed_ = time_.strayed + lost;
+        time_.strayed = reported_error_ = time_.strayed + lost;
         answers_.clear();
     } else {
         time_.error = base::never;
@@ -51,15 +51,15 @@ void GroupClock::lead(const Moment& now, raft::Term term) {
         time_.offset = -now.raw;
         // This member restarted and leads without ever having learned the group time. It starts a
         // new timeline, with an accumulated error far from that of any earlier timeline.
-        if (term > 1) time_.strayed = std::min<Nanos>(term * 3 * lost, most_strayed / 2);
+        if (term > 1) time_.strayed = std::min<Nanos>(term * 3 * lost, max_accumulated_error / 2);
     }
     // This member may have heard from later leaders whose clocks it never measured. Other members
     // may follow those clocks, so count the error that those leaders added twice: once away from
     // this member's timeline, and once back.
-    const Nanos not_measured = std::max(reported_strayed_ - time_.strayed, Nanos{0});
+    const Nanos not_measured = std::max(reported_error_ - time_.strayed, Nanos{0});
     time_.strayed += 2 * not_measured + error.value_or(lost) + Nanos{1};
-    if (time_.strayed > most_strayed) time_.strayed = lost;
-    reported_strayed_ = time_.strayed;
+    if (time_.strayed > max_accumulated_error) time_.strayed = lost;
+    reported_error_ = time_.strayed;
     time_.error = {};
     time_.since = now.raw;
     time_.drift_ppm = 0;
@@ -96,8 +96,8 @@ wire::Tick GroupClock::tick_for(MemberId follower, const Moment& now) {
 
 void GroupClock::learn(raft::Term term, const wire::Tick& tick, const Moment& now) {
     notice_sleep(now);
-    if (leads_ || tick.strayed <= Nanos{0} || tick.strayed > most_strayed) return;
-    reported_strayed_ = tick.strayed;
+    if (leads_ || tick.strayed <= Nanos{0} || tick.strayed > max_accumulated_error) return;
+    reported_error_ = tick.strayed;
     // A reply sent before this host was suspended gives no bound on the current offset.
     const bool answered =
         tick.heard != Nanos{0} && tick.asked >= awake_since_ && tick.asked <= now.raw;

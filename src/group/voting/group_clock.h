@@ -85,7 +85,7 @@ private:
     bool leads_ = false;
     /// The Moment::raw time of the last resume from suspend, or of enter().
     Nanos awake_since_ = base::long_ago;
-    Nanos reported_strayed_{};  ///< The accumulated error that the most recent leader reported.
+    Nanos reported_error_{};  ///< The accumulated error that the most recent leader reported.
     struct Answer {
         Nanos asked;
         Nanos heard;

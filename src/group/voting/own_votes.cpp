@@ -87,9 +87,9 @@ void OwnVotes::ask(const consensus::Poll& poll) {
     if (!may_be_good) refuse_for_the_clock(poll);
 }
 
-void OwnVotes::ask_for_missed(const std::set<PollId>& told) {
+void OwnVotes::ask_for_missed(const std::set<PollId>& already_asked) {
     for (const auto& [id, poll] : machine_.open_polls()) {
-        if (poll.waits_for(context_.self) && !told.contains(id)) ask(poll);
+        if (poll.waits_for(context_.self) && !already_asked.contains(id)) ask(poll);
     }
 }
 
@@ -136,7 +136,7 @@ void OwnVotes::settled(PollId poll) {
 
 void OwnVotes::closed(const consensus::PollClosed& result) {
     retire(result.poll);
-    tell(result);
+    report_result(result);
 }
 
 /// Moves the vote to past_votes_, where it is kept for at least as long as the poll's result.
@@ -160,7 +160,7 @@ void OwnVotes::restored() {
     }
 }
 
-void OwnVotes::tell(const consensus::PollClosed& result) {
+void OwnVotes::report_result(const consensus::PollClosed& result) {
     if (!should_report(result.poll, base::is_among(context_.self, result.voters))) return;
     // A result from a snapshot has no topic. The state machine that the snapshot is about to
     // replace may still hold the poll as open, so take the topic from there.

@@ -44,8 +44,8 @@ public:
     /// Votes no automatically if the poll is an action for which this member's clock is unsuitable.
     void ask(const consensus::Poll& poll);
     /// Calls ask() for each open poll that still needs this member's vote, except the polls in
-    /// `told`.
-    void ask_for_missed(const std::set<PollId>& told);
+    /// `already_asked`.
+    void ask_for_missed(const std::set<PollId>& already_asked);
 
     // ---- effects of applied entries ----
     /// Retries the votes that were waiting for their poll. Call after a poll has opened or a
@@ -69,7 +69,7 @@ public:
     void fail_early(ErrorCode code, const std::string& why);
 
     // ---- reporting results to the component ----
-    void tell(const consensus::PollClosed& result);
+    void report_result(const consensus::PollClosed& result);
     /// Reports `poll` with Outcome::lost, because its real result will never be known here.
     void report_lost(const consensus::Poll& poll);
 

@@ -18,7 +18,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::int32_t wished_timeout_ms = 30'000;
+constexpr std::int32_t requested_timeout_ms = 30'000;
 constexpr std::size_t most_under_way = 1000;
 /// The maximum size of a pipelined request. A larger request is sent alone, so that a closed
 /// connection can be attributed to it.
@@ -81,9 +81,9 @@ void Link::go_on(short happened) {
         break_off("timed out waiting for a response");
 }
 
-std::optional<Error> Link::find_failure(Clock::duration patience) const {
+std::optional<Error> Link::find_failure(Clock::duration timeout) const {
     if (refusal_) return refusal_;
-    if (state_ == State::is_open || !is_busy() || Clock::now() - broken_at_ < patience) return {};
+    if (state_ == State::is_open || !is_busy() || Clock::now() - broken_at_ < timeout) return {};
     return Error{ErrorCode::no_answer, name_ + " is unreachable: " + trouble_};
 }
 
@@ -115,7 +115,7 @@ void Link::greet() {
     const std::size_t frame = writer.begin_frame();
     writer.number(0);  // protocol version
     writer.long_number(newest_change_);
-    writer.number(wished_timeout_ms);
+    writer.number(requested_timeout_ms);
     writer.long_number(session_);
     writer.bytes(session_ != 0 ? password_ : std::string(zookeeper::password_bytes, '\0'));
     writer.flag(false);  // do not accept a read-only server

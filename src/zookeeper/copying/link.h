@@ -67,8 +67,8 @@ public:
     void go_on(short happened);
 
     /// Returns an error if authentication was rejected, or if requests are pending and the ensemble
-    /// has been unreachable for `patience`. Otherwise returns nullopt.
-    std::optional<Error> find_failure(Clock::duration patience) const;
+    /// has been unreachable for `timeout`. Otherwise returns nullopt.
+    std::optional<Error> find_failure(Clock::duration timeout) const;
     /// Restarts the timer that find_failure() uses to measure how long the ensemble has been
     /// unreachable.
     void reset_outage_timer() { broken_at_ = Clock::now(); }

@@ -89,13 +89,13 @@ void Pass::copy(std::span<Node> nodes) {
     };
     for (Node& node : nodes) read(node);
     if (!sides_.await()) return;
-    std::vector<Wanted> old, anew;
+    std::vector<Wanted> old, recreated;
     for (Node& node : nodes) {
         node.plan = plan_for(node);
         if (node.plan != Plan::recreate) continue;
         old.push_back({node.wanted->parent, node.wanted->name, false, true});
-        anew.push_back({node.wanted->parent, node.wanted->name, true, false});
-        --nodes_;  // the znode is counted again when `anew` is visited
+        recreated.push_back({node.wanted->parent, node.wanted->name, true, false});
+        --nodes_;  // the znode is counted again when `recreated` is visited
     }
     if (sides_.failure || !each(Plan::bring, &Pass::make) || !each(Plan::bring, &Pass::set_data)) {
         return;
@@ -105,7 +105,7 @@ void Pass::copy(std::span<Node> nodes) {
         std::exchange(node.to.data, {});
     }
     visit(old);
-    if (purpose_ == Purpose::copy) visit(anew);
+    if (purpose_ == Purpose::copy) visit(recreated);
     visit_children(nodes);
     if (purpose_ == Purpose::survey || sides_.failure) return;
     if (!target_.supports_set_stat()) raise_next_numbers(nodes);
@@ -270,7 +270,7 @@ void Pass::name(Node& node, const std::string& why) {
     const std::hash<std::string> hash;
     const std::uint64_t both = std::uint64_t{hash(node.path)} << 32 ^ hash(why + '\0' + node.path);
     if (tally_.named.insert(both).second) {
-        sides_.tell({CopyNews::Kind::differs, shown(node), why});
+        sides_.report({CopyNews::Kind::differs, shown(node), why});
     }
 }
 

@@ -44,8 +44,8 @@ void Pass::make(Node& node) {
     // If the data does not fit, create the znode empty. set_data() runs next and writes the data.
     node.to.data = node.needs_two_writes ? Target::Data("") : node.from.data;
     if (node.needs_two_writes && node.from.version == 0 && !target_.supports_set_stat()) {
-        sides_.tell({.text = shown(node) + " gets version 1 on TO instead of 0: its data is too "
-                                           "long to be sent with the request that creates it"});
+        sides_.report({.text = shown(node) + " gets version 1 on TO instead of 0: its data is too "
+                                             "long to be sent with the request that creates it"});
     }
     target_.make(node.path, node.to.data, node.to.list, [this, &node, parent](Code code) {
         // The subtree's root lacks a parent only if Target::make_parents() was denied.
@@ -201,7 +201,7 @@ bool Pass::is_done(Node& node, Code code, ChangeKind kind) {
     ++(kind == ChangeKind::would_make     ? report.made
        : kind == ChangeKind::would_remove ? report.removed
                                           : report.changed);
-    if (options_.dry_run) sides_.tell({kind, shown(node)});
+    if (options_.dry_run) sides_.report({kind, shown(node)});
     return true;
 }
 

@@ -112,7 +112,7 @@ private:
                 next_pass = Clock::now() + (can_watch_ ? std::max<Clock::duration>(60s, 9 * took)
                                                        : std::max<Clock::duration>(1s, took));
                 bring_changes(pass);
-                if (has_gap && !sides_.failure) sides_.tell({CopyNews::Kind::caught_up});
+                if (has_gap && !sides_.failure) sides_.report({CopyNews::Kind::caught_up});
             } else if (changed_.empty()) {
                 sides_.turn();
             } else {
@@ -172,8 +172,8 @@ private:
         if (!sides_.await() || can_watch_) return;
         sync();  // reconnects, because a server without addWatch closes the connection
         if (options_.follow_while) {
-            sides_.tell({.text = "FROM does not support recursive watches: following it by "
-                                 "repeated full passes instead"});
+            sides_.report({.text = "FROM does not support recursive watches: following it by "
+                                   "repeated full passes instead"});
         }
     }
 

@@ -96,8 +96,8 @@ void Side::read_list(std::string_view path, ZnodeState& into) {
         into.list.resize(reader.count(least_entry_bytes));
         for (registry::Access& entry : into.list) {
             entry.rights = static_cast<std::uint8_t>(reader.number() & registry::may_do_all);
-            entry.who = reader.buffer();
-            entry.who.append(":").append(reader.buffer());
+            entry.identity = reader.buffer();
+            entry.identity.append(":").append(reader.buffer());
         }
         take_stat(reader, into);
         if (reader.broken()) into.code = Code::unreadable;
@@ -139,7 +139,7 @@ void Side::read_numbers_at(std::string_view path, ZnodeState& into,
 Sides::Sides(const Location& source, const Location& target, const CopyOptions& options)
     : from("FROM", source, options.from), to("TO", target, options.to), options_(options) {
     from.link.on_notice =
-        to.link.on_notice = [this](std::string text) { tell({.text = std::move(text)}); };
+        to.link.on_notice = [this](std::string text) { report({.text = std::move(text)}); };
 }
 
 bool Sides::await() {
@@ -161,7 +161,7 @@ void Sides::turn() {
     }
 }
 
-void Sides::tell(const CopyNews& news) const {
+void Sides::report(const CopyNews& news) const {
     if (options_.on_news) options_.on_news(news);
 }
 

@@ -90,7 +90,7 @@ public:
     bool await();
     /// Performs I/O on both links, waiting for at most 100 ms.
     void turn();
-    void tell(const CopyNews& news) const;
+    void report(const CopyNews& news) const;
 
     Side from;
     Side to;

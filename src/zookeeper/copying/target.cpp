@@ -28,10 +28,10 @@ void write_count(std::uint32_t count, RecordWriter& writer) {
 void write_list(const Acl& list, RecordWriter& writer) {
     writer.number(static_cast<std::int32_t>(list.size()));
     for (const registry::Access& entry : list) {
-        const std::string_view who = entry.who;
+        const std::string_view identity = entry.identity;
         writer.number(entry.rights);
-        writer.bytes(who.substr(0, who.find(':')));
-        writer.bytes(who.substr(who.find(':') + 1));
+        writer.bytes(identity.substr(0, identity.find(':')));
+        writer.bytes(identity.substr(identity.find(':') + 1));
     }
 }
 
@@ -97,13 +97,14 @@ std::optional<std::string> find_excess_for_quorate(const std::string& path, cons
         return "the ACL has " + std::to_string(list.size()) + " entries, but TO allows at most 64";
     }
     for (const registry::Access& entry : list) {
-        const std::string_view scheme = std::string_view(entry.who).substr(0, entry.who.find(':'));
+        const std::string_view scheme =
+            std::string_view(entry.identity).substr(0, entry.identity.find(':'));
         if (scheme != "world" && scheme != "digest" && scheme != "ip" && scheme != "x509") {
-            return "TO does not support the scheme of the ACL identity " + entry.who +
+            return "TO does not support the scheme of the ACL identity " + entry.identity +
                    ": use CopyOptions::identities to replace it";
         }
-        if (entry.who.size() > registry::max_identity_bytes) {
-            return "an identity in the ACL has " + std::to_string(entry.who.size()) +
+        if (entry.identity.size() > registry::max_identity_bytes) {
+            return "an identity in the ACL has " + std::to_string(entry.identity.size()) +
                    " bytes, but TO allows at most 1024";
         }
     }
@@ -148,8 +149,8 @@ void Target::make_parents() {
         change(Operation::create, creation(body_at(path), "", open_list()),
                [this, path](Code code) {
                    if (code != Code::ok || options_.dry_run) return;
-                   sides_.tell({.text = "created the missing parent " + path +
-                                        " on TO, with empty data and an open ACL"});
+                   sides_.report({.text = "created the missing parent " + path +
+                                          " on TO, with empty data and an open ACL"});
                });
     }
     sides_.await();
@@ -158,8 +159,8 @@ void Target::make_parents() {
 Acl Target::translated(const Acl& list) const {
     Acl result;
     for (registry::Access entry : list) {
-        const auto other = options_.identities.find(entry.who);
-        if (other != options_.identities.end()) entry.who = other->second;
+        const auto other = options_.identities.find(entry.identity);
+        if (other != options_.identities.end()) entry.identity = other->second;
         // Servers drop duplicate ACL entries, so drop them here too.
         if (std::find(result.begin(), result.end(), entry) == result.end()) result.push_back(entry);
     }
@@ -171,7 +172,7 @@ std::optional<std::string> Target::find_objection(std::string_view path, const A
     if (is_reserved_path(whole))
         return "on TO the znode would be in /zookeeper, which is reserved for the servers";
     for (const registry::Access& entry : list) {
-        if (entry.who.starts_with("digest:") && entry.who.ends_with(":x")) {
+        if (entry.identity.starts_with("digest:") && entry.identity.ends_with(":x")) {
             return "FROM masks the password digests in the znode's ACL: log in there as the super "
                    "user";
         }
@@ -181,8 +182,8 @@ std::optional<std::string> Target::find_objection(std::string_view path, const A
         return excess;
     }
     for (const registry::Access& entry : list) {
-        if (accepts_identity(entry.who)) continue;
-        return "TO does not accept the ACL identity " + entry.who +
+        if (accepts_identity(entry.identity)) continue;
+        return "TO does not accept the ACL identity " + entry.identity +
                ": use CopyOptions::identities to replace it";
     }
     return std::nullopt;
@@ -268,8 +269,8 @@ std::size_t Target::transaction_bytes() {
 bool Target::may(std::uint8_t rights, const Acl& list) const {
     int held = 0;
     for (const registry::Access& entry : list) {
-        const bool is_own = std::count(identities_.begin(), identities_.end(), entry.who) > 0;
-        if (is_own || entry.who == registry::anyone) held |= entry.rights;
+        const bool is_own = std::count(identities_.begin(), identities_.end(), entry.identity) > 0;
+        if (is_own || entry.identity == registry::anyone) held |= entry.rights;
     }
     return is_super_user_ || (held & rights) == rights;
 }
@@ -280,9 +281,10 @@ Acl Target::working_list() {
     const std::string& own = identities_.front();
     if (own.starts_with("ip:") && !options_.dry_run &&
         !std::exchange(has_warned_of_address_, true)) {
-        sides_.tell({.text = "no login was given for TO, so znodes whose ACLs would block the copy "
-                             "grant all permissions to " +
-                             own + " until they are fully copied"});
+        sides_.report(
+            {.text = "no login was given for TO, so znodes whose ACLs would block the copy "
+                     "grant all permissions to " +
+                     own + " until they are fully copied"});
     }
     return {{own, registry::may_do_all}};
 }

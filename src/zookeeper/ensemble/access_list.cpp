@@ -26,11 +26,11 @@ AccessVector::AccessVector(const std::vector<registry::Access>& list, const OwnU
     : list_(list) {
     if (list_.empty()) list_.push_back({std::string(registry::anyone), registry::may_do_all});
     for (registry::Access& each : list_) {
-        if (each.who == registry::own_session) each.who = own.listed();
+        if (each.identity == registry::own_session) each.identity = own.listed();
         // Split SCHEME:ID in place into two C strings.
-        const std::size_t colon = each.who.find(':');
-        each.who[colon] = '\0';
-        entries_.push_back({each.rights, {each.who.data(), each.who.data() + colon + 1}});
+        const std::size_t colon = each.identity.find(':');
+        each.identity[colon] = '\0';
+        entries_.push_back({each.rights, {each.identity.data(), each.identity.data() + colon + 1}});
     }
     vector_ = {static_cast<std::int32_t>(entries_.size()), entries_.data()};
 }
@@ -39,11 +39,11 @@ std::vector<registry::Access> read_access(const ACL_vector& vector, const OwnUse
     std::vector<registry::Access> list;
     for (std::int32_t i = 0; i < vector.count; ++i) {
         const ACL& entry = vector.data[i];
-        std::string who = std::string(entry.id.scheme) + ":" + entry.id.id;
-        if (who == own.listed()) who = registry::own_session;
-        list.push_back({std::move(who), static_cast<std::uint8_t>(entry.perms)});
+        std::string identity = std::string(entry.id.scheme) + ":" + entry.id.id;
+        if (identity == own.listed()) identity = registry::own_session;
+        list.push_back({std::move(identity), static_cast<std::uint8_t>(entry.perms)});
     }
-    const bool is_open = list.size() == 1 && list[0].who == registry::anyone &&
+    const bool is_open = list.size() == 1 && list[0].identity == registry::anyone &&
                          list[0].rights == registry::may_do_all;
     return is_open ? std::vector<registry::Access>() : list;
 }

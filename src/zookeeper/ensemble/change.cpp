@@ -186,13 +186,13 @@ RequestDone Change::outcome(std::span<const Operation> operations, const Answer&
     RequestDone done{request_, {}, 0, {}};
     for (std::size_t i = 0; i < operations.size(); ++i) {
         if (operations[i].is_parent) continue;
-        const DoneOperation& told = answer.operations[i];
+        const DoneOperation& result = answer.operations[i];
         PartDone& part = done.parts.emplace_back();
-        part.path = told.path;
-        part.version = told.stat.version;
-        part.created_at = told.stat.created_at;
+        part.path = result.path;
+        part.version = result.stat.version;
+        part.created_at = result.stat.created_at;
         const registry::Node* node =
-            tree.find(told.path.empty() ? path_of_part(operations[i].part) : told.path);
+            tree.find(result.path.empty() ? path_of_part(operations[i].part) : result.path);
         if (part.created_at != 0 || node == nullptr) continue;
         part.version = node->version;
         part.created_at = node->created_at;

@@ -2,9 +2,9 @@
 // parent, because ZooKeeper does not create parents automatically.
 //
 //   Change change(request, parts);
-//   if (auto refused = change.find_refusal()) return tell(*refused);
+//   if (auto refused = change.find_refusal()) return complete(*refused);
 //   const auto operations = change.operations(tree);     // sent as one atomic request
-//   if (change.is_decided(operations, answer)) tell(change.outcome(operations, answer));
+//   if (change.is_decided(operations, answer)) complete(change.outcome(operations, answer));
 //   else …                                               // the parents changed: try again
 //
 // This class does no I/O.

@@ -31,7 +31,7 @@ Client::Client(Address address, base::Nanos timeout, ComponentInterface front)
               [this](const registry::Tree& tree) {
                   if (front_.published.show_registry(tree)) front_.wake();
               }),
-      requests_(rounds_, front_.tell) {}
+      requests_(rounds_, front_.report_outcome) {}
 
 Client::~Client() {
     if (!thread_.joinable()) return;
@@ -51,7 +51,7 @@ Result<> Client::start() {
 
 void Client::ask(QueuedRequest asked) {
     inbox_.leave([this, asked = std::move(asked)] {
-        if (left_) return front_.tell({asked.request, has_left_ensemble(), 0, {}});
+        if (left_) return front_.report_outcome({asked.request, has_left_ensemble(), 0, {}});
         requests_.ask(asked);
     });
 }

@@ -1,7 +1,7 @@
 // A component's client for a ZooKeeper ensemble. Its thread maintains the session and the local
 // copy of the tree, and executes the component's requests.
 //
-//   Client client(address, 10s, {.published = published_, .wake = …, .tell = …});
+//   Client client(address, 10s, {.published = published_, .wake = …, .report_outcome = …});
 //   if (auto started = client.start(); !started) return started.error();
 //   client.ask({.request = 1, .change = Change(1, parts)});      // any thread
 //
@@ -33,7 +33,7 @@ public:
     struct ComponentInterface {
         group::Published& published;
         std::function<void()> wake;  ///< Wakes the component so that it dispatches events.
-        std::function<void(const RequestDone&)> tell;
+        std::function<void(const RequestDone&)> report_outcome;
     };
 
     Client(Address address, base::Nanos timeout, ComponentInterface front);

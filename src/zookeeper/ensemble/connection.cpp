@@ -135,9 +135,9 @@ void Connection::watch(_zhandle*, int type, int state, const char* path, void* s
     Connection& connection = *static_cast<Connection*>(self);
     const std::weak_ptr<const bool> lives = connection.lives_;
     const Callbacks& heard = connection.heard_;
-    const auto leave = [&](auto tell) {
-        connection.inbox_.leave([lives, tell] {
-            if (!lives.expired()) tell();
+    const auto leave = [&](auto callback) {
+        connection.inbox_.leave([lives, callback] {
+            if (!lives.expired()) callback();
         });
     };
     if (type == ZOO_SESSION_EVENT) {
@@ -252,8 +252,8 @@ void Connection::make_root(Then then) {
     if (path.empty()) return then({});
     const AccessVector anyone({}, own_);
     // Errors for ancestors are ignored, because an ancestor may already exist or be read-only.
-    const auto make = [&](const std::string& node, Then told) {
-        Call& call = begin(std::move(told));
+    const auto make = [&](const std::string& node, Then on_done) {
+        Call& call = begin(std::move(on_done));
         begun(call, zoo_acreate(
                         handle_, node.c_str(), nullptr, -1, anyone.get(), ZOO_PERSISTENT,
                         [](int code, const char*, const void* asked) { end(asked, code); }, &call));

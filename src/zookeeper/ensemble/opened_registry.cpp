@@ -43,7 +43,7 @@ public:
               ensemble::Client::ComponentInterface{
                   .published = published_,
                   .wake = [this] { wake(); },
-                  .tell = [this](const RequestDone& done) { arrive(done); }})) {
+                  .report_outcome = [this](const RequestDone& done) { arrive(done); }})) {
         GroupStatus status;
         status.id = ensemble::random_id();
         published_.set_status(std::move(status));
@@ -80,7 +80,7 @@ private:
     }
     void arrive(const RequestDone& done);
     void collect();
-    std::size_t tell_all();
+    std::size_t dispatch_all();
     std::optional<Completion> end_request(RequestId request);
     void show_pending();
     struct ShowAtEnd {  ///< Calls show_pending() on scope exit, even if a handler throws.
@@ -229,10 +229,10 @@ std::optional<Completion> OpenedRegistry::Impl::end_request(RequestId request) {
     return std::move(node.mapped());
 }
 
-std::size_t OpenedRegistry::Impl::tell_all() {
+std::size_t OpenedRegistry::Impl::dispatch_all() {
     const ShowAtEnd show_at_end{*this};
     collect();
-    std::size_t handled = registry_.tell();
+    std::size_t handled = registry_.dispatch();
     // Handle only the outcomes that are pending now, and not those that the handlers add.
     for (std::size_t left = pending_.size(); left > 0 && !pending_.empty(); --left) {
         const RequestDone done = std::move(pending_.front());
@@ -250,13 +250,13 @@ std::size_t OpenedRegistry::Impl::dispatch(Duration timeout) {
         bool& flag;
         ~ClearAtEnd() { flag = false; }
     } clear_at_end{dispatching_};
-    std::size_t handled = tell_all();
+    std::size_t handled = dispatch_all();
     const base::Nanos now = io::read_monotonic();
     const base::Nanos deadline = timeout >= base::never - now ? base::never : now + timeout;
     while (handled == 0 && timeout > Duration::zero()) {
         pollfd ready{events_wait_.get(), POLLIN, 0};
         const group::Woken woken = group::wait_until({&ready, 1}, deadline);
-        handled = tell_all();
+        handled = dispatch_all();
         if (woken != group::Woken::ready) break;
     }
     return handled;

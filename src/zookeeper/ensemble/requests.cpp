@@ -8,7 +8,7 @@ namespace quorate::ensemble {
 void Requests::ask(QueuedRequest asked) {
     open_[asked.request] = {.deadline = asked.deadline};
     if (asked.change) {
-        if (const auto refused = asked.change->find_refusal()) return tell(*refused);
+        if (const auto refused = asked.change->find_refusal()) return complete(*refused);
     }
     waiting_.push_back(std::move(asked));
     send_all();
@@ -45,7 +45,7 @@ void Requests::send(const std::shared_ptr<QueuedRequest>& asked) {
     if (!asked->change) {
         return connection_->sync([this, asked](const Answer& answer) {
             if (answer.error) return wait_again(asked);  // a sync is safe to repeat
-            rounds_.when_shown([this, asked] { tell({asked->request, asked->then, 0, {}}); });
+            rounds_.when_shown([this, asked] { complete({asked->request, asked->then, 0, {}}); });
         });
     }
     const std::vector<Operation> operations = asked->change->operations(rounds_.tree());
@@ -75,39 +75,39 @@ void Requests::take(const std::shared_ptr<QueuedRequest>& asked,
         first_ = 0;
         return wait_again(asked);
     }
-    const auto told = [this, asked, operations, answer] {
+    const auto finish = [this, asked, operations, answer] {
         if (first_ == asked->request) first_ = 0;
-        tell(asked->change->outcome(operations, answer, rounds_.tree()));
+        complete(asked->change->outcome(operations, answer, rounds_.tree()));
         send_all();
     };
-    if (answer.error == ErrorCode::unknown_outcome) return told();
+    if (answer.error == ErrorCode::unknown_outcome) return finish();
     const auto open = open_.find(asked->request);
     if (open != open_.end()) {
         open->second.outcome = asked->change->outcome(operations, answer, rounds_.tree());
     }
     const auto* access = std::get_if<registry::SetAccess>(&operations.front().part);
     if (access != nullptr && !answer.error) rounds_.read_access_of(access->path);
-    rounds_.when_shown(told);
+    rounds_.when_shown(finish);
 }
 
-void Requests::tell(const RequestDone& done) {
-    if (open_.erase(done.request) > 0) tell_(done);
+void Requests::complete(const RequestDone& done) {
+    if (open_.erase(done.request) > 0) report_outcome_(done);
 }
 
-void Requests::tell_all(const Error& why, bool sent_alone) {
+void Requests::fail_all(const Error& why, bool sent_alone) {
     std::vector<RequestDone> all;
     for (const auto& [request, open] : open_) {
         if (sent_alone && !open.sent) continue;
         all.push_back(open.outcome ? *open.outcome : RequestDone{request, why, 0, {}});
     }
-    for (const RequestDone& done : all) tell(done);
+    for (const RequestDone& done : all) complete(done);
 }
 
 void Requests::forget_session() {
     connection_ = nullptr;
     first_ = 0;
     known_.clear();
-    tell_all({ErrorCode::unknown_outcome,
+    fail_all({ErrorCode::unknown_outcome,
               "the session ended before the ensemble responded: the request may or may not have "
               "been applied"},
              true);
@@ -116,7 +116,7 @@ void Requests::forget_session() {
 void Requests::end(const Error& why) {
     connection_ = nullptr;
     waiting_.clear();
-    tell_all(why, false);
+    fail_all(why, false);
 }
 
 void Requests::expire(base::Nanos now) {
@@ -136,7 +136,7 @@ void Requests::expire(base::Nanos now) {
         }
         std::erase_if(waiting_,
                       [&](const QueuedRequest& each) { return each.request == done.request; });
-        tell(done);
+        complete(done);
     }
 }
 

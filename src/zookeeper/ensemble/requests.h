@@ -39,7 +39,8 @@ class Requests {
 public:
     using ReportOutcome = std::function<void(const RequestDone&)>;
 
-    Requests(Rounds& rounds, ReportOutcome tell) : rounds_(rounds), tell_(std::move(tell)) {}
+    Requests(Rounds& rounds, ReportOutcome report_outcome)
+        : rounds_(rounds), report_outcome_(std::move(report_outcome)) {}
 
     void ask(QueuedRequest asked);
     void begin(Connection& connection);
@@ -68,11 +69,11 @@ private:
     void identify(const std::vector<std::string>& identities);
     void take(const std::shared_ptr<QueuedRequest>& asked, const std::vector<Operation>& operations,
               const Answer& answer);
-    void tell(const RequestDone& done);
-    void tell_all(const Error& why, bool sent_alone);
+    void complete(const RequestDone& done);
+    void fail_all(const Error& why, bool sent_alone);
 
     Rounds& rounds_;
-    const ReportOutcome tell_;
+    const ReportOutcome report_outcome_;
     Connection* connection_ = nullptr;
     std::map<RequestId, Open> open_;  ///< Requests whose outcome is not yet reported.
     std::deque<QueuedRequest> waiting_;

@@ -1,10 +1,10 @@
 // Refreshes the local copy of the tree in rounds of reads. It publishes the copy after each round
 // during which no watch fired, because the copy is then a consistent snapshot.
 //
-//   rounds.begin(connection);                     // new session: read the whole tree
-//   rounds.hear(event, path);                     // read the znode again in the next round
-//   rounds.go_on();                               // call after each batch of events
-//   rounds.when_shown([&] { tell(outcome); });    // runs once known changes are published
+//   rounds.begin(connection);                       // new session: read the whole tree
+//   rounds.hear(event, path);                       // read the znode again in the next round
+//   rounds.go_on();                                 // call after each batch of events
+//   rounds.when_shown([&] { complete(outcome); });  // runs once known changes are published
 //
 // If the tree changes continuously, the copy is still published every few rounds, and may then
 // contain only part of a transaction. This class is not thread-safe.

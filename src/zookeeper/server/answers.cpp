@@ -55,10 +55,10 @@ bool Server::answer(Client& client, Request& request, base::Nanos now) {
 }
 
 void Server::answer_known(Client& client, const Request& request) {
-    if (request.changed.fate == Changed::Fate::unknown) return end(client);
+    if (request.changed.status == Changed::Status::unknown) return end(client);
     const bool closes = request.operation == Operation::close_session;
     AnswerWriter answer(client.out, request.xid, store_.changed_at());
-    if (closes || request.changed.fate == Changed::Fate::session_over) {
+    if (closes || request.changed.status == Changed::Status::session_over) {
         forget_session(client);
         answer.end(closes ? Code::ok : Code::session_over);
         return end(client, Client::State::parts);

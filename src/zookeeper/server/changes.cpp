@@ -73,7 +73,7 @@ std::optional<std::vector<registry::Access>> read_access(RecordReader& reader,
     auto list = rights.read_list(reader);
     if (!list || list->size() > registry::max_access_entries) return std::nullopt;
     const bool are_short = std::ranges::all_of(*list, [](const registry::Access& entry) {
-        return entry.who.size() <= registry::max_identity_bytes;
+        return entry.identity.size() <= registry::max_identity_bytes;
     });
     return are_short ? std::move(list) : std::nullopt;
 }

@@ -92,16 +92,17 @@ bool ClientRights::add(std::string identity) {
     return true;
 }
 
-bool ClientRights::is_in(std::string_view who) const {
-    if (!who.starts_with(by_address) || who.find('/') == std::string_view::npos) return false;
-    const auto network = parse_network(who.substr(by_address.size()));
+bool ClientRights::is_in(std::string_view identity) const {
+    if (!identity.starts_with(by_address) || identity.find('/') == std::string_view::npos)
+        return false;
+    const auto network = parse_network(identity.substr(by_address.size()));
     const auto address = parse_network(std::string_view(identities_[0]).substr(by_address.size()));
     return network && address && contains(*network, *address);
 }
 
-bool ClientRights::matches(std::string_view who) const {
-    return who == "world:anyone" || is_in(who) ||
-           std::find(identities_.begin(), identities_.end(), who) != identities_.end();
+bool ClientRights::matches(std::string_view identity) const {
+    return identity == "world:anyone" || is_in(identity) ||
+           std::find(identities_.begin(), identities_.end(), identity) != identities_.end();
 }
 
 bool ClientRights::may(std::uint8_t rights,
@@ -112,7 +113,7 @@ bool ClientRights::may(std::uint8_t rights,
 bool ClientRights::may(std::uint8_t rights, const std::vector<registry::Access>& list) const {
     return may_do_all_ || list.empty() ||
            std::any_of(list.begin(), list.end(), [&](const registry::Access& access) {
-               return (access.rights & rights) != 0 && matches(access.who);
+               return (access.rights & rights) != 0 && matches(access.identity);
            });
 }
 
@@ -120,7 +121,7 @@ void ClientRights::add_networks(const registry::Shared<registry::AccessList>& li
                                 std::vector<std::string>& identities) const {
     if (!list) return;
     for (const registry::Access& access : list->entries) {
-        if (is_in(access.who)) identities.push_back(access.who);
+        if (is_in(access.identity)) identities.push_back(access.identity);
     }
 }
 
@@ -128,8 +129,8 @@ std::optional<std::vector<registry::Access>> ClientRights::read_list(RecordReade
     std::vector<registry::Access> list;
     bool usable = true;
     const std::size_t count = reader.count(least_entry_bytes);
-    const auto list_one = [&](std::string who, std::uint8_t rights) {
-        registry::Access access{std::move(who), rights};
+    const auto list_one = [&](std::string identity, std::uint8_t rights) {
+        registry::Access access{std::move(identity), rights};
         if (std::find(list.begin(), list.end(), access) == list.end()) {
             list.push_back(std::move(access));
         }

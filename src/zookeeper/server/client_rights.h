@@ -57,8 +57,8 @@ public:
 
 private:
     bool add(std::string identity);
-    bool is_in(std::string_view who) const;
-    bool matches(std::string_view who) const;
+    bool is_in(std::string_view identity) const;
+    bool matches(std::string_view identity) const;
 
     std::vector<std::string> identities_;  ///< The first element is always the ip identity.
     bool may_do_all_ = false;

@@ -50,7 +50,7 @@ void Server::authenticate(Client& client, std::int32_t xid, RecordReader& reader
 /// out.
 void Server::refuse_login(Client& client, std::string_view why, base::Nanos now) {
     ++counts_.failed_logins;
-    refusals_.tell(client.address, why, now);
+    refusals_.log(client.address, why, now);
     end(client, Client::State::parts);
 }
 

@@ -82,9 +82,9 @@ Code Reads::get_access(RecordReader& reader, RecordWriter& writer) const {
     const auto& list = found.node->access ? found.node->access->entries : anyone;
     writer.number(static_cast<std::int32_t>(list.size()));
     for (const registry::Access& access : list) {
-        const std::string_view who = access.who;
-        const std::string_view scheme = who.substr(0, who.find(':'));
-        const std::string_view id = who.substr(scheme.size() + 1);
+        const std::string_view identity = access.identity;
+        const std::string_view scheme = identity.substr(0, identity.find(':'));
+        const std::string_view id = identity.substr(scheme.size() + 1);
         writer.number(access.rights);
         writer.bytes(scheme);
         if (scheme == "digest" && !shows_digests) {
@@ -124,9 +124,9 @@ Code Reads::count_all_below(RecordReader& reader, RecordWriter& writer) const {
 
 Code Reads::who_am_i(RecordWriter& writer) const {
     writer.number(static_cast<std::int32_t>(rights.identities().size()));
-    for (const std::string_view who : rights.identities()) {
-        const std::string_view scheme = who.substr(0, who.find(':'));
-        std::string_view id = who.substr(scheme.size() + 1);
+    for (const std::string_view identity : rights.identities()) {
+        const std::string_view scheme = identity.substr(0, identity.find(':'));
+        std::string_view id = identity.substr(scheme.size() + 1);
         if (scheme == "digest") id = id.substr(0, id.find(':'));
         writer.bytes(scheme);
         writer.bytes(id);

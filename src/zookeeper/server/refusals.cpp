@@ -4,19 +4,19 @@
 
 namespace quorate::zookeeper {
 
-void Refusals::tell(std::string_view address, std::string_view why, base::Nanos now) {
+void Refusals::log(std::string_view address, std::string_view why, base::Nanos now) {
     constexpr std::size_t most_a_minute = 10;
     if (!write_) return;
     turn(now);
-    std::string sentence = "rejected client " + std::string(address) + ": " + std::string(why);
+    std::string message = "rejected client " + std::string(address) + ": " + std::string(why);
     if (logged_.size() == most_a_minute ||
-        std::find(logged_.begin(), logged_.end(), sentence) != logged_.end()) {
+        std::find(logged_.begin(), logged_.end(), message) != logged_.end()) {
         ++left_out_;
         return;
     }
     if (logged_.empty()) minute_ends_ = now + std::chrono::minutes(1);
-    write_(sentence);
-    logged_.push_back(std::move(sentence));
+    write_(message);
+    logged_.push_back(std::move(message));
 }
 
 void Refusals::turn(base::Nanos now) {

@@ -2,7 +2,7 @@
 // minute it logs at most ten messages and no duplicates. At the end of the minute it logs the
 // number of suppressed messages.
 //
-//   refusals.tell("10.0.0.7", "authentication failed", now);
+//   refusals.log("10.0.0.7", "authentication failed", now);
 //   refusals.turn(now);                     // at refusals.due()
 #pragma once
 
@@ -19,13 +19,13 @@ namespace quorate::zookeeper {
 
 class Refusals {
 public:
-    using Write = std::function<void(const std::string& sentence)>;
+    using Write = std::function<void(const std::string& message)>;
     /// An empty `write` disables logging.
     explicit Refusals(Write write) : write_(std::move(write)) {}
 
     /// Logs a rejection unless the rate limit suppresses it. `why` must not contain text from the
     /// client, because untrusted input must stay out of the log.
-    void tell(std::string_view address, std::string_view why, base::Nanos now);
+    void log(std::string_view address, std::string_view why, base::Nanos now);
     void turn(base::Nanos now);
     base::Nanos due() const { return left_out_ > 0 ? minute_ends_ : base::never; }
 

@@ -62,11 +62,11 @@ void Server::take_frames(Client& client, base::Nanos now) {
         if (length < 0) return end(client);
         const auto size = static_cast<std::size_t>(length);
         if (size > settings_.most_request_bytes) {
-            refusals_.tell(client.address,
-                           "request exceeds the limit of " +
-                               std::to_string(settings_.most_request_bytes) +
-                               " bytes (jute.maxbuffer)",
-                           now);
+            refusals_.log(client.address,
+                          "request exceeds the limit of " +
+                              std::to_string(settings_.most_request_bytes) +
+                              " bytes (jute.maxbuffer)",
+                          now);
             return end(client);
         }
         if (reader.rest().size() < size) return;
@@ -170,7 +170,7 @@ void Server::ask_store(Client& client) {
         if (request.operation == Operation::sync) {
             store_.sync([this, id, at = number](bool known) {
                 Changed changed;
-                if (!known) changed.fate = Changed::Fate::unknown;
+                if (!known) changed.status = Changed::Status::unknown;
                 record_outcome(id, at, std::move(changed));
             });
         } else if (request.operation == Operation::close_session) {

@@ -13,8 +13,8 @@ Server::Server(Store& store, Settings settings)
       seen_(settings_.ensemble),
       refusals_(settings_.on_refusal),
       metrics_at_(settings_.on_metrics ? base::Nanos() : base::never) {
-    notify_missed_ = [this](ConnectionId who, Event event, std::string_view path) {
-        tell(who, event, path, store_.changed_at());
+    notify_missed_ = [this](ConnectionId connection, Event event, std::string_view path) {
+        send_watch_event(connection, event, path, store_.changed_at());
     };
 }
 
@@ -31,7 +31,7 @@ ConnectionId Server::connected(std::string_view address, std::uint16_t port, bas
 
 void Server::turned_away(std::string_view address, std::size_t most, base::Nanos now) {
     ++counts_.turned_away;
-    refusals_.tell(
+    refusals_.log(
         address,
         "too many connections from this host (maxClientCnxns is " + std::to_string(most) + ')',
         now);
@@ -121,8 +121,8 @@ void Server::fire_watches() {
     ephemerals_.follow(changes_, store_.tree());
     if (watches_.size() == 0) return;
     for (const registry::Recorded& change : changes_) {
-        watches_.trigger(change, [&](ConnectionId who, Event event, std::string_view path) {
-            const Client* client = find(who);
+        watches_.trigger(change, [&](ConnectionId connection, Event event, std::string_view path) {
+            const Client* client = find(connection);
             const registry::Node* node =
                 event == Event::children_changed ? seen_.find(store_.tree(), path) : nullptr;
             // A watch event requires the READ permission. If the parent znode no longer exists,
@@ -131,13 +131,14 @@ void Server::fire_watches() {
                 event != Event::children_changed
                     ? client->rights.may(registry::may_read, change.access)
                     : node == nullptr || client->rights.may(registry::may_read, node->access);
-            if (may_know) tell(who, event, path, change.at);
+            if (may_know) send_watch_event(connection, event, path, change.at);
         });
     }
 }
 
-void Server::tell(ConnectionId who, Event event, std::string_view path, std::uint64_t at) {
-    Client& client = *find(who);
+void Server::send_watch_event(ConnectionId connection, Event event, std::string_view path,
+                              std::uint64_t at) {
+    Client& client = *find(connection);
     if (client.state != Client::State::is_served) return;
     // To clients the config znode has always existed, so report its creation as a data change.
     if (event == Event::created && path == VisibleTree::config_path) event = Event::data_changed;

@@ -124,7 +124,8 @@ private:
     void answer_read(Client& client, const Request& request, std::string_view body);
     void record_latency(Client& client, const Request& request, base::Nanos now);
 
-    void tell(ConnectionId who, Event event, std::string_view path, std::uint64_t at);
+    void send_watch_event(ConnectionId connection, Event event, std::string_view path,
+                          std::uint64_t at);
     void fire_watches();
 
     Store& store_;

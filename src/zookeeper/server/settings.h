@@ -37,7 +37,7 @@ struct Settings {
 
     // The callbacks below are optional. They run synchronously inside calls to the Server.
     /// Receives a log message when a client is rejected, subject to the rate limit in refusals.h.
-    std::function<void(const std::string& sentence)> on_refusal;
+    std::function<void(const std::string& message)> on_refusal;
     /// Appends the metrics of the underlying group and of the process.
     std::function<void(std::vector<ServerMetric>& to)> add_metrics;
     /// Receives all metrics once per second.

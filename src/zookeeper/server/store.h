@@ -38,11 +38,11 @@ struct Session {
 
 /// The result of a write.
 struct Changed {
-    enum class Fate : std::uint8_t {
+    enum class Status : std::uint8_t {
         known,         ///< `outcome` holds the result.
         session_over,  ///< The session has ended, and the write was not applied.
         unknown,       ///< The result is unknown, so the client's connection must be closed.
-    } fate = Fate::known;
+    } status = Status::known;
     registry::Outcome outcome = {};
     /// The zxid of the write: reads reflect the write once Store::changed_at() reaches this value.
     /// If the write changed nothing, this is the zxid of the preceding change.

@@ -12,49 +12,50 @@ constexpr std::uint8_t one_shot = Watches::data | Watches::children;
 
 }  // namespace
 
-void Watches::add(std::string_view path, ConnectionId who, Kind kind) {
+void Watches::add(std::string_view path, ConnectionId connection, Kind kind) {
     auto entry = at_.find(path);
     if (entry == at_.end()) entry = at_.emplace(std::string(path), std::vector<Watcher>()).first;
-    if (of_[who].insert(&*entry).second) {
-        entry->second.push_back({who, 0});
+    if (of_[connection].insert(&*entry).second) {
+        entry->second.push_back({connection, 0});
         ++size_;
     }
     // The connection's entry is usually the one that was appended last.
     Watcher* watcher = &entry->second.back();
-    if (watcher->who != who) watcher = find(path, who);
+    if (watcher->connection != connection) watcher = find(path, connection);
     if ((kind & recursive) && !(watcher->kinds & recursive)) ++recursive_;
     watcher->kinds |= kind;
 }
 
-Watches::Watcher* Watches::find(std::string_view path, ConnectionId who) {
+Watches::Watcher* Watches::find(std::string_view path, ConnectionId connection) {
     const auto entry = at_.find(path);
     if (entry == at_.end()) return nullptr;
-    const auto found = std::find_if(entry->second.begin(), entry->second.end(),
-                                    [&](const Watcher& each) { return each.who == who; });
+    const auto found =
+        std::find_if(entry->second.begin(), entry->second.end(),
+                     [&](const Watcher& each) { return each.connection == connection; });
     return found == entry->second.end() ? nullptr : &*found;
 }
 
-bool Watches::has(std::string_view path, ConnectionId who, std::uint8_t kinds) const {
-    const Watcher* watcher = const_cast<Watches*>(this)->find(path, who);
+bool Watches::has(std::string_view path, ConnectionId connection, std::uint8_t kinds) const {
+    const Watcher* watcher = const_cast<Watches*>(this)->find(path, connection);
     return watcher != nullptr && (watcher->kinds & kinds) != 0;
 }
 
-bool Watches::remove(std::string_view path, ConnectionId who, std::uint8_t kinds) {
-    Watcher* watcher = find(path, who);
+bool Watches::remove(std::string_view path, ConnectionId connection, std::uint8_t kinds) {
+    Watcher* watcher = find(path, connection);
     if (watcher == nullptr || !(watcher->kinds & kinds)) return false;
     const bool was_recursive = (watcher->kinds & recursive) != 0;
     watcher->kinds &= static_cast<std::uint8_t>(~kinds);
     if (was_recursive && !(watcher->kinds & recursive)) --recursive_;
     if (watcher->kinds == 0) {
         const auto entry = at_.find(path);
-        let_go(&*entry, who);
+        let_go(&*entry, connection);
         drop(entry, static_cast<std::size_t>(watcher - entry->second.data()));
     }
     return true;
 }
 
-void Watches::let_go(const Entry* entry, ConnectionId who) {
-    const auto of = of_.find(who);
+void Watches::let_go(const Entry* entry, ConnectionId connection) {
+    const auto of = of_.find(connection);
     of->second.erase(entry);
     if (of->second.empty()) of_.erase(of);
 }
@@ -68,13 +69,13 @@ void Watches::drop(ByPath::iterator entry, std::size_t index) {
     if (watchers.empty()) at_.erase(entry);
 }
 
-void Watches::forget(ConnectionId who) {
-    const auto mine = of_.extract(who);
+void Watches::forget(ConnectionId connection) {
+    const auto mine = of_.extract(connection);
     if (mine.empty()) return;
     for (const Entry* at : mine.mapped()) {
         const auto entry = at_.find(at->first);
         for (std::size_t i = 0; i < entry->second.size(); ++i) {
-            if (entry->second[i].who != who) continue;
+            if (entry->second[i].connection != connection) continue;
             if (entry->second[i].kinds & recursive) --recursive_;
             drop(entry, i);
             break;
@@ -116,13 +117,14 @@ void Watches::fire(std::string_view path, std::uint8_t kinds, Event event, std::
     for (std::size_t i = watchers.size(); i > 0; --i) {
         Watcher& watcher = watchers[i - 1];
         if (!(watcher.kinds & kinds)) continue;
-        const ConnectionId who = watcher.who;
+        const ConnectionId connection = watcher.connection;
         watcher.kinds &= static_cast<std::uint8_t>(~(kinds & one_shot));
         const bool over = watcher.kinds == 0;
         // With recursive watches, several watches of a connection can match. Notify it only once.
-        if (recursive_ == 0 || notified_.insert(who).second) notify(who, event, about);
+        if (recursive_ == 0 || notified_.insert(connection).second)
+            notify(connection, event, about);
         if (!over) continue;
-        let_go(&*entry, who);
+        let_go(&*entry, connection);
         watchers[i - 1] = watchers.back();
         watchers.pop_back();
         --size_;
@@ -132,13 +134,13 @@ void Watches::fire(std::string_view path, std::uint8_t kinds, Event event, std::
 
 std::vector<ConnectionId> Watches::watching() const {
     std::vector<ConnectionId> all;
-    for (const auto& [who, paths] : of_) all.push_back(who);
+    for (const auto& [connection, paths] : of_) all.push_back(connection);
     return all;
 }
 
-std::vector<std::string_view> Watches::paths_of(ConnectionId who) const {
+std::vector<std::string_view> Watches::paths_of(ConnectionId connection) const {
     std::vector<std::string_view> paths;
-    const auto of = of_.find(who);
+    const auto of = of_.find(connection);
     if (of == of_.end()) return paths;
     for (const Entry* entry : of->second) paths.push_back(entry->first);
     return paths;
@@ -147,9 +149,9 @@ std::vector<std::string_view> Watches::paths_of(ConnectionId who) const {
 void Watches::each(
     const std::function<void(std::string_view, const std::vector<ConnectionId>&)>& of) const {
     for (const auto& [path, watchers] : at_) {
-        std::vector<ConnectionId> who;
-        for (const Watcher& watcher : watchers) who.push_back(watcher.who);
-        of(path, who);
+        std::vector<ConnectionId> connections;
+        for (const Watcher& watcher : watchers) connections.push_back(watcher.connection);
+        of(path, connections);
     }
 }
 

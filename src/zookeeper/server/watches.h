@@ -35,14 +35,14 @@ public:
         all_of_data = data | persistent_data | recursive_data,
         all_of_children = children | persistent_children | recursive_children,
     };
-    using Notify = std::function<void(ConnectionId who, Event event, std::string_view path)>;
+    using Notify = std::function<void(ConnectionId connection, Event event, std::string_view path)>;
 
-    void add(std::string_view path, ConnectionId who, Kind kind);
+    void add(std::string_view path, ConnectionId connection, Kind kind);
     /// has() and remove() return true if the connection had a watch of one of `kinds` on `path`.
-    bool has(std::string_view path, ConnectionId who, std::uint8_t kinds) const;
-    bool remove(std::string_view path, ConnectionId who, std::uint8_t kinds);
+    bool has(std::string_view path, ConnectionId connection, std::uint8_t kinds) const;
+    bool remove(std::string_view path, ConnectionId connection, std::uint8_t kinds);
     /// Removes all watches of a closed connection.
-    void forget(ConnectionId who);
+    void forget(ConnectionId connection);
 
     /// Fires the watches that match `change`. Calls `notify` at most once per connection and path.
     void trigger(const registry::Recorded& change, const Notify& notify);
@@ -51,14 +51,14 @@ public:
     std::size_t connections() const { return of_.size(); }
     std::size_t size() const { return size_; }
     std::vector<ConnectionId> watching() const;
-    std::vector<std::string_view> paths_of(ConnectionId who) const;
+    std::vector<std::string_view> paths_of(ConnectionId connection) const;
     /// Calls `of` with each watched path and the connections that watch it.
     void each(
         const std::function<void(std::string_view, const std::vector<ConnectionId>&)>& of) const;
 
 private:
     struct Watcher {
-        ConnectionId who;
+        ConnectionId connection;
         std::uint8_t kinds;
     };
     struct Hash {
@@ -76,9 +76,9 @@ private:
               const Notify& notify);
     void fire_on_ancestors(std::string_view path, std::uint8_t kinds, Event event,
                            const Notify& notify);
-    Watcher* find(std::string_view path, ConnectionId who);
+    Watcher* find(std::string_view path, ConnectionId connection);
     void drop(ByPath::iterator entry, std::size_t index);
-    void let_go(const Entry* entry, ConnectionId who);
+    void let_go(const Entry* entry, ConnectionId connection);
 
     ByPath at_;
     std::unordered_map<ConnectionId, std::unordered_set<const Entry*>> of_;

@@ -103,7 +103,7 @@ bool ClientStore::follow(std::vector<registry::Recorded>& changes) {
         take(news);
     });
     for (const Done& done : std::exchange(too_late_, {})) {
-        done({.fate = zookeeper::Changed::Fate::session_over, .at = changed_at()});
+        done({.status = zookeeper::Changed::Status::session_over, .at = changed_at()});
     }
     if (synced) {
         for (const auto& done : std::exchange(under_way_, {})) done(*synced);
@@ -150,19 +150,21 @@ void ClientStore::take(const consensus::ClientChanged& changed) {
     if (link.waiting.empty() || changed.turn.number + link.waiting.size() != link.asked + 1) return;
     const Done done = std::move(link.waiting.front());
     link.waiting.pop_front();
-    done({.fate = zookeeper::Changed::Fate::known, .outcome = changed.outcome, .at = changed.at});
+    done({.status = zookeeper::Changed::Status::known,
+          .outcome = changed.outcome,
+          .at = changed.at});
 }
 
 void ClientStore::take(const io::ClientNews::Gone& gone) {
     const auto link = links_.find(gone.session);
     if (link == links_.end() || link->second.index > gone.link) return;
-    detach(gone.session, gone.is_over ? zookeeper::Changed::Fate::session_over
-                                      : zookeeper::Changed::Fate::unknown);
+    detach(gone.session, gone.is_over ? zookeeper::Changed::Status::session_over
+                                      : zookeeper::Changed::Status::unknown);
 }
 
-void ClientStore::detach(zookeeper::SessionId session, zookeeper::Changed::Fate fate) {
+void ClientStore::detach(zookeeper::SessionId session, zookeeper::Changed::Status status) {
     const auto link = links_.extract(session);
-    for (const Done& done : link.mapped().waiting) done({.fate = fate, .at = changed_at()});
+    for (const Done& done : link.mapped().waiting) done({.status = status, .at = changed_at()});
     gone_.push_back(session);
 }
 
@@ -171,7 +173,7 @@ void ClientStore::detach_all() {
     std::vector<zookeeper::SessionId> known;
     for (const auto& [session, link] : links_) known.push_back(session);
     for (const zookeeper::SessionId session : known)
-        detach(session, zookeeper::Changed::Fate::unknown);
+        detach(session, zookeeper::Changed::Status::unknown);
 }
 
 }  // namespace quorate::serving

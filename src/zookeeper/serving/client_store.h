@@ -80,7 +80,7 @@ private:
     void take(const consensus::ClientChanged& changed);
     void take(const io::ClientNews::Gone& gone);
     void detach_all();
-    void detach(zookeeper::SessionId session, zookeeper::Changed::Fate fate);
+    void detach(zookeeper::SessionId session, zookeeper::Changed::Status status);
 
     const Backend backend_;
     io::ClientRequests requests_;  ///< Requests that send() has not yet passed on.

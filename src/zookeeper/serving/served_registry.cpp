@@ -88,8 +88,8 @@ zookeeper::Settings ServedRegistry::settings_of(const ServeOptions& options) {
     if (const auto own_id = server_id_of({.id = {}, .name = component_})) {
         settings.connected_servers = [this, id = *own_id] { return connected_servers(id); };
     }
-    settings.on_refusal = [this](const std::string& sentence) {
-        log(LogModule::net, LogLevel::warning, sentence);
+    settings.on_refusal = [this](const std::string& message) {
+        log(LogModule::net, LogLevel::warning, message);
     };
     settings.add_metrics = [this](std::vector<ServerMetric>& rows) { add_metrics(rows); };
     settings.on_metrics = options.on_metrics;

@@ -155,7 +155,7 @@ TEST_F(GivenState, tells_a_view_of_a_node_that_went_in_a_part_of_the_log_that_is
     std::vector<bool> told;
     const View view = registry.handle().watch(
         "/web", [&](const Change& now) { told.push_back(now.node.exists()); });
-    registry.tell();
+    registry.dispatch();
     const auto change = [&](registry::Part part) {
         note(consensus::ChangeRegistry{
             .from = other, .request = last + 1, .parts = {std::move(part)}});
@@ -163,11 +163,11 @@ TEST_F(GivenState, tells_a_view_of_a_node_that_went_in_a_part_of_the_log_that_is
     change(registry::Create{.path = "/web"});
     append(entries);
     EXPECT_TRUE(published.show_registry(component.registry)) << "the component is woken";
-    registry.tell();
+    registry.dispatch();
     change(registry::Remove{"/web"});
     give_state();
     EXPECT_TRUE(published.show_registry(component.registry));
-    registry.tell();
+    registry.dispatch();
     EXPECT_EQ(told, (std::vector<bool>{false, true, false}));
 }
 

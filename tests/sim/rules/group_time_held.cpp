@@ -29,7 +29,7 @@ void GroupTimeHeld::begins(Life life, const base::GroupTime& known, SimClock& cl
     const auto before = known_before_.find(life);
     if (before == known_before_.end() || before->second.incarnation != known.incarnation) return;
     const std::optional<Nanos> former = truth(before->second);
-    const Nanos told = known.strayed_since(before->second.strayed);
+    const Nanos told = known.error_accumulated_since(before->second.strayed);
     if (former && std::chrono::abs(reading - *former) > told) {
         broken("a new leader tells how far from the former time it goes on",
                "process " + std::to_string(life) + " is off by " +

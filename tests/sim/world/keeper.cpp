@@ -110,7 +110,7 @@ void Keeper::follow() {
     const Process* process = world_.find(life_);
     look();
     expect_one_in_the_queue(*process);
-    if (registry_.tell() > 0 || !(told_ == backend_->tree())) expect_all_was_told();
+    if (registry_.dispatch() > 0 || !(told_ == backend_->tree())) expect_all_was_told();
     if (published_.take_look_later()) follow_later(10ms);
 }
 

@@ -149,7 +149,7 @@ void OutsideClients::write(Client& client, serving::ClientStore& store) {
                  [this, &client, refusal, visit = client.visit](const zookeeper::Changed& changed) {
                      if (client.visit != visit) return;
                      client.waits = false;
-                     if (changed.fate != zookeeper::Changed::Fate::known) {
+                     if (changed.status != zookeeper::Changed::Status::known) {
                          return look_for_server(client);
                      }
                      if (changed.outcome.error) {

@@ -107,7 +107,7 @@ struct OnList {
         const std::vector<registry::Access>& access = found->second.access;
         const bool may =
             access.empty() || std::any_of(access.begin(), access.end(), [&](const auto& entry) {
-                return (entry.rights & right) != 0 && is_asker(entry.who);
+                return (entry.rights & right) != 0 && is_asker(entry.identity);
             });
         return may ? &found->second : nullptr;
     }

@@ -33,8 +33,8 @@ public:
     void publish_lateness(const Lateness&) override {}
     void publish_registry(const registry::Tree& tree) override { registry_ = tree; }
     void tell_clients(io::ClientNews news, const registry::Tree& tree) override {
-        clients_.tell(std::move(news), tree,
-                      [this](io::ClientNews&& sent) { clients_.add(std::move(sent)); });
+        clients_.publish(std::move(news), tree,
+                         [this](io::ClientNews&& sent) { clients_.add(std::move(sent)); });
     }
     void publish_session(std::uint64_t session, Nanos until) override {
         session_ = session;

@@ -389,8 +389,8 @@ struct Store {
     }
     void tell(io::ClientNews news, const registry::Tree& tree = {}) {
         news.changed_at = ++changed_at;
-        feed.tell(std::move(news), tree,
-                  [this](io::ClientNews&& told) { feed.add(std::move(told)); });
+        feed.publish(std::move(news), tree,
+                     [this](io::ClientNews&& told) { feed.add(std::move(told)); });
     }
     void follow() {
         changes.clear();
@@ -428,7 +428,7 @@ TEST(ClientStore, GivesEachChangeItsTurn) {
     for (int i = 1; i <= 2; ++i) {
         here.store.change({session, {}}, {registry::Check{"/"}},
                           [&, i](const zookeeper::Changed& changed) {
-                              EXPECT_EQ(changed.fate, zookeeper::Changed::Fate::known);
+                              EXPECT_EQ(changed.status, zookeeper::Changed::Status::known);
                               answered.push_back(i);
                           });
     }
@@ -477,14 +477,14 @@ TEST(ClientStore, TellsTheGroupOfAClientNowAndThen) {
 TEST(ClientStore, EndsAllWhereNobodyKnowsWhatWas) {
     Store here;
     const std::uint64_t session = here.open();
-    std::optional<zookeeper::Changed::Fate> fate;
+    std::optional<zookeeper::Changed::Status> status;
     here.store.change({session, {}}, {registry::Check{"/"}},
-                      [&](const zookeeper::Changed& changed) { fate = changed.fate; });
+                      [&](const zookeeper::Changed& changed) { status = changed.status; });
     io::ClientNews news;
     news.is_reset = true;
     here.tell(std::move(news));
     here.follow();
-    EXPECT_EQ(fate, zookeeper::Changed::Fate::unknown);
+    EXPECT_EQ(status, zookeeper::Changed::Status::unknown);
     EXPECT_EQ(here.store.gone(), std::vector<std::uint64_t>{session});
 }
 

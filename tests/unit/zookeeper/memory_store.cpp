@@ -72,7 +72,7 @@ bool MemoryStore::follow(std::vector<registry::Recorded>& changes) {
 Changed MemoryStore::apply(const Asker& asker, const std::vector<registry::Part>& parts) {
     Changed changed;
     if (!sessions_.contains(asker.session)) {
-        changed.fate = Changed::Fate::session_over;
+        changed.status = Changed::Status::session_over;
         changed.at = changed_at_;
         return changed;
     }
@@ -87,7 +87,7 @@ Changed MemoryStore::apply(const Asker& asker, const std::vector<registry::Part>
                                       parts);
     // What was refused has a number too, as in any log.
     changed.at = ++changed_at_;
-    if (loses) changed = {.fate = Changed::Fate::unknown, .outcome = {}, .at = changed_at_};
+    if (loses) changed = {.status = Changed::Status::unknown, .outcome = {}, .at = changed_at_};
     return changed;
 }
 
@@ -126,7 +126,7 @@ void MemoryStore::close(SessionId session, std::function<void(Changed)> done) {
         if (sessions_.erase(session) > 0) {
             registry_.end_session(session, ++changed_at_);
         } else {
-            changed.fate = Changed::Fate::session_over;
+            changed.status = Changed::Status::session_over;
         }
         changed.at = changed_at_;
         done(changed);

@@ -37,7 +37,7 @@ struct WatchedRegistry {
         pollfd ready{flag.get(), POLLIN, 0};
         if (wait_until({&ready, 1}, read_monotonic() + patience) != Woken::ready) return false;
         flag.lower();
-        if (published.has_news()) library.tell();
+        if (published.has_news()) library.dispatch();
         return true;
     }
 

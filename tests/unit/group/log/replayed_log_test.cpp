@@ -44,7 +44,7 @@ struct ALog {
 
 std::string said(const ReplayedLog& again) {
     std::string all;
-    for (const ReplayedLog::Said& each : again.messages) {
+    for (const ReplayedLog::ReplayedMessage& each : again.messages) {
         all += std::string(each.message.message.data.view()) + ' ';
     }
     return all;

@@ -71,7 +71,7 @@ TEST(Introductions, WhoAnswersAtAnEndpointBuriesItsPredecessor) {
     reply.self.endpoint = Stranger::endpoint_of(2);
     here.introductions.answered(here.from(4), reply);
     EXPECT_TRUE(here.peers.is_dead(member(2)));
-    EXPECT_FALSE(here.peers.find(member(2))->said_farewell) << "addresses move: it may live";
+    EXPECT_FALSE(here.peers.find(member(2))->sent_farewell) << "addresses move: it may live";
     EXPECT_FALSE(here.peers.is_dead(member(4)));
 }
 

@@ -49,7 +49,7 @@ TEST(LeaderlessGroup, SaysFarewellToAllOthers) {
     Guest here;
     here.meets(2);
     here.meets(3);
-    here.company.say_farewell();
+    here.company.send_farewell();
     EXPECT_EQ(here.sent<wire::Farewell>().size(), 2u);
 }
 

@@ -24,7 +24,7 @@ struct Follower : AmongOthers {
             append.term = 5;
             append.backing = {.voters = 3, .may_fail = 1};
             known.raft->receive(context.time, member(2), append);
-            seats.look();
+            seats.refresh();
             pass(context.timing().heartbeat);
         }
     }
@@ -44,7 +44,7 @@ TEST(SeatWatch, PromisesNothingWithoutALeaderAndForAWhileAfterIt) {
     here.hear_for(2 * here.context.timing().election_max);
     ASSERT_EQ(here.seats.may_fail(), 1u);
     here.pass(2 * here.context.timing().election_max);
-    here.seats.look();
+    here.seats.refresh();
     EXPECT_EQ(here.seats.may_fail(), 0u);
     here.hear_for(here.context.timing().heartbeat);
     EXPECT_EQ(here.seats.may_fail(), 0u);

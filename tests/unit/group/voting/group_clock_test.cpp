@@ -143,8 +143,8 @@ TEST(GroupClock, ANewLeaderGoesOnFromItsOwnIntervalAndTellsItsError) {
     next.clock.lead(next.at(took_over), 2);
     EXPECT_EQ(next.error(took_over), 0s);
     EXPECT_LE(std::chrono::abs(next.reads(took_over) - former.reads(took_over)), error);
-    EXPECT_GE(next.clock.known().strayed_since(agreed), error);
-    EXPECT_LE(next.clock.known().strayed_since(agreed), error + 1us);
+    EXPECT_GE(next.clock.known().error_accumulated_since(agreed), error);
+    EXPECT_LE(next.clock.known().error_accumulated_since(agreed), error + 1us);
 
     // Who follows goes by the former time until the new leader's is measured.
     beat(next, third, 2, took_over + 1ms, 50us, 50us);
@@ -169,7 +169,7 @@ TEST(GroupClock, WhatALeaderThatWasNotMeasuredStrayedCountsThereAndBack) {
     beat(second, third, 2, 2s + 1ms, 10us, 10us);  // once: its clock is not measured yet
     third.clock.lead(third.at(3s), 3);
     const Nanos off = third.reads(3s) - second.reads(3s);
-    EXPECT_GE(third.clock.known().strayed_since(second.clock.known().strayed),
+    EXPECT_GE(third.clock.known().error_accumulated_since(second.clock.known().strayed),
               std::chrono::abs(off));
 }
 
@@ -216,7 +216,7 @@ TEST(GroupClock, WhereNobodyHoldsTheTimelineItIsLost) {
     follower.slept = 10s;
     follower.start -= 10s;
     follower.clock.lead(follower.at(12s), 2);
-    EXPECT_GE(follower.clock.known().strayed_since(agreed), GroupClock::lost);
+    EXPECT_GE(follower.clock.known().error_accumulated_since(agreed), GroupClock::lost);
     EXPECT_EQ(follower.error(12s), 0s);  // for what is agreed on from now on
 }
 
