@@ -43,8 +43,9 @@ struct AccessList : RefCounted {
     std::vector<Access> entries;
 };
 
-/// Returns true if `list` grants all of `rights` to a caller with these `identities`. `owns` is
-/// true if the caller's session owns the node. A null list permits everything.
+/// Returns true if a single entry of `list` grants all of `rights` to a caller with these
+/// `identities`. Always returns true if `list` is null or the caller is the super user. `owns` is
+/// true if the caller's session owns the node.
 inline bool permits(const Shared<AccessList>& list, std::uint8_t rights,
                     std::span<const std::string_view> identities, bool owns = false) {
     if (!list) return true;

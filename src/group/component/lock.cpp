@@ -24,8 +24,8 @@ constexpr std::string_view exclusive_mark = "__lock__";
 constexpr std::string_view shared_mark = "__rlock__";
 constexpr std::string_view shared_mark_of_curator = "__READ__";
 
-/// How often a contender that is first in the queue checks whether the leader has confirmed its
-/// session again.
+/// The polling interval of a contender that is first in the lock's queue but is still waiting for
+/// the leader to confirm its session.
 constexpr base::Nanos until_confirmed = std::chrono::milliseconds(10);
 
 enum class Queues { not_at_all, alone, shared };

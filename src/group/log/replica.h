@@ -119,8 +119,8 @@ public:
     void written(const io::Written& written) { writes_.done(context_.time, written); }
     /// Persists the applied index. Call it before the member stops.
     void persist_applied() { writes_.persist_applied(applied_index_); }
-    /// Persists that the timed action at `moment` has run or was missed, so that it does not run
-    /// after a restart.
+    /// Persists `moment` as a high-water mark: timed actions scheduled at or before it must not run
+    /// after a restart. Has no effect on a volatile member.
     void note_act(Nanos moment) { writes_.note_act(moment, group_.machine->applied()); }
 
     raft::Index applied_index() const { return applied_index_; }
