@@ -57,7 +57,7 @@ std::optional<Error> find_problem(Duration refound_after, const Timing& timing) 
     if (refound_after > max_refound_after) {
         return Error{ErrorCode::bad_argument, "GroupSpec::refound_after " + shown(refound_after) +
                                                   " must be at most " + text_of(max_refound_after) +
-                                                  ", or 'never'"};
+                                                  ", or 'never' (no value in the API)"};
     }
     return std::nullopt;
 }
@@ -121,8 +121,7 @@ std::optional<std::string> find_difference(const GroupSpec& theirs, const GroupS
     for (const Field& field : fields) {
         if (field.theirs == field.ours) continue;
         // Read on either side, so it doesn't say whose is whose beyond the order.
-        return std::string(field.option) + " is " + field.theirs + " on one side and " +
-               field.ours + " on the other";
+        return std::string(field.option) + " is " + field.theirs + ", not " + field.ours;
     }
     return std::nullopt;
 }

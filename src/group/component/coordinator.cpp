@@ -145,9 +145,9 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
         case Group::Impl::Stage::inside: {
             const auto difference = group.impl_->find_difference_in(spec);
             if (!difference) return group;
-            return Error{
-                ErrorCode::bad_argument,
-                "group " + name + " is already joined with a different spec: " + *difference};
+            return Error{ErrorCode::bad_argument, "group " + name +
+                                                      " is already joined with a different spec: " +
+                                                      *difference + " as this call requests"};
         }
         case Group::Impl::Stage::leaving:
             return Error{

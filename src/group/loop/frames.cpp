@@ -219,9 +219,9 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     }
     const GroupSpec& ours = context_.options.spec;
     if (introductions_.gives_way(from.sender, *peer, reply.spec)) {
-        refuse(
-            "the group " + context_.options.group +
-            " is already in use with another specification: " + *find_difference(reply.spec, ours));
+        refuse("the group " + context_.options.group +
+               " is already in use with another specification: " +
+               *find_difference(reply.spec, ours) + " as this member requests");
         return;
     }
     if (context_.is_leaderless()) {

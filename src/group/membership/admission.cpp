@@ -91,10 +91,10 @@ void Admission::admit_self() {
 /// Once the group has changed its timing, any timing is accepted, and the newcomer adopts the
 /// group's timing from the log.
 std::optional<std::string> Admission::find_difference_in(const GroupSpec& theirs) const {
-    GroupSpec ours = group_.machine->spec();
-    ours.size = group_.machine->coming_size();
-    if (theirs.timing != ours.timing && is_retimed(group_)) ours.timing = theirs.timing;
-    return find_difference(theirs, ours);
+    GroupSpec required = group_.machine->spec();
+    required.size = group_.machine->coming_size();
+    if (theirs.timing != required.timing && is_retimed(group_)) required.timing = theirs.timing;
+    return find_difference(required, theirs);
 }
 
 void Admission::consider(MemberId id, std::uint64_t run, const wire::JoinRequest& request,
@@ -107,7 +107,8 @@ void Admission::consider(MemberId id, std::uint64_t run, const wire::JoinRequest
     };
     reply.answer = wire::JoinReply::Answer::pending;
     if (const auto difference = find_difference_in(request.spec)) {
-        refuse(group + std::string(other_specification) + *difference);
+        refuse(group + std::string(other_specification) + *difference +
+               " as the joining member requests");
         context_.log_info("refused to admit " + request.self.name + ": " + reply.reason);
         return;
     }
