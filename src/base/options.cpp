@@ -36,7 +36,7 @@ std::optional<Error> find_problem_in_addresses(const MemberOptions& options) {
             ErrorCode::bad_argument,
             "MemberOptions::beacon (" + options.beacon +
                 ") must be HOST:PORT with a numeric IP address and a port from 1 to 65535, "
-                "or off"};
+                "or off (an empty string in the API)"};
     }
     if (options.beacon_interface.size() > longest_interface ||
         options.beacon_interface.find('/') != std::string::npos) {

@@ -137,7 +137,7 @@ std::optional<Error> StateMachine::find_problem_in(const CastVote& command) cons
     }
     if (ballot->second.gone) {
         return Error{ErrorCode::too_late,
-                     "cannot vote: this member left the group while the poll was open"};
+                     "cannot vote: this member left or was evicted while the poll was open"};
     }
     const auto choice = command.yes ? Ballot::Choice::yes : Ballot::Choice::no;
     if (ballot->second.choice != Ballot::Choice::none && ballot->second.choice != choice) {

@@ -26,10 +26,11 @@ std::optional<Error> StateMachine::find_problem_in(const Resize& command) const 
                          std::to_string(spec().size)};
     }
     if (command.size < deployed()) {
-        return Error{ErrorCode::bad_argument,
-                     "cannot resize to " + std::to_string(command.size) + " while " +
-                         std::to_string(deployed()) +
-                         " members are in the group: remove members first"};
+        return Error{
+            ErrorCode::bad_argument,
+            "cannot resize to " + std::to_string(command.size) + " while " +
+                std::to_string(deployed()) +
+                " members (not counting observers) are in the group: remove members first"};
     }
     GroupSpec wanted = spec();
     wanted.size = command.size;

@@ -156,6 +156,9 @@ Result<std::unique_ptr<RealFolder>> RealFolder::lock(const std::string& path) {
     if (held.get() < 0) return problem("cannot write to the data directory", path);
     struct flock whole = whole_file();
     if (fcntl(held.get(), F_OFD_SETLK, &whole) != 0) {
+        if (errno != EAGAIN && errno != EACCES) {
+            return problem("cannot lock the data directory", path);
+        }
         return Error{
             ErrorCode::unusable_data,
             "the data directory " + path +

@@ -236,7 +236,8 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
         const auto* const entry = outstanding_ ? outstanding_->find(*request) : nullptr;
         if (entry == nullptr || entry->answered) {
             return Error{ErrorCode::bad_argument,
-                         "cannot wait for this request: its outcome has already been delivered"};
+                         "cannot wait for this request: it is unknown to this group, or its "
+                         "outcome has already been delivered"};
         }
     }
     const base::Nanos deadline =

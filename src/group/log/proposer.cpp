@@ -129,8 +129,9 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     const std::optional<RequestId> serial = inside_.retries.find(again.of);
     if (!serial) {
         context_.failed(again.request, ErrorCode::too_late,
-                        "cannot retry the request: its outcome was already reported, the group was "
-                        "reset, or the request is too old");
+                        "cannot retry the request: it is not an ordered message or a registry "
+                        "change, its final outcome was already reported, it is too old, or the "
+                        "group was reset");
         return;
     }
     const Retries::Unknown& unknown = inside_.retries.at(*serial);
@@ -269,14 +270,14 @@ void Proposer::too_old(RequestId serial) {
 
 void Proposer::term_began(raft::Term term) {
     fail_all(requests_.end_before_term(term),
-             "the leader changed while the request was pending: check whether it took effect "
-             "before repeating it");
+             "a leader was elected while the request was pending: check whether the request "
+             "took effect before repeating it");
 }
 
 void Proposer::on_heartbeat() {
     inside_.retries.expire(context_.now());
     fail_all(requests_.end_due(context_.now()),
-             "the request timed out after 5 s: it may still take effect");
+             "the request timed out after about 5 s: it may still take effect");
 }
 
 void Proposer::fail_all(std::vector<Requests::Ended> requests, std::string_view why) {

@@ -193,7 +193,9 @@ bool DiskWatch::take(const io::Written& written) {
                "cannot write to the data directory: the process has no free file descriptor; this "
                "member resumes when one is available");
     } else {
-        report(DiskState::full, "the disk is full: this member resumes when space is available");
+        report(DiskState::full,
+               "the disk is full, or a disk quota is exceeded: this member resumes when space is "
+               "available");
     }
     return true;
 }

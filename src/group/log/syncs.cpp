@@ -14,7 +14,8 @@ void Syncs::on_turn() {
     while (!waiting_.empty() && waiting_.front().deadline <= now) {
         context_.failed(
             waiting_.front().request, ErrorCode::no_quorum,
-            "sync timed out after 5 s waiting for the leader's commit index: try again");
+            "sync timed out after about 5 s, before this member had caught up with the leader's "
+            "commit index: try again");
         waiting_.erase(waiting_.begin());
     }
     const bool new_ones = !waiting_.empty() && waiting_.back().round == 0;

@@ -330,7 +330,8 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     if (wants_result(command)) context_.outbox.expect_result(request_of(command));
     const bool leaves = std::holds_alternative<io::LeaveGroup>(command);
     if (finished_ || (context_.leaving && !leaves)) {
-        context_.failed(request_of(command), ErrorCode::left, "this member is leaving the group");
+        context_.failed(request_of(command), ErrorCode::left,
+                        "this member has left or is leaving the group");
         return;
     }
     if (context_.is_leaderless() && needs_a_leader(command)) {

@@ -56,9 +56,8 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
     // Events delivered before the restart are not redelivered, except as requested by replay_from.
     const MemberOptions& member = context_.options.member;
     ReplayedLog again = replay_log(stored, member.role, member.replay_from);
-    context_.log_info("recovered from the data directory: start number " +
-                      std::to_string(context_.run) + ", applied index " +
-                      std::to_string(stored.applied));
+    context_.log_info("recovered from the data directory: run " + std::to_string(context_.run) +
+                      ", applied index " + std::to_string(stored.applied));
     sizes_.came_back(again.machine->coming_size());
     armed_actions_.acted_before(stored.acted);
     if (stored.rebooted) armed_actions_.note_reboot();

@@ -35,7 +35,8 @@ Messages::Messages(Context& context, const GroupState& group, Peers& peers, Fram
 
 std::optional<Error> Messages::check_receiver(MemberId to) const {
     const MemberRecord* member = group_.find(to);
-    if (member == nullptr || !context_.joined) {
+    if (!context_.joined) return Error{ErrorCode::unknown_member, not_in_the_group};
+    if (member == nullptr) {
         return Error{ErrorCode::unknown_member,
                      "member " + to.hex() + " is not in the roster: check the list of members"};
     }

@@ -30,8 +30,8 @@ void Questions::answer(io::Answer& command) {
                      [&](const Waiting& waiting) { return waiting.question == command.question; });
     if (question == waiting_.end() || !group_.has(question->from)) {
         context_.failed(command.request, ErrorCode::too_late,
-                        "cannot answer the question: it was already answered, its sender has left, "
-                        "or it is too old");
+                        "cannot answer the question: it was already answered, it is too old, or "
+                        "its sender is no longer in the group");
         return;
     }
     if (!send(question->from, wire::AppMessage::Address::answer, question->number,
@@ -88,8 +88,9 @@ void Questions::on_heartbeat() {
         const auto each = next++;
         const Asked& asked = each->second;
         if (!group_.has(asked.to)) {
-            context_.failed(asked.request, ErrorCode::unknown_member,
-                            "the member left the group before answering the question");
+            context_.failed(
+                asked.request, ErrorCode::unknown_member,
+                "the member left the group or was evicted before answering the question");
         } else if (asked.until <= context_.now()) {
             context_.failed(asked.request, ErrorCode::timeout, "timed out waiting for the answer");
         } else {

@@ -44,8 +44,8 @@ std::string ActionClocks::explain_unsuitable_clock(const consensus::ActionTerms&
     }
     const std::optional<Nanos> error = error_for(terms);
     if (!error && terms.clock == ActionClock::group) {
-        return "this member is not synchronised with the group clock (it has just joined, or its "
-               "host was suspended): retry after one heartbeat";
+        return "this member is not synchronised with the group clock (for example, it has just "
+               "joined, or its host was suspended): retry after one heartbeat";
     }
     if (!error) {
         return "the kernel reports no error bound for the " + clock +

@@ -65,9 +65,9 @@ void ArmedActions::woke(const io::ActionWoke& woke) {
                             " us late, which exceeds the action's tolerance",
                         lateness);
         case Found::clock_lost:
-            return miss(
-                action,
-                "the clock's error bound exceeded the action's tolerance at the scheduled time");
+            return miss(action,
+                        "the clock's error bound exceeded the action's tolerance, or was unknown, "
+                        "at the scheduled time");
         case Found::no_thread:
             return miss(action, std::string("cannot start the thread that runs timed actions: ") +
                                     io::how_to_get_threads);

@@ -35,7 +35,7 @@ void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
     }
     if (poll->electorate.at(context_.self).gone) {
         context_.failed(vote.request, ErrorCode::too_late,
-                        "cannot vote: this member left the group while the poll was open");
+                        "cannot vote: this member left or was evicted while the poll was open");
         return;
     }
     const bool knows_time = !poll->action || !clocks_.waits_for_group_time(*poll->action);
