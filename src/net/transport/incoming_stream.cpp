@@ -15,8 +15,8 @@ namespace {
 
 /// A frame's buffer grows to at most this multiple of the bytes received so far.
 constexpr std::size_t growth = 4;
-/// A longer frame is decrypted as it arrives, and completing it ends the reads of that loop
-/// iteration.
+/// The size in bytes above which a frame counts as long. A long frame is decrypted as it arrives.
+/// Once complete, it uses up the read budget of the current loop iteration.
 constexpr std::size_t longest_short_frame = 256 * 1024;
 /// A frame that arrives at fewer bytes per second may be disconnected when memory is scarce.
 constexpr std::size_t least_a_second = 16 * 1024;
