@@ -23,7 +23,7 @@ constexpr Subcommand subcommand_table[] = {
      members_manual},
     {querying_heading, "elections", "list recent elections with their cause, votes and duration",
      elections_command, elections_manual},
-    {querying_heading, "watch", "print changes in a group as they happen", watch_command,
+    {querying_heading, "watch", "poll a member and print changes in its group", watch_command,
      watch_manual},
     {querying_heading, "page", "serve a live web page for a group", page_command, page_manual},
     {querying_heading, "registry", "read and change a group's replicated tree of nodes",

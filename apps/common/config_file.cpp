@@ -207,9 +207,9 @@ std::string ConfigFile::read_quoted(const Line& line) const {
     const std::size_t end = value.find(value.front(), 1);
     const std::string rest = end == std::string::npos ? "" : trimmed(value.substr(end + 1));
     if (end == std::string::npos || (!rest.empty() && !is_comment(rest))) {
-        refuse(line.number, "invalid quoting in the value " + shortened(value) + " of --" +
-                                line.name +
-                                ": the value must end with its opening quote character");
+        refuse(line.number,
+               "invalid quoting in the value " + shortened(value) + " of --" + line.name +
+                   ": expected a matching closing quote, followed by nothing but a comment");
     }
     const std::string quoted = value.substr(1, end - 1);
     if (line.name == "name") check_name(line, quoted);

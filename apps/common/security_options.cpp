@@ -8,7 +8,7 @@ void add_security_options(po::options_description& described) {
     const auto none = [] { return po::value<std::string>(); };
     // clang-format off
     described.add_options()
-        ("key", none(), "file with this member's secret key (see quorate keygen); enables encryption")
+        ("key", none(), "file with this member's secret key (see quorate keygen); enables encryption, and requires --authorized-keys")
         ("authorized-keys", none(), "directory with the public keys (*.pub) of the authorized peers")
         ("token-file", none(), "file whose first line is the token that the whole deployment shares; requires --key");
     // clang-format on

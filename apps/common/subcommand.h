@@ -31,20 +31,20 @@ struct ExitStatus {
 inline constexpr ExitStatus exit_statuses[] = {
     {exit_ok, "success; for a member: it left its group or was stopped"},
     {exit_not_seen,
-     "a step of the demo failed, doctor found a problem, a registry request was rejected, or a "
+     "a demo step, a doctor check or a registry request failed, or a "
      "registry copy is incomplete"},
-    {exit_usage,
-     "invalid usage or configuration, or a system limit or permission is insufficient; the error "
-     "message names the option or the limit"},
+    {exit_usage, "invalid usage or configuration, or a system limit or permission is insufficient"},
     {exit_no_answer,
      "cannot listen on an address, or the member or server was not found or did not respond"},
     {exit_internal,
-     "internal error, a limit of fewer than 64 file descriptors, or a benchmark that cannot run"},
+     "internal error, a failed system call, a limit of fewer than 64 file descriptors, or a "
+     "benchmark that cannot run"},
     {exit_data_dir,
-     "the data directory is in use, belongs to another group or is damaged, or its disk has "
+     "the data directory is unusable (for example, it is in use or damaged), or its disk has "
      "failed"},
     {exit_output, "cannot write to standard output (a member keeps running instead)"},
-    {exit_refused, "the group rejected this member"},
+    {exit_refused,
+     "the group rejected this member, or (serve) the other servers formed a separate ensemble"},
 };
 
 /// What a subcommand that could not begin, for that reason, exits with.

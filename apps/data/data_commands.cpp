@@ -102,7 +102,7 @@ void print(const KeptData& kept) {
               << "started   " << kept.runs << " times; "
               << (kept.in_use    ? "running now"
                   : kept.stopped ? "the last run stopped cleanly"
-                                 : "the last run ended in a kill, crash or power loss")
+                                 : "the last run did not stop cleanly")
               << '\n'
               << "members  ";
     for (const std::string& name : kept.members) std::cout << ' ' << name;
@@ -128,13 +128,13 @@ void print(const KeptData& kept) {
 void print_recovery_effects(const KeptData& kept) {
     std::cout << "Recovery starts a new group " << kept.group
               << " from this member's log, up to entry " << kept.last_index << ".\n"
-              << "- Every entry up to there is kept and will now count as committed, including\n"
-                 "  uncommitted entries at the end of the log.\n"
-              << "- Any later entry that only the other members have will be lost.\n"
+              << "- The registry is kept as of that entry, without its ephemeral nodes.\n"
+                 "- Uncommitted entries at the end of the log will now count as committed.\n"
+              << "- Any entry that only the other members have will be lost.\n"
               << "- Run `quorate repair` on every other member before it starts again. Otherwise "
                  "a majority\n  of the old members could keep running as a second group.\n";
     if (kept.damage) {
-        std::cout << "- This directory is damaged, so only its readable entries are kept: "
+        std::cout << "- This directory is damaged, so only its readable data is used: "
                   << kept.damage->message << ".\n";
     }
 }
@@ -194,7 +194,7 @@ Manual recover_manual() {
             .about =
                 "Starts a new group from one stopped member's data, after the group has\n"
                 "permanently lost more than half of its members. It prints what is kept and what\n"
-                "may be lost, and asks for confirmation unless --yes is given.\n",
+                "may be lost. It needs confirmation, either on a terminal or with --yes.\n",
             .options = data_options(false, true),
             .chapters = {{"Examples", std::string(create_example_directory) +
                                           "  # Make its data the start of a new group:\n"

@@ -202,7 +202,7 @@ void DemoHarness::wait() {
         fds.push_back({heard ? member.output() : -1, POLLIN, 0});
     }
     if (poll(fds.data(), fds.size(), longest_wait_ms) < 0) return;  // EINTR
-    if (fds[0].revents != 0) throw StepFailed{"interrupted by a signal before the last step"};
+    if (fds[0].revents != 0) throw StepFailed{"interrupted by a signal before the demo finished"};
     auto fd = fds.begin() + 2;
     for (auto& [name, member] : members_) {
         if ((fd++)->revents == 0) continue;

@@ -126,7 +126,8 @@ MemberCommand parse_publish(Words words) {
 MemberCommand parse_subscribe(Words words) {
     auto topic = words.next_name();
     if (!topic || !words.at_end()) {
-        return command::Bad{"expects one topic prefix; put it in quotes if it contains spaces"};
+        return command::Bad{
+            "expects at most one topic prefix; put it in quotes if it contains spaces"};
     }
     return command::Subscribe{std::move(*topic)};
 }
@@ -202,8 +203,9 @@ struct Command {
 };
 
 constexpr Command command_table[] = {
-    {{"send", "TEXT", "send a message to every member"}, parse_send<command::Send>},
-    {{"send-ordered", "TEXT", "send to every member through the log, in total order"},
+    {{"send", "TEXT", "send a message to every member except witnesses"},
+     parse_send<command::Send>},
+    {{"send-ordered", "TEXT", "like send, but through the log, in total order"},
      parse_send<command::SendOrdered>},
     {{"send-leader", "TEXT", "send a message to the leader"}, parse_send<command::SendToLeader>},
     {{"send-member", "MEMBER TEXT", "send to one member; - replies to the last direct message"},
@@ -225,7 +227,7 @@ constexpr Command command_table[] = {
       "remove a node; with --recursive, its descendants too"},
      parse_remove},
     {{"transaction", "JSON", "apply several registry changes atomically"}, parse_transaction},
-    {{"view", "[--changes] PATH", "watch a node: print its state now and after each change"},
+    {{"view", "[--changes] PATH", "watch a node: print its state now and when it changes"},
      parse_view},
     {{"unview", "PATH", "stop watching a node"}, parse_path<command::Unview>},
     {{"announce", "PATH [DATA]", "keep an ephemeral node at PATH while in the group"},
@@ -234,10 +236,11 @@ constexpr Command command_table[] = {
     {{"lock", "PATH", "queue for the lock at PATH"}, parse_path<command::Lock>},
     {{"unlock", "PATH", "release the lock at PATH, or leave its queue"},
      parse_path<command::Unlock>},
-    {{"request-vote", "majority|consensus TIMEOUT_MS TOPIC", "ask all members to vote on TOPIC"},
+    {{"request-vote", "majority|consensus TIMEOUT_MS TOPIC",
+      "ask all members except witnesses to vote on TOPIC"},
      parse_request_vote},
     {{"request-action", "majority|consensus TIMEOUT_MS IN_MS TOPIC",
-      "propose that all members act together, IN_MS from now"},
+      "propose that the members act together, IN_MS from now"},
      parse_request_action},
     {{"cancel", "POLL", "cancel a scheduled action"}, parse_cancel},
     {{"vote", "[POLL] yes|no", "vote in POLL (default: the latest open poll)"}, parse_vote},
@@ -250,7 +253,8 @@ constexpr Command command_table[] = {
       "change the group's timing; all values are in ms"},
      parse_retime},
     {{"help", "", "list these commands"}, parse_plain<command::Help>},
-    {{"leave", "", "leave the group; exit if it was the last one"}, parse_plain<command::Leave>},
+    {{"leave", "", "leave the group; exit if this process is in no other"},
+     parse_plain<command::Leave>},
 };
 
 MemberCommand refuse_word(std::string_view word) {

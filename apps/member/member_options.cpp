@@ -25,18 +25,18 @@ OptionGroups member_options() {
         ("group", none(), "group to join, as TYPE.INSTANCE (required)")
         ("name", none(), "name that other members see, 1 to 64 characters (default: host name and process id)")
         ("kind", text("coordinated"), "coordinated: a Raft group with a leader; membership (alias: default): only membership and messaging")
-        ("size", text("3"), "planned number of members, running or not, 1 to 1000")
+        ("size", text("3"), "planned number of members, running or not and excluding observers, 1 to 1000")
         ("max-voters", text("7"), "maximum number of Raft voters (seats); an odd number from 1 to 15")
-        ("role", text("member"), "member; observer (never a Raft voter, and takes no part in founding); or witness (a Raft voter that stores no data and never leads)");
+        ("role", text("member"), "member; observer (never a Raft voter, and takes no part in founding); or witness (a Raft voter that stores no application data and never leads)");
     all.add("Leadership").add_options()
-        ("priority", none(), "leadership priority, 0 to 255; the member with the highest priority leads (default: 0, or 1 for quorate run)")
+        ("priority", none(), "leadership priority, 0 to 255; the leader hands over to an up-to-date member with a higher priority (default: 0, or 1 for quorate run)")
         ("component-timeout", text("0"), "give up leadership after this many ms without a line on standard input, up to 86400000; 0 disables the timeout");
     all.add("Network and discovery").add_options()
         ("listen", text("tcp://127.0.0.1:0"), "address to accept peer connections on, as tcp://HOST:PORT; port 0 picks a free port")
-        ("advertise", none(), "address that peers should connect to, as tcp://HOST:PORT (default: the bound address)")
+        ("advertise", none(), "address that peers should connect to, as tcp://HOST:PORT (default: derived from --listen)")
         ("seed", po::value<std::vector<std::string>>(), "address of a member to contact first, as tcp://HOST:PORT; may be repeated")
         ("beacon", text("127.255.255.255:17670"), "UDP broadcast or multicast address for discovering peers, as HOST:PORT, or off")
-        ("beacon-interface", none(), "name of the network interface for the beacon (default: that of --listen)")
+        ("beacon-interface", none(), "name of the network interface for the beacon (default: the one with the --listen address, if any)")
         ("beacon-hops", text("1"), "hop limit (TTL) of a multicast beacon, 1 to 255; 1 stays in the local network");
     add_security_options(all.add("Security"));
     all.add("Durability").add_options()
@@ -51,14 +51,14 @@ OptionGroups member_options() {
         ("refound-after-ms", text("10000"), "without --data-dir: found the group again after this many ms without a quorum; at least --election-max-ms, or never");
     all.add("Timed actions and real time").add_options()
         ("clock", text("realtime"), "clock for timed actions: realtime, tai, monotonic (one host only), or group (the group's own timeline)")
-        ("clock-error-us", none(), "error bound of that clock in microseconds, 0 to 3600000000 (default: the kernel's estimate)")
+        ("clock-error-us", none(), "error bound of the clock for timed actions, in microseconds, 0 to 3600000000; not for --clock group (default: the kernel's estimate)")
         ("rt-policy", none(), "scheduling policy of the group's threads: other, fifo or rr (default: inherited)")
-        ("rt-priority", none(), "real-time priority of the group's threads, 1 to 99; implies fifo unless --rt-policy is rr")
+        ("rt-priority", none(), "real-time priority of the group's threads, 1 to 99; implies the policy fifo unless --rt-policy is given")
         ("cpus", none(), "CPUs that the group's threads may run on, such as 0,2-3")
         ("lock-memory", po::bool_switch(), "lock the whole process into RAM");
     all.add("Input and output").add_options()
         ("help,h", "print this help and exit")
-        ("config", none(), "file with any of these options as name = value lines; the command line overrides it")
+        ("config", none(), "file with options (except --config and --help) as name = value lines; the command line overrides it")
         ("vote", text("ask"), "yes or no: cast this vote in every poll; ask: wait for a vote command")
         ("json", po::bool_switch(), "print one JSON object per line")
         ("hold", po::bool_switch(), "keep running when standard input closes")
@@ -102,7 +102,8 @@ void check_by_library(const Checked& checked) {
 void take_timing(const Values& values, Timing& timing) {
     timing = *find_timing(choice_in(values, "profile"));
     const auto take = [&](const std::string& option, Duration& time) {
-        if (!values.map[option].defaulted()) time = milliseconds_in(values, option);
+        if (values.map[option].defaulted()) return;
+        time = std::chrono::milliseconds(number_in(values, option, 1, 86'400'000));
     };
     take("heartbeat-ms", timing.heartbeat);
     take("election-min-ms", timing.election_min);
@@ -311,7 +312,7 @@ Manual doctor_manual() {
     return {.usage = {"doctor [OPTION...]"},
             .about =
                 "Checks whether this machine and its network can run a member with the given\n"
-                "options, and suggests a fix for each problem. It accepts the options of quorate\n"
+                "options, and suggests fixes for any problems. It accepts the options of quorate\n"
                 "member, but does not require --group. Exits with 1 if a check fails.\n",
             .options = doctor_options(),
             .chapters = {{"Examples",
@@ -328,11 +329,12 @@ Manual member_manual() {
         .about =
             "Joins a group as one member, reads commands from standard input, and prints\n"
             "events and replies on standard output. It runs until the leave command, the end\n"
-            "of standard input (unless --hold is given), SIGINT, SIGTERM or SIGHUP.\n"
+            "of standard input (unless --hold is given), SIGINT, SIGTERM, SIGHUP or a fatal\n"
+            "error.\n"
             "\n"
-            "With --config, it joins every group that has a section in FILE, and SIGUSR1\n"
-            "reloads the file. If there are several groups, prefix each command with its\n"
-            "group: @GROUP status.\n",
+            "With --config and no --group, it joins every group that has a section in FILE.\n"
+            "SIGUSR1 reloads the file. If there are several groups, prefix each command with\n"
+            "its group: @GROUP status.\n",
         .options = member_options(),
         .chapters = {{"Commands on standard input, one per line", command_help()},
                      {"Examples",

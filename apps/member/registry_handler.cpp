@@ -216,10 +216,11 @@ void RegistryHandler::fail_overdue() {
             !pending_announcements_.empty() && is_past(pending_announcements_.front()->deadline_ms);
         if (comes) {
             const std::shared_ptr<Announced> late = pending_announcements_.front();
-            report(*late,
-                   Error{ErrorCode::no_quorum,
-                         "the node was not created within 5 s: it will be created as soon as "
-                         "the group can commit changes"});
+            report(
+                *late,
+                Error{
+                    ErrorCode::no_quorum,
+                    "the node was not created within 5 s: this member keeps trying to create it"});
         } else {
             report(pending_removals_.front(),
                    Error{ErrorCode::no_quorum,

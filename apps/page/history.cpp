@@ -23,7 +23,7 @@ std::string why_elected(const ElectionRecord& election) {
         election.previous_leader ? name_of(election.previous_leader_name, election.previous_leader)
                                  : "the leader";
     if (election.outcome == ElectionOutcome::given_up)
-        return "the group was reset before a leader was elected";
+        return "a member left the incarnation before it saw a leader elected";
     switch (election.trigger) {
         case ElectionTrigger::timeout:
             return before + " timed out";
@@ -237,8 +237,10 @@ std::vector<std::string> History::warnings(std::int64_t now_ms) const {
             off.push_back(name_of(ballot.voter_name, ballot.voter));
         }
         if (!off.empty()) {
-            sentences.push_back("The clock error of " + some_of(off) +
-                                " exceeds the tolerance of the timed action " + topic + '.');
+            sentences.push_back(some_of(off) + " automatically voted no on the timed action " +
+                                topic +
+                                ": the clock error is unknown or exceeds the tolerance, or the "
+                                "action uses a different clock.");
         }
         break;
     }

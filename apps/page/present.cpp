@@ -91,10 +91,10 @@ std::string with_verb(const std::vector<std::string>& names, const char* one, co
 void find_outages(const View& view, bool was_formed, Findings& findings) {
     const GroupStatus& status = view.status;
     if (!view.is_formed()) {
-        return findings.critical(was_formed ? "No quorum" : "No group yet",
-                                 "The group cannot make decisions until more of its " +
-                                     std::to_string(status.size) +
-                                     " members have discovered each other.");
+        return findings.critical(
+            was_formed ? "No quorum" : "No group yet",
+            "No responding member has joined the group. Founding it needs a majority of its " +
+                std::to_string(status.size) + " members.");
     }
     if (!view.is_coordinated()) return;
     if (!status.quorum) {
@@ -102,7 +102,7 @@ void find_outages(const View& view, bool was_formed, Findings& findings) {
             "No quorum",
             "Too few voters can reach each other, so the group cannot make decisions.");
     } else if (!status.leader) {
-        findings.critical("No leader", "An election is in progress.");
+        findings.critical("No leader", "The group has a quorum, but no leader is known yet.");
     }
     std::vector<std::string> apart;
     for (const StatusSample& each : view.samples) {

@@ -52,11 +52,11 @@ OptionGroups inspect_options(const std::string& name) {
         // clang-format off
         options.add_options()
             ("output,o", text("table"), "output format: table or json")
-            ("version", po::value<std::string>(), "set, rm: fail unless the node has this version, 0 to 4294967295 (default: any)")
+            ("version", po::value<std::string>(), "set, rm without --recursive: fail unless the node has this version, 0 to 4294967295 (default: any)")
             ("sequential", po::bool_switch(), "create: append a sequence number to the node's name")
             ("parents", po::bool_switch(), "create: also create missing parents")
             ("recursive", po::bool_switch(), "rm: also remove all descendants")
-            ("trim", po::bool_switch(), "import: remove the descendants of imported nodes that are not in the input\ncopy: remove nodes that exist only in TO, and overwrite those that are newer in TO")
+            ("trim", po::bool_switch(), "import: remove non-ephemeral nodes that are below an imported node but not in the input\ncopy: remove nodes that exist only in TO, and overwrite those that are newer in TO")
             ("dry-run", po::bool_switch(), "import, copy, rm --recursive: print the changes without applying them");
         // clang-format on
     }
@@ -124,8 +124,8 @@ const std::vector<OptionOfSome>& options_of_some() {
                                                {"sequential", {"create"}},
                                                {"parents", {"create"}},
                                                {"recursive", {"rm"}},
-                                               {"trim", {"import"}},
-                                               {"dry-run", {"import", "rm --recursive"}}};
+                                               {"trim", {"import", "copy"}},
+                                               {"dry-run", {"import", "copy", "rm --recursive"}}};
     return all;
 }
 
@@ -139,7 +139,9 @@ void refuse_what_does_not_fit(const po::variables_map& map, const std::string& w
         const std::string wanted = with_that ? "rm --recursive" : word;
         if (std::find(words.begin(), words.end(), wanted) != words.end()) continue;
         std::string others = words.front();
-        for (std::size_t i = 1; i < words.size(); ++i) others += " and " + words[i];
+        for (std::size_t i = 1; i < words.size(); ++i) {
+            others += (i + 1 < words.size() ? ", " : " and ") + words[i];
+        }
         throw Unusable{"--" + std::string(option) + " applies only to " + others + ", not to " +
                        wanted};
     }
@@ -304,9 +306,10 @@ Manual members_manual() {
 Manual watch_manual() {
     return query_manual(
         "watch",
-        "Polls a running member and prints a line whenever its status, its group's\n"
-        "membership or a registry node has changed. It runs until it is interrupted. A\n"
-        "change that is undone between two polls may be missed.\n",
+        "Polls a running member and prints a line whenever its status (apart from the\n"
+        "commit index), its group's membership or a registry node has changed. It runs\n"
+        "until it is interrupted. A change that is undone between two polls may be\n"
+        "missed.\n",
         "  # Print changes as JSON until Ctrl-C is pressed:\n"
         "  quorate watch --group plant.A --json\n");
 }
@@ -335,8 +338,8 @@ Manual page_manual() {
     return query_manual(
         "page",
         "Serves a live, read-only web page for a group at /, and the same data as JSON at\n"
-        "/data. It prints the page's URL and runs until SIGINT, SIGTERM or SIGHUP. If a\n"
-        "member fails, it continues with the other members.\n",
+        "/data. It prints the page's URL and runs until SIGINT, SIGTERM or SIGHUP. If\n"
+        "the queried member fails, the page uses the other members.\n",
         "  # Serve the page at http://127.0.0.1:8800/:\n"
         "  quorate page --group plant.A\n");
 }

@@ -126,7 +126,8 @@ std::vector<Json> describe_groups(const std::vector<FoundGroup>& groups) {
 
 std::string readable_groups(const std::vector<FoundGroup>& groups, const InspectorOptions& looked) {
     if (groups.empty()) {
-        return "no groups found on the beacon " + looked.beacon +
+        return (looked.group.empty() ? "no groups found" : "group " + looked.group + " not found") +
+               (looked.beacon.empty() ? "" : " on the beacon " + looked.beacon) +
                ": pass the members' beacon address with --beacon, or a member's address with "
                "--seed\n";
     }

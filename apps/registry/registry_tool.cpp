@@ -196,7 +196,7 @@ constexpr Operation operation_table[] = {
     {"rm", "PATH", "remove a childless node, or a subtree with --recursive", 1, 1, remove},
     {"stat", "PATH", "print a node's metadata", 1, 1, stat},
     {"tree", "[PATH]", "print a node and all its descendants", 0, 1, tree},
-    {"watch", "PATH", "poll a node and print each change", 1, 1, watch},
+    {"watch", "PATH", "poll a node and print it when it has changed", 1, 1, watch},
     {"export", "[PATH]", "print a subtree as JSON lines, without ephemeral nodes", 0, 1, write_out},
     {"import", "", "create or update nodes from export's format on stdin", 0, 0, read_in},
     {"copy", "FROM TO [PATH]", "copy a subtree between two ZooKeeper ensembles", 2, 3, nullptr},

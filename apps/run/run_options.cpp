@@ -17,7 +17,7 @@ OptionGroups run_options() {
         ("warm", po::bool_switch(), "keep PROGRAM running on every member; it reads the lines \"active EPOCH TERM\" and \"standby\" from descriptor $QUORATE_FD")
         ("alive-within", none(), "kill PROGRAM unless it sends WATCHDOG=1 with sd_notify(3) at least this often, in ms, 1 ms to 1 year (default: no watchdog)")
         ("start-within", none(), "time allowed for PROGRAM's first WATCHDOG=1 or READY=1, in ms, 1 ms to 1 year (default: --alive-within)")
-        ("stop-within", none(), "send SIGTERM to PROGRAM this many ms before the lease expires; at least 1 and less than --election-min-ms, and shortened with a warning if the timing leaves less (default: 33 with --profile lan)")
+        ("stop-within", none(), "send SIGTERM (with --warm, the line \"standby\") to PROGRAM this many ms before the lease expires; at least 1 and less than --election-min-ms, and shortened with a warning if the timing leaves less (default: 33 with --profile lan)")
         ("on-active", none(), "shell command to run before PROGRAM becomes active; the member gives up the lease if it fails or runs for over 10 s")
         ("on-standby", none(), "shell command to run at startup, and whenever PROGRAM stops being active; killed after 10 s")
         ("clean-up", po::bool_switch(), "run only the --on-standby command and exit, without joining the group; PROGRAM is not needed");
@@ -54,7 +54,7 @@ void take_stop_times(const Values& values, const Timing& timing, RunCommandOptio
                                    " ms; increase --election-min-ms to allow more";
         if (plan.exit_within >= timing.election_min)
             refuse("stop-within",
-                   values.text("stop-within") + " is longer than a lease: " + advice);
+                   values.text("stop-within") + " is at least as long as a lease: " + advice);
         if (plan.stop_within < plan.exit_within)
             options.warning = "--stop-within is shortened: " + advice;
     }
@@ -146,8 +146,9 @@ Manual run_manual() {
                   "run --config FILE --clean-up"},
         .about =
             "Joins a group and runs PROGRAM only while this member holds the leader's lease.\n"
-            "PROGRAM is stopped before another member can get the lease. If PROGRAM exits,\n"
-            "the member gives up the lease at once, so that another member can take over.\n"
+            "PROGRAM is stopped before another member can get the lease; a warning is printed\n"
+            "if this host cannot enforce that deadline. If PROGRAM exits, the member gives up\n"
+            "the lease at once, so that another member can take over.\n"
             "\n"
             "With --warm, PROGRAM runs on every member, and is notified when to act. It keeps\n"
             "running after losing the lease if it reads the line \"standby\" in time, so it\n"

@@ -37,7 +37,7 @@ export function elections(all, coordinated, leader, now) {
 const outcomes = {yes: ["good", "yes"], no: ["refused", "no"], timeout: ["warning", "timed out"],
                   lost: ["warning", "lost"], open: ["unknown", "open"]};
 const answers = {yes: ["good", "good", "yes"], no: ["refused", "critical", "no"], gone: ["warning", "warning", "gone"],
-                 unsynchronised: ["warning", "warning", "no (clock error)"]};
+                 unsynchronised: ["warning", "warning", "no (unsuitable clock)"]};
 
 function ballots(poll) {
   const without = {open: "pending", yes: "not counted", no: "not counted"}[poll.outcome] ?? "no vote";
