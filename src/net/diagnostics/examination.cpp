@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "io/machine_refusals.h"
 #include "io/monotonic_clock.h"
 #include "net/addresses/interfaces.h"
 #include "net/diagnostics/beacon_check.h"
@@ -68,8 +69,8 @@ Finding judge_loopback(const MemberOptions& member, const std::string& endpoint)
     }
     if (!elsewhere.empty()) {
         finding.verdict = Verdict::failed;
-        finding.why =
-            "The seed " + elsewhere + " is on another host, and cannot connect to that address.";
+        finding.why = "The seed " + elsewhere +
+                      " is on another host, and cannot connect to this host's loopback address.";
     }
     return finding;
 }
@@ -88,7 +89,7 @@ Finding judge_choice(const std::string& endpoint, const std::string& chosen) {
     if (more.empty()) return {"advertise", Verdict::ok, what, "", ""};
     return {"advertise", Verdict::warning, what + "; this host also has " + more,
             "Members on the other networks may be unable to reach the advertised address.",
-            "If it is the wrong address, set MemberOptions::advertise, or set "
+            "If the advertised address is wrong, set MemberOptions::advertise, or set "
             "MemberOptions::listen to one specific address."};
 }
 
@@ -112,17 +113,25 @@ Finding judge_advertised(const MemberOptions& member, const std::string& endpoin
 }
 
 Finding judge_refusal(const Error& error) {
-    if (error.code == ErrorCode::not_permitted) {
+    if (error.message.ends_with(io::how_to_get_descriptors)) {
         return {"listen", Verdict::failed, error.message,
                 "A member with these options cannot start.",
-                "Raise that limit. A member needs 64 file descriptors, plus two per peer. For up "
+                "Raise the file descriptor limit. A member needs 64 file descriptors, plus two to "
+                "four per peer. For up "
                 "to 100 peers, run `ulimit -n 1024` in the shell that starts it, or set "
                 "LimitNOFILE=1024 in its systemd unit."};
     }
+    if (error.code != ErrorCode::cannot_bind) {
+        return {"listen", Verdict::failed, error.message,
+                "A member with these options cannot start.",
+                error.code == ErrorCode::not_permitted
+                    ? "Raise the thread limit, or stop the processes that use up the threads."
+                    : "Correct the option that the error names."};
+    }
     return {"listen", Verdict::failed, error.message,
             "A member with these options exits with status 69.",
-            "Choose another address or port, or stop the process that uses the port, which may be "
-            "a member that is already running. `ss -ltnp` shows the process."};
+            "Choose another address or port. If the port is in use, `ss -ltnp` shows the process, "
+            "which may be a member that is already running."};
 }
 
 /// Null: the address can't be bound.
@@ -163,8 +172,8 @@ bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings) {
     for (std::string& problem : curve.ring().refresh()) {
         findings.push_back({"keys", Verdict::warning, std::move(problem),
                             "The member that this file should authorize cannot connect.",
-                            "Copy that member's public key (the FILE.pub written by `quorate "
-                            "keygen`) there again."});
+                            "Replace the file with a readable copy of that member's public key "
+                            "(the FILE.pub written by `quorate keygen`)."});
     }
     const auto others = *curve.ring().keys();
     const std::size_t count = others.size() - others.count(curve.public_key());
