@@ -49,7 +49,7 @@ Error cannot_bind(const ConfiguredAddress& given, int error) {
 
 Result<SocketAddress> find_own_address(const HostPort& where, const ConfiguredAddress& given) {
     if (auto address = address_of_host(where)) return *address;
-    return cannot_bind(given, "no such host or interface");
+    return cannot_bind(given, "no such host, and no IPv4 interface of that name");
 }
 
 Result<Fd> listen_on(const std::string& listen) {

@@ -72,7 +72,8 @@ Finding judge_others(const BeaconCheck& beacon_check, std::size_t expected) {
     if (count >= expected) return {"beacon_others", Verdict::ok, heard, "", ""};
     return {"beacon_others", Verdict::failed, heard + "; expected " + std::to_string(expected),
             "If the peers are running, their UDP announcements do not reach this host: the hosts "
-            "are on different networks or use the wrong interface, or a firewall, switch or router "
+            "are on different networks, use different beacon addresses or use the wrong interface, "
+            "or a firewall, switch or router "
             "blocks broadcast or multicast.",
             "On every host, set MemberOptions::beacon_interface and allow inbound UDP to the "
             "beacon's port. Turn off IGMP snooping on the switches if the network has no IGMP "
@@ -87,12 +88,13 @@ void judge_beacon(const BeaconCheck& beacon_check, const ExaminationOptions& opt
     const std::size_t expect_others = options.expect_others;
     if (member.beacon.empty()) {
         const bool alone = member.seeds.empty();
-        findings.push_back(
-            {"beacon", alone ? Verdict::warning : Verdict::ok, "the beacon is off",
-             alone ? "With no beacon and no seeds, this member cannot discover other members." : "",
-             alone ? "Add a seed (MemberOptions::seeds), or turn the beacon on "
-                     "(MemberOptions::beacon)."
-                   : ""});
+        findings.push_back({"beacon", alone ? Verdict::warning : Verdict::ok, "the beacon is off",
+                            alone ? "With no beacon and no seeds, this member cannot discover "
+                                    "other members unless they contact it first."
+                                  : "",
+                            alone ? "Add a seed (MemberOptions::seeds), or turn the beacon on "
+                                    "(MemberOptions::beacon)."
+                                  : ""});
         return;
     }
     const auto digits = numeric_address(base::parse_host_port(member.beacon).value_or(HostPort{}));
@@ -107,7 +109,7 @@ void judge_beacon(const BeaconCheck& beacon_check, const ExaminationOptions& opt
              "interfaces). A running member starts using the interface automatically."});
     } else if (!beacon_check.problem().empty()) {
         findings.push_back({"beacon", Verdict::failed, beacon_check.problem(),
-                            "Members without seeds cannot discover each other.",
+                            "Without seeds, this member and its peers cannot discover each other.",
                             "Correct MemberOptions::beacon or MemberOptions::beacon_interface (`ip "
                             "address` lists the interfaces), or give every member a seed."});
     } else if (!beacon_check.heard_itself()) {

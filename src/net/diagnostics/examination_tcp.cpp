@@ -70,16 +70,19 @@ Finding judge_seed(const EndpointCheck& check) {
         return {"seed", Verdict::ok, seed + " accepts connections", "", ""};
     }
     if (answer == Called::refused) {
-        return {"seed", Verdict::warning, seed + " refused the connection",
-                "A seed may start later, but at least one seed must eventually be running.",
-                "Start a member there, or correct the seed. If a member is already running there, "
-                "a firewall is rejecting TCP connections to that port."};
+        return {
+            "seed", Verdict::warning, seed + " refused the connection",
+            "This member cannot discover the group through this seed until the seed accepts "
+            "connections.",
+            "Start a member there, or correct the seed. If a member is already running on that "
+            "host, it listens on another address or port, or a firewall rejects the connection."};
     }
     const std::string how = answer == Called::unreachable
                                 ? ": " + std::generic_category().message(check.call->error())
                                 : " within 2 s";
     return {"seed", Verdict::warning, "no response from " + seed + how,
-            "The host is down, its name cannot be resolved, or a firewall blocks TCP connections "
+            "The host is down or unreachable, its name cannot be resolved, or a firewall blocks "
+            "TCP connections "
             "to it.",
             "Try to ping the host. " + remote_firewall_advice({&check})};
 }
@@ -194,13 +197,14 @@ void judge_inbound(const EndpointChecks& others, const MemberOptions& member,
             advice +=
                 " Also compare the tokens (Security::token): a member with a different token does "
                 "not connect back.";
-        findings.push_back({"tcp_in", Verdict::failed,
-                            "inbound TCP to " + endpoint +
-                                " is blocked: no connection arrived from " + names_of(silent),
-                            std::string("Either a firewall blocks connections to this host, or the "
-                                        "peers have no route to its address.") +
-                                both_ways,
-                            advice});
+        findings.push_back(
+            {"tcp_in", Verdict::failed,
+             "inbound TCP to " + endpoint + " is blocked: no connection arrived from " +
+                 names_of(silent),
+             std::string("Probably a firewall blocks connections to this host, or the "
+                         "peers have no route to its address.") +
+                 both_ways,
+             advice});
     }
     std::map<std::string, EndpointChecks> skip_reason;
     for (const EndpointCheck* each : others) {
@@ -210,7 +214,8 @@ void judge_inbound(const EndpointChecks& others, const MemberOptions& member,
         findings.push_back({"tcp_in", Verdict::warning,
                             "inbound TCP from " + names_of(checks) + " was not tested: " + why,
                             "A member with these options cannot be in the same group as that peer.",
-                            "If they belong in the same group, correct the setting named above."});
+                            "If they belong in the same group, correct the key or address settings "
+                            "of this member or the peer."});
     }
     if (const auto came = with(DeliveryStatus::arrived); !came.empty()) {
         findings.push_back({"tcp_in", Verdict::ok,
@@ -240,7 +245,8 @@ void judge_long_packets(const EndpointChecks& others, std::vector<Finding>& find
     if (const std::string lost = ways(DeliveryStatus::lost); !lost.empty()) {
         findings.push_back(
             {"long_packets", Verdict::failed, packets + "are dropped on the way " + lost,
-             "This is an MTU black hole: a switch, tunnel or firewall has a smaller MTU than the "
+             "This is probably an MTU black hole: a switch, tunnel or firewall has a smaller MTU "
+             "than the "
              "hosts, and no ICMP error reaches them. Short packets pass, so members connect. But "
              "each connection stalls at its first long message, and the group loses and regains "
              "members every few seconds.",
@@ -272,7 +278,8 @@ void judge_trials(const TcpChecks& checks, const ExaminationOptions& options,
             {"tcp_out", Verdict::failed,
              "connected to " + std::to_string(checks.met()) + " of " +
                  std::to_string(options.expect_others) + " expected peers by TCP",
-             "The missing peers are not running, or a firewall blocks TCP between the hosts.",
+             "The missing peers are not running or not listed as seeds, or a firewall blocks TCP "
+             "between the hosts.",
              "List each peer as a seed (MemberOptions::seeds), and allow inbound TCP to its port "
              "on its host."});
     }
@@ -297,7 +304,8 @@ void judge_trials(const TcpChecks& checks, const ExaminationOptions& options,
     }
     if (tried && endpoint.empty()) {
         findings.push_back({"tcp_in", Verdict::warning,
-                            "inbound TCP was not tested: cannot listen on " + member.listen,
+                            "inbound TCP to " + member.listen +
+                                " was not tested, because the `keys` or `listen` check failed",
                             "This host's firewall may still block connections from other members.",
                             "If a member is already running here, run `quorate doctor` on another "
                             "host to test the connection to it."});

@@ -125,9 +125,9 @@ Result<std::string> read_secret(const std::string& option, const std::string& fi
     }
     auto content = read_small_file(file);
     if (!content) {
-        return Error{
-            ErrorCode::bad_argument,
-            option + " (" + file + ") cannot be read: expected a readable file of at most 4 KiB"};
+        return Error{ErrorCode::bad_argument,
+                     option + " (" + file +
+                         ") cannot be read: expected a readable regular file of at most 4 KiB"};
     }
     Result<std::string> secret = find(*content);
     // Only then: nobody should protect a file that is the wrong one.

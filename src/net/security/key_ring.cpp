@@ -32,7 +32,8 @@ Result<KeyRing::Reading> KeyRing::read() const {
         const auto text = content ? find_value(*content, public_key_name) : std::nullopt;
         const auto key = text ? parse_key(*text) : std::nullopt;
         if (!key) {
-            reading.problems.insert(file + " contains no valid public key and is ignored");
+            reading.problems.insert(
+                file + " is ignored: expected a readable file with exactly one valid public key");
             continue;
         }
         reading.keys.insert(*key);

@@ -49,7 +49,8 @@ void StreamLinks::take_refusal(Link& link, base::Nanos now) {
     if (curve_ == nullptr) return try_next_address(link, now);
     std::string why = "the member at " + link.endpoint + " refused the connection: the local key " +
                       to_text(curve_->public_key()) +
-                      " is not among its authorized keys; copy the local .pub file there";
+                      " is not among its authorized keys; copy the local .pub file into that "
+                      "member's authorized keys directory";
     if (link.only_key) {
         news_.emplace_back(io::SecurityNotice{std::move(why)});
     } else {
