@@ -148,8 +148,9 @@ Error find_why_not(const base::HostPort& where) {
     const net::ConfiguredAddress given{where.text(), "MetricsServer::start"};
     const auto listening = net::listen_on(where, given);
     if (!listening) return listening.error();
-    return net::cannot_bind(given,
-                            "the port was in use, or the address does not belong to this machine");
+    return net::cannot_bind(
+        given,
+        "the host is not an IP address or a resolvable name, or the HTTP server failed to start");
 }
 
 }  // namespace

@@ -129,7 +129,7 @@ void describe_standing(Describer& to) {
 
 void describe_leadership(Describer& to) {
     to.labelled("leader_changes_total",
-                "Number of leader changes that this member has seen, by the election's trigger.",
+                "Number of times that this member saw a leader elected, by the election's trigger.",
                 MetricType::Counter, [](FamilyBuilder& family, const NamedMetrics& of) {
                     for (std::size_t i = 0; i < election_triggers; ++i) {
                         const auto trigger = static_cast<ElectionTrigger>(i);
@@ -139,7 +139,8 @@ void describe_leadership(Describer& to) {
                 });
     to.histogram(
         "election_duration_seconds",
-        "Time from detecting the loss of a leader to learning of the next leader.",
+        "Time from losing a leader, or from the first vote request, to learning of the next "
+        "leader.",
         [](const GroupMetrics& m) -> const DurationHistogram& { return m.election_duration; });
     to.counter("heartbeats_missed_total",
                "Number of heartbeats from the leader that did not arrive in time.",
@@ -164,7 +165,9 @@ void describe_worker(Describer& to) {
     to.gauge("mailbox_commands",
              "Number of requests from the component that are queued for the worker thread.",
              [](const GroupMetrics& m) { return m.commands_waiting; });
-    to.gauge("mailbox_events", "Number of events that are queued for the component.",
+    to.gauge("mailbox_events",
+             "Number of events queued for the component, excluding those that are never dropped, "
+             "such as request outcomes.",
              [](const GroupMetrics& m) { return m.events_waiting; });
     to.counter("events_lost_total",
                "Number of events dropped because the component's event queue was full.",

@@ -149,8 +149,9 @@ Result<std::string> Search::run() {
 
 Error Search::not_found_error() const {
     if (!heard_.empty() && failure_) {
-        return {ErrorCode::no_answer,
-                options_.group + " is running, but no member responds: " + failure_->message};
+        return {
+            ErrorCode::no_answer,
+            options_.group + " is running, but no member could be queried: " + failure_->message};
     }
     std::string why;
     if (!listener_.problem().empty()) {
