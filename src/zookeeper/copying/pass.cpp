@@ -21,6 +21,7 @@ std::size_t weight_of(const ZnodeState& node) {
 std::string why_unreadable(const std::string& side, Code code) {
     return "cannot read the znode or its subtree on " + side + ": " +
            (code == Code::no_access ? "permission denied; log in there as the super user"
+            : code == hung_up       ? "the connection broke on every attempt"
                                     : "ZooKeeper error " + std::to_string(static_cast<int>(code)));
 }
 

@@ -26,7 +26,8 @@ std::string why_refused(Code code, const ZnodeState& source) {
 
 std::string why_not_raised(const char* what) {
     return std::string(what) +
-           " remains lower on TO: raising it would take more steps than CopyOptions::most_steps "
+           " remains lower on TO than on FROM: raising it would take more steps than "
+           "CopyOptions::most_steps "
            "allows";
 }
 

@@ -79,7 +79,8 @@ private:
             from.is_there() && from.child_count <= (sides_.from.top.empty() ? 1 : 0);
         if (options_.trim && has_nothing && to.child_count > (sides_.to.top.empty() ? 1 : 0)) {
             return Error{ErrorCode::not_empty,
-                         "FROM is empty, so CopyOptions::trim would remove everything on TO: check "
+                         "FROM is empty below the copied path, so CopyOptions::trim would remove "
+                         "everything below that path on TO: check "
                          "that FROM and TO are not swapped"};
         }
         Pass survey(sides_, target_, options_, tally_, Pass::Purpose::survey, options_.trim);
@@ -172,7 +173,8 @@ private:
         if (!sides_.await() || can_watch_) return;
         sync();  // reconnects, because a server without addWatch closes the connection
         if (options_.follow_while) {
-            sides_.report({.text = "FROM does not support recursive watches: following it by "
+            sides_.report({.text = "FROM does not support recursive watches, or denied this one: "
+                                   "following FROM by "
                                    "repeated full passes instead"});
         }
     }

@@ -130,9 +130,10 @@ Request OpenedRegistry::Impl::ask(std::vector<registry::Part> parts,
         bytes += registry::bytes_of(part) + bytes_beside_a_part;
     }
     if (bytes > most_bytes) {
-        return Error{ErrorCode::too_large, "transaction of " + std::to_string(bytes) +
-                                               " bytes exceeds the ensemble limit of " +
-                                               std::to_string(most_bytes) + " bytes"};
+        return Error{ErrorCode::too_large,
+                     "transaction of " + std::to_string(bytes) +
+                         " bytes (including estimated overhead) exceeds the ensemble limit of " +
+                         std::to_string(most_bytes) + " bytes"};
     }
     ensemble::QueuedRequest asked;
     asked.change.emplace(RequestId{0}, std::move(parts));
@@ -268,7 +269,8 @@ Result<RequestDone> OpenedRegistry::Impl::await(const Request& request, Duration
         const std::scoped_lock lock(mutex_);
         if (!outstanding_.contains(*request)) {
             return Error{ErrorCode::bad_argument,
-                         "cannot wait for this request: its outcome has already been delivered"};
+                         "cannot wait for this request: its outcome has already been delivered, or "
+                         "it belongs to another registry"};
         }
     }
     const base::Nanos deadline =
@@ -288,8 +290,8 @@ Result<RequestDone> OpenedRegistry::Impl::await(const Request& request, Duration
         pollfd more{events_wait_.get(), POLLIN, 0};
         if (group::wait_until({&more, 1}, deadline) == group::Woken::timeout) {
             return Error{ErrorCode::unknown_outcome,
-                         "timed out waiting for the request: its outcome will be delivered later "
-                         "as an event"};
+                         "timed out waiting for the request: call await() again or dispatch() to "
+                         "receive its outcome"};
         }
     }
 }

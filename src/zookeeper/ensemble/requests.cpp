@@ -131,7 +131,7 @@ void Requests::expire(base::Nanos now) {
                                "may not have been applied"};
         } else {
             done.error = Error{ErrorCode::no_quorum,
-                               "request timed out: no server of the ensemble is reachable, or the "
+                               "request timed out: the ensemble is unreachable or slow, or the "
                                "initial read of its tree has not finished"};
         }
         std::erase_if(waiting_,

@@ -33,7 +33,7 @@ void Server::turned_away(std::string_view address, std::size_t most, base::Nanos
     ++counts_.turned_away;
     refusals_.log(
         address,
-        "too many connections from this host (maxClientCnxns is " + std::to_string(most) + ')',
+        "too many connections from that address (maxClientCnxns is " + std::to_string(most) + ')',
         now);
 }
 

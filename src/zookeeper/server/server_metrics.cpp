@@ -28,12 +28,12 @@ std::vector<ServerMetric> Server::metrics() {
     to.gauge("watch_count", watches_.size(), "Watches set by this server's clients.");
     to.gauge("ephemerals_count", ephemerals_.of(tree), "Number of ephemeral znodes.");
     to.gauge("approximate_data_size", tree.root().children.totals().bytes,
-             "Total serialized size of all znodes, in bytes.");
+             "Total serialized size of all znodes except the root, in bytes.");
     to.gauge("local_sessions", only_reading, "Read-only sessions, which are local to this server.");
     to.counter("connection_request_count", counts_.greetings,
                "Connect requests received from clients.");
     to.counter("connection_rejected", counts_.turned_away,
-               "Connections rejected because the host reached maxClientCnxns.");
+               "Connections rejected because the client's address reached maxClientCnxns.");
     to.counter("sessionless_connections_expired", counts_.never_greeted,
                "Connections closed because they did not establish a session in time.");
     to.counter("auth_failed_count", counts_.failed_logins,

@@ -43,12 +43,13 @@ std::optional<std::size_t> count_open_descriptors() {
 void add_group_metrics(const GroupStatus& status, const GroupMetrics& group,
                        zookeeper::MetricTable& to) {
     to.gauge("global_sessions", group.client_sessions, "Client sessions across all servers.");
-    to.gauge("quorum_size", status.size, "Number of servers in the ensemble, excluding observers.");
+    to.gauge("quorum_size", status.size,
+             "Configured number of servers in the ensemble, excluding observers.");
     to.counter("commit_count", group.commit_index, "Committed log entries.");
     to.counter("proposal_count", group.proposals.count,
                "Commands proposed while this server was leader.");
     to.summary("election_time", group.election_duration.sum(), group.election_duration.count(),
-               "Time from losing a leader until the next leader is known, in ms.");
+               "Time from the start of an election until the new leader is known, in ms.");
     to.summary("fsynctime", group.disk_syncs.sum(), group.disk_syncs.count(),
                "Time to write log entries and sync them to disk, in ms.");
     to.counter("fsync_threshold_exceed_count",

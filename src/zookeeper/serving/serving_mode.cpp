@@ -38,8 +38,8 @@ std::string describe_serving(std::optional<ServingMode::Mode> mode, const GroupS
     if (!mode) {
         return std::string("does not serve clients: ") +
                (find_member(status, status.id) == nullptr ? "this server has not joined an ensemble"
-                : !status.quorum                          ? "no quorum is reachable"
-                                                          : "this server has not caught up yet");
+                : !status.quorum ? "no quorum is reachable (read-only sessions may still be served)"
+                                 : "this server has not caught up yet");
     }
     if (*mode == Mode::standalone) return "serves clients as a standalone server";
     if (*mode == Mode::leader) return "serves clients as leader";
