@@ -92,7 +92,7 @@ TEST_F(DataDirectory, repaired_ones_found_no_group_without_the_others) {
 
     // Only one of three is left: it goes on alone, and the others join it.
     const std::string said = mend("recover", 2, {"--yes"});
-    EXPECT_NE(said.find("is kept and will now count as committed"), std::string::npos) << said;
+    EXPECT_NE(said.find("end of the log will now count as committed"), std::string::npos) << said;
     Member& left = start(2);
     EXPECT_FALSE(left.process.await_event("leader_elected").is_null());
     EXPECT_EQ(await_data(first, "/limit", "40"), "40");

@@ -56,7 +56,7 @@ TEST(Resize, keeps_those_out_who_come_with_the_old_size) {
     Process old(member_arguments("old", of_size("3", group)));
     EXPECT_EQ(old.await_exit(), 77);
     const std::string errors = old.errors();
-    EXPECT_NE(errors.find("--size is 3 on one side and 5 on the other"), std::string::npos)
+    EXPECT_NE(errors.find("--size is 5, not 3 as the joining member requests"), std::string::npos)
         << errors;
 }
 

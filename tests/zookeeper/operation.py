@@ -118,7 +118,7 @@ def the_numbers_are_true(three):
 def one_connection_too_many_is_told(server):
     held = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(20)]
     await_that(lambda: server.scraped()["connection_rejected"] >= 15, "they aren't counted")
-    await_that(lambda: server.has_logged("127.0.0.1: too many connections from this host (maxClientCnxns is 5)"),
+    await_that(lambda: server.has_logged("127.0.0.1: too many connections from that address (maxClientCnxns is 5)"),
                "not told")
     assert server.errors.read_text().count("too many connections") == 1
     for each in held:

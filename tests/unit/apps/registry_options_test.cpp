@@ -16,9 +16,9 @@ std::string refusal_of(Arguments arguments) {
 
 TEST(RegistryOptions, AreRefusedWhereTheyWouldDoNothing) {
     EXPECT_EQ(refusal_of({"rm", "/x", "--dry-run"}),
-              "--dry-run applies only to import and rm --recursive, not to rm");
+              "--dry-run applies only to import, copy and rm --recursive, not to rm");
     EXPECT_EQ(refusal_of({"set", "/x", "b", "--dry-run"}),
-              "--dry-run applies only to import and rm --recursive, not to set");
+              "--dry-run applies only to import, copy and rm --recursive, not to set");
     EXPECT_EQ(refusal_of({"create", "/x", "--version", "5"}),
               "--version applies only to set and rm, not to create");
     EXPECT_EQ(refusal_of({"rm", "/x", "--recursive", "--version", "5"}),
@@ -29,7 +29,8 @@ TEST(RegistryOptions, AreRefusedWhereTheyWouldDoNothing) {
               "--parents applies only to create, not to set");
     EXPECT_EQ(refusal_of({"set", "/x", "b", "--recursive"}),
               "--recursive applies only to rm, not to set");
-    EXPECT_EQ(refusal_of({"export", "--trim"}), "--trim applies only to import, not to export");
+    EXPECT_EQ(refusal_of({"export", "--trim"}),
+              "--trim applies only to import and copy, not to export");
     EXPECT_EQ(refusal_of({"get", "/x", "--interval-ms", "100"}),
               "--interval-ms applies only to watch, not to get");
 }

@@ -68,14 +68,13 @@ TEST(GroupSpec, OfADefaultGroupNothingCouldBeKept) {
 
 TEST(GroupSpec, DiffersInASentence) {
     EXPECT_EQ(find_difference({}, {}), std::nullopt);
-    EXPECT_EQ(find_difference({.size = 5}, {.size = 3}),
-              "GroupSpec::size is 5 on one side and 3 on the other");
+    EXPECT_EQ(find_difference({.size = 5}, {.size = 3}), "GroupSpec::size is 5, not 3");
     EXPECT_EQ(find_difference({.refound_after = {}}, {}),
-              "GroupSpec::refound_after is never on one side and 10000 ms on the other");
+              "GroupSpec::refound_after is never, not 10000 ms");
     EXPECT_EQ(find_difference({.durable = true}, {}),
-              "durability (GroupSpec::durable) is durable on one side and volatile on the other");
+              "durability (GroupSpec::durable) is durable, not volatile");
     EXPECT_EQ(find_difference({.size = 5, .max_voters = 3}, {.size = 4, .max_voters = 5}),
-              "GroupSpec::size is 5 on one side and 4 on the other")
+              "GroupSpec::size is 5, not 4")
         << "the first one is enough";
 }
 

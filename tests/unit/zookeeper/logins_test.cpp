@@ -118,7 +118,7 @@ TEST(ZooKeeperRefusals, AreToldOnceAMinuteEachAndTenInAll) {
     ASSERT_EQ(told.size(), 1u);
     EXPECT_EQ(
         told[0],
-        "rejected client 10.0.0.7: too many connections from this host (maxClientCnxns is 60)");
+        "rejected client 10.0.0.7: too many connections from that address (maxClientCnxns is 60)");
     for (int i = 0; i < 100; ++i) {
         plant.server.turned_away("10.0.1." + std::to_string(i), 60, plant.now);
     }
