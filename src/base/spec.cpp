@@ -120,7 +120,6 @@ std::optional<std::string> find_difference(const GroupSpec& theirs, const GroupS
     };
     for (const Field& field : fields) {
         if (field.theirs == field.ours) continue;
-        // Read on either side, so it doesn't say whose is whose beyond the order.
         return std::string(field.option) + " is " + field.theirs + ", not " + field.ours;
     }
     return std::nullopt;

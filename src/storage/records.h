@@ -28,7 +28,7 @@ struct Identity {
 struct Applied {
     raft::Index up_to = 0;
 };
-/// Records that the timed action scheduled for `at` was executed.
+/// Records that timed actions scheduled at or before `at` must not run again.
 struct Acted {
     base::Nanos at{};
 };
