@@ -13,10 +13,11 @@
 namespace quorate::net {
 
 namespace {
-/// The delay that batches changes: routes follow their address, and a router's routes change often.
+/// How long to wait after a notification, so that one refresh covers a burst of changes. An address
+/// change is followed by route changes, and on a router the routes change often.
 constexpr int changes_settle_ms = 20;
-/// The polling interval when change notifications are unavailable or the last refresh must be
-/// repeated.
+/// The polling interval when change notifications are unavailable, or when refresh() has returned
+/// false.
 constexpr int address_poll_interval_ms = 1000;
 }  // namespace
 
@@ -56,8 +57,8 @@ void AddressWatch::run() {
     }
 }
 
-/// Refreshes all endpoints. Returns false if the refresh must be repeated soon, because the kernel
-/// could not be queried or an address is waiting to replace its base (floating_addresses.h).
+/// Refreshes all endpoints. Returns false if the refresh must be repeated soon: either the kernel
+/// could not be queried, or a floating address is waiting out FloatingAddresses::replacement_delay.
 bool AddressWatch::refresh() {
     const std::vector<Interface> present = interfaces();
     if (present.empty()) return false;

@@ -9,13 +9,15 @@ namespace quorate::net {
 
 namespace {
 
-/// Returns true if other hosts can use the address: it is not loopback, wildcard or link-local.
+/// Returns true if other hosts can use the address: it is not a loopback, wildcard or IPv6
+/// link-local address.
 bool is_of_a_network(const SocketAddress& address) {
     return !is_loopback(address.host()) && !is_wildcard(address.host()) && !is_link_local(address);
 }
 
-/// Returns the source address of the route to the first of `places` that is reached over a network,
-/// or nullopt if there is no such route.
+/// Returns the source address of the route to the first seed or beacon address for which that
+/// source is usable by other hosts. Skips host names, and skips IPv6 addresses unless `v6` is true.
+/// Returns nullopt if no route qualifies.
 std::optional<std::string> find_on_the_way(const PeerLocationHints& surroundings, bool v6) {
     for (const std::string& place : surroundings.places) {
         const auto where = base::parse_host_port(place);

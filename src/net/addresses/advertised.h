@@ -14,7 +14,8 @@ namespace quorate::net {
 /// the address that faces the peers.
 struct PeerLocationHints {
     std::string interface = {};  ///< the beacon's interface; empty if not configured
-    /// The seeds and then the beacon, as HOST:PORT. Host names are not resolved.
+    /// The addresses of the seeds, followed by the beacon's address, each as HOST:PORT. Host names
+    /// are not resolved.
     std::vector<std::string> places = {};
 };
 PeerLocationHints surroundings_of(const MemberOptions& member);
@@ -23,12 +24,14 @@ struct SelectedAddress {
     std::string host;  ///< a numeric IP address
     SelectedBy by = SelectedBy::interface;
 };
-/// Returns the address that interfaces and routes select for a wildcard. The result may be a
-/// floating address. `v6` is true if the wildcard accepts IPv6 as well as IPv4.
+/// Chooses an address of this host to advertise in place of a wildcard. Tries, in order: the
+/// beacon's interface, the routes to the seeds and the beacon, the default interface, any interface
+/// that is up, and the loopback. The result may be a floating address (floating_addresses.h). `v6`
+/// is true if the wildcard accepts IPv6 as well as IPv4.
 SelectedAddress choose_own_address(const PeerLocationHints& surroundings, bool v6);
 
-/// Classifies the host's current addresses as own or floating, without knowledge of earlier
-/// changes.
+/// Classifies the host's current addresses as its own or as floating, that is, liable to move to
+/// another host at a failover. Uses only the current addresses, not the history of changes.
 FloatingAddresses present_floating_addresses();
 
 /// Returns the endpoint to advertise: `advertise` if the user has set it, otherwise `bound`, the

@@ -62,7 +62,8 @@ std::optional<AssignedAddress> parse_assigned(std::string_view bytes) {
         const auto attribute = netlink_structure<rtattr>(bytes);
         const auto value = take_netlink_record(bytes, sizeof attribute, attribute.rta_len);
         if (!value) break;
-        // On a point-to-point link IFA_ADDRESS is the peer's, and IFA_LOCAL is present.
+        // Prefer IFA_LOCAL, because on a point-to-point link IFA_ADDRESS is the remote end's
+        // address.
         if (attribute.rta_type == IFA_LOCAL ||
             (attribute.rta_type == IFA_ADDRESS && found.address.length == 0)) {
             found.address = netlink_address(family, *value);

@@ -29,8 +29,8 @@ struct AssignedAddress {
 std::optional<std::vector<AssignedAddress>> assigned_addresses();
 
 /// Binds `socket` to `own` if the kernel would otherwise connect to `to` from another address in
-/// the same subnet. That other address may be floating, and its removal would break the connection.
-/// Does nothing while the host does not have `own`.
+/// `own`'s subnet. That other address may move to another host at a failover, which would break the
+/// connection. Has no effect while the host does not have `own`.
 void bind_source(int socket, const AssignedAddress& own, const SocketAddress& to);
 
 }  // namespace quorate::net

@@ -84,8 +84,8 @@ FloatingAddresses::Entry FloatingAddresses::classify(const AssignedAddress& adde
     if (returns) return {added};
     for (const Entry& each : entries_) {
         if (has_base(each) || is_waiting(each) || !can_be_base(each.assigned, added)) continue;
-        // A new dynamic address takes precedence over a static one that stands in for a missing
-        // base.
+        // Here `each.base` means that `each` stands in for its own missing base. A static stand-in
+        // must not become the base of a new dynamic address, which takes precedence over it.
         if (each.base && added.dynamic && !each.assigned.dynamic) continue;
         return {added, each.assigned.address};
     }
@@ -106,13 +106,14 @@ std::optional<SocketAddress> FloatingAddresses::own_for(const SocketAddress& cho
                                                         SelectedBy by) const {
     const Entry* entry = find(chosen);
     if (entry == nullptr) return chosen;
-    // Follow the chain of bases, but stop at a secondary, which the kernel selects only if a route
-    // names it, and before a deprecated base, which the kernel avoids on purpose. `steps` guards
-    // against cycles.
+    // Follow the chain of bases. Stop at an IPv4 secondary address, because the kernel selects one
+    // only if a route names it explicitly. Do not move to a deprecated base, which the kernel
+    // avoids on purpose. `steps` guards against cycles.
     for (std::size_t steps = entries_.size(); steps > 0 && entry->base; --steps) {
         const Entry* const base = find(*entry->base);
         if (base == nullptr || entry->assigned.secondary || base->assigned.deprecated) break;
-        // Peers on that route may be unable to reach another subnet, as with a VPN's /32.
+        // If a route selected the address, do not move to a base in another subnet: peers on that
+        // route may be unable to reach it. An example is a VPN's /32.
         if (by == SelectedBy::route && !share_subnet(base->assigned, entry->assigned)) break;
         entry = base;
     }

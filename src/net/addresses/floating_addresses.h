@@ -5,9 +5,10 @@
 // floating if it was added to an interface that already had an address of the same subnet, or if it
 // is a /32 or /128 beside another address. The earlier address is its base.
 //
-// Renumbering can look the same: the new address is added, then the old one is removed. So an
-// address that has lost its base takes the base's place: at once if it is dynamic, otherwise after
-// a delay. Any replacement gives way if the base returns.
+// Renumbering a host can look the same: the new address is added, then the old one is removed. So
+// when a base disappears, its floating address is treated as the host's own. That happens at once
+// if the address is dynamic (DHCP, SLAAC), and otherwise after replacement_delay. If the base
+// returns, the address counts as floating again.
 //
 // The class makes no system calls: the caller passes in the addresses and the time.
 #pragma once
@@ -27,17 +28,20 @@ enum class SelectedBy { interface, route };
 
 class FloatingAddresses {
 public:
-    /// How long a static address waits before it replaces its missing base. The delay outlasts a
-    /// brief loss of the base. It also outlasts the lease of a member that the loss has
-    /// disconnected; when that lease ends, the floating address is removed.
+    /// How long a static floating address waits, after its base has disappeared, before it counts
+    /// as the host's own. The delay outlasts a brief loss of the base. It also outlasts the lease
+    /// of a leader that the loss has disconnected, so a service address is removed before it would
+    /// be advertised.
     static constexpr base::Nanos replacement_delay = std::chrono::seconds(3);
 
     /// Updates the classification. `present` must list all addresses that the host has at time
     /// `now`.
     void update(std::vector<AssignedAddress> present, base::Nanos now);
 
-    /// Returns the address to advertise in place of `chosen`: its base if `chosen` is floating,
-    /// otherwise `chosen`. Returns nullopt while that address is waiting to replace a missing base.
+    /// Returns the address to advertise in place of `chosen`. That is normally the base of a
+    /// floating address, and otherwise `chosen` itself. A floating address is kept if it is an IPv4
+    /// secondary, if its base is deprecated, or if a route selected it and its base is in another
+    /// subnet. If the base is missing, returns nullopt until the floating address has replaced it.
     std::optional<SocketAddress> own_for(const SocketAddress& chosen,
                                          SelectedBy by = SelectedBy::interface) const;
     /// Returns whether a later update() may change own_for() even if no address changes.
@@ -48,10 +52,12 @@ public:
 private:
     struct Entry {
         AssignedAddress assigned;
-        /// Set if the address is floating; kept while the base is missing, in case the base returns
+        /// The base of a floating address; unset if the address is not floating. It stays set while
+        /// the host lacks the base, in case the base returns.
         std::optional<SocketAddress> base = {};
         base::Nanos base_lost_at = base::never;
-        /// Added after its base was removed, so replacement_delay does not apply
+        /// True if the address was added after its base had been removed. It then replaces the base
+        /// without waiting for replacement_delay.
         bool follows_base = false;
     };
     const Entry* find(const SocketAddress& address) const;

@@ -23,7 +23,7 @@ bool NetworkChanges::take() {
     constexpr int at_once = 256;
     int count = 0;
     char unread = 0;
-    // ENOBUFS: there were more changes than the socket holds.
+    // ENOBUFS means that notifications overflowed the socket's buffer, so it counts as a change.
     while (count < at_once && (recv(socket_.get(), &unread, 1, 0) >= 0 || errno == ENOBUFS)) {
         ++count;
     }

@@ -36,7 +36,8 @@ bool OwnEndpoint::refresh(const std::vector<Interface>& all) {
     floating_.update(std::move(*present), io::read_monotonic());
     Seen seen;
     seen.floating = floating_;
-    // Make no choice if the address is gone, is the loopback, or is waiting to replace its base.
+    // Leave `own` unset, so that the member keeps its endpoint, if the selected address is gone, is
+    // the loopback, or is a floating address that has yet to replace its missing base.
     const auto own =
         floating_.assigned(*routed) ? floating_.own_for(*routed, selected.by) : std::nullopt;
     const std::string host = own ? own->host() : "";
@@ -118,7 +119,8 @@ std::optional<OwnEndpoint::Change> OwnEndpoint::follow(base::Nanos now,
     }
     if (const AssignedAddress* const own = seen_.floating.assigned(address_)) {
         change.source = *own;
-        // While the address was missing, connections may have been dialled from a floating address.
+        // While the host lacked the advertised address, connections may have been dialled from a
+        // floating address in the same subnet. Have the caller redial them too.
         for (const SocketAddress& each : seen_.addresses) {
             if (own->covers(each) && !same_host(each, address_)) change.abandoned.push_back(each);
         }

@@ -42,19 +42,22 @@ public:
 
     // ---- called on the worker thread ----
     const std::string& get() const { return endpoint_; }
-    /// Records the local address at which the group was heard (BeaconLine::heard_at()). This is
-    /// only a hint, and is ignored unless the host has that address.
+    /// Records the local address at which the group's beacon was heard (BeaconLine::heard_at()), as
+    /// a hint for choosing the endpoint. The hint is ignored if the member has seeds or the host
+    /// does not have that address.
     void hear_at(const std::string& host);
     /// A callback that returns whether another host is connected to the given local address.
     using IsReachedAt = std::function<bool(const SocketAddress&)>;
     struct Change {
-        std::optional<AssignedAddress> source;  ///< the address of get(); unset for the loopback
+        /// The advertised address; unset if it is the loopback or the host does not have it
+        std::optional<AssignedAddress> source;
         /// Local addresses whose connections must be redialled
         std::vector<SocketAddress> abandoned;
     };
-    /// Returns a Change if get() has just changed, or if the host has regained that address after
-    /// losing it. Otherwise returns nullopt. Never blocks, and allocates only when there is a
-    /// change.
+    /// Applies the latest refresh() and hear_at(), and moves the endpoint if necessary. Returns a
+    /// Change if the endpoint has moved, or if the host has regained the endpoint's address after
+    /// losing it. Otherwise returns nullopt. Never blocks. Allocates only after a refresh() or a
+    /// new hint, and once a second while a move is postponed.
     std::optional<Change> follow(base::Nanos now, const IsReachedAt& is_reached_at);
 
 private:
@@ -71,7 +74,8 @@ private:
     const std::uint16_t port_;
     const PeerLocationHints surroundings_;
     FloatingAddresses floating_;  ///< only refresh() uses it
-    /// A past choice was on the configured interface; only refresh() uses it
+    /// True once the chosen address has been on the configured interface. From then on, addresses
+    /// of other interfaces are not chosen. Only refresh() uses it.
     bool was_on_named_ = false;
     io::Mutex mutex_;
     Seen news_;  ///< the latest result of refresh(); guarded by mutex_
@@ -80,7 +84,7 @@ private:
     std::string heard_at_;
     std::string endpoint_;
     SocketAddress address_;  ///< the address of endpoint_
-    bool in_gap_ = false;    ///< the host does not have address_
+    bool in_gap_ = false;    ///< true while the host does not have address_
     /// The last address that the member abandoned because the host lost it.
     std::optional<SocketAddress> lost_;
     base::Nanos decide_at_ = base::never;

@@ -88,8 +88,8 @@ Finding judge_seed(const EndpointCheck& check) {
 }
 
 /// Adds findings for endpoints that refuse connections or lead back to this host. `heard` holds the
-/// checks of peers that have announced themselves; `one_host` is true if the beacon is on the
-/// loopback.
+/// checks of the peers that have announced themselves. `one_host` is true if the beacon is on the
+/// loopback, in which case peers are expected to advertise loopback addresses.
 void judge_refusals(const EndpointChecks& heard, bool one_host, std::vector<Finding>& findings) {
     EndpointChecks elsewhere;
     EndpointChecks rejected;

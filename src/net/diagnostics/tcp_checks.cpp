@@ -30,7 +30,7 @@ constexpr base::Nanos in_flight_grace = 200ms;
 constexpr const char* doctors_path = "/quorate.doctor";
 /// The number of bytes that fills an Ethernet packet.
 constexpr std::size_t full_packet = 1500;
-/// The number of queries that a member answers in one loop iteration.
+/// The maximum number of queries in one batch. A member answers this many in one loop iteration.
 constexpr std::size_t most_questions_at_once = 8;
 
 /// A query's nonce holds the index of the check (from bit 8), a flag for a long response (bit 7),
@@ -84,7 +84,8 @@ std::size_t TcpChecks::met() const {
     const auto was_met = [](const EndpointCheck& each) {
         const bool answered = each.short_in == DeliveryStatus::arrived;
         const bool greeted = has_answered(each, TestConnection::Answer::greeted);
-        // While the response is pending, the endpoint may still turn out to be this process.
+        // Do not count a peer while the query to it is pending, because the endpoint may still turn
+        // out to be this process.
         return !each.itself &&
                (answered || (greeted && each.short_in != DeliveryStatus::under_way));
     };
@@ -124,9 +125,9 @@ bool TcpChecks::are_over(base::Nanos now) const {
 
 // ---- outbound connections ----
 
-/// Starts or advances the outbound connection attempt. A refusal is attributed to a firewall only
-/// if the peer announces itself afterwards, which shows that it is still running, and refuses
-/// again.
+/// Starts or advances the outbound connection attempt. If a peer refuses the connection but
+/// announces itself afterwards, it is still running, so it is dialled once more. Only that second
+/// refusal is attributed to a firewall.
 void TcpChecks::test_outbound(EndpointCheck& check, bool seeds_may_come, base::Nanos now) {
     const bool refused = has_answered(check, TestConnection::Answer::refused);
     const bool lives =
@@ -152,7 +153,10 @@ void TcpChecks::test_outbound(EndpointCheck& check, bool seeds_may_come, base::N
 std::string TcpChecks::find_obstacle(const EndpointCheck& check) const {
     const bool own_keys = static_cast<bool>(transport_->key());
     const base::PublicKey& key = check.peer.key;
-    // A named peer has announced its key on the beacon.
+    // Find out whether the peer uses encryption. Its ZMTP greeting decides, if there is one.
+    // Otherwise use its beacon announcement, in which an empty key means plaintext; only peers
+    // heard on the beacon have a name. With neither source, assume that the peer matches this
+    // member.
     const bool named = !check.peer.name.empty();
     const auto peer_has_keys = check.call ? check.call->has_keys() : std::nullopt;
     if (peer_has_keys.value_or(named ? static_cast<bool>(key) : own_keys) != own_keys) {
@@ -174,8 +178,9 @@ std::string TcpChecks::find_obstacle(const EndpointCheck& check) const {
 void TcpChecks::test_inbound(EndpointCheck& check, std::size_t number, base::Nanos now) {
     if (!check.call || check.itself || !check.skip_reason.empty()) return;
     const bool greeted = has_answered(check, TestConnection::Answer::greeted);
-    // Another doctor run connects without being queried, as soon as it hears this run on the
-    // beacon.
+    // Expect an inbound connection from a peer that has sent a greeting. Expect one from another
+    // doctor run even if the outbound test failed, unless that run may have exited: it connects as
+    // soon as it hears this run on the beacon, without being queried.
     const bool may_have_ended =
         has_answered(check, TestConnection::Answer::refused) && !check.refused_alive;
     const bool expected =
@@ -251,8 +256,9 @@ void TcpChecks::take(const io::TransportEvent& event, base::Nanos now) {
                 (response->nonce & long_question) != 0, arrived->bytes.size(), now);
 }
 
-/// Records a response. The status of a small group does not fill a packet, so in that case the
-/// status is requested several times at once, and the responses arrive together.
+/// Records the response to a query. The test of long packets needs a full-size packet, which the
+/// status of a small group does not fill. If the first status response is too short, the status is
+/// therefore requested several times at once, so that the responses arrive together.
 void TcpChecks::take_answer(std::size_t number, bool is_long, std::size_t bytes, base::Nanos now) {
     EndpointCheck& check = checks_[number];
     check.short_in = DeliveryStatus::arrived;
@@ -300,9 +306,9 @@ void TcpChecks::answer(MemberId asker, const wire::Inspect& question, base::Nano
     }
 }
 
-/// Sends the pending long response to another doctor run, after this run's own queries. If the
-/// network drops the long packet, everything behind it stalls and the wrong direction would be
-/// blamed.
+/// Sends the pending long response to another doctor run, but only after this run's own queries to
+/// it. If the network dropped the long packet, queries behind it would stall, and this run would
+/// wrongly report the inbound direction as broken.
 void TcpChecks::send_long_answer(EndpointCheck& check, base::Nanos now) {
     const bool will_ask = !check.long_asked && check.call && !check.call->is_over();
     if (!check.long_answer || will_ask || now < check.asked_at + in_flight_grace) return;

@@ -27,7 +27,8 @@
 
 namespace quorate::net {
 
-/// The group name in the doctor's announcements. No real group uses it, so members ignore them.
+/// The group name in the doctor's announcements. No real group uses it, so members ignore those
+/// announcements.
 inline constexpr const char* doctors_group = "quorate.doctor";
 
 /// A peer to check: a member or another doctor run.
@@ -44,13 +45,14 @@ struct EndpointCheck {
     bool seed = false;
     bool itself = false;  ///< the endpoint leads back to this process
     base::Nanos begun{};
-    /// The time when the peer was last heard. Unset for a seed that was never heard and may be
-    /// down.
+    /// When the peer last announced itself on the beacon or, if it is another doctor run, last sent
+    /// a query. Unset for a seed that has done neither and may be down.
     std::optional<base::Nanos> heard_at = {};
 
     std::optional<TestConnection> call = {};  ///< unset until the host name has been resolved
     base::Nanos refused_at = base::never;
-    bool refused_alive = false;  ///< the peer was heard after a refusal, and then redialled
+    /// True if the peer was redialled because it proved to be running after a refused connection
+    bool refused_alive = false;
 
     DeliveryStatus short_in = DeliveryStatus::untried;
     DeliveryStatus long_in = DeliveryStatus::untried;
@@ -62,7 +64,7 @@ struct EndpointCheck {
     base::Nanos due{};
     std::size_t answers_wanted = 0;
     std::size_t bytes_answered = 0;
-    // Used if the peer is another doctor run, which needs this run to stay and respond:
+    // Used if the peer is another doctor run, whose queries this run must answer before it exits:
     base::Nanos needed_until = base::long_ago;
     std::optional<wire::Frame> long_answer = {};  ///< a long response that has yet to be sent
 };
@@ -83,16 +85,19 @@ public:
     const std::string& endpoint() const { return endpoint_; }
 
     void add_seed(const std::string& endpoint, base::Nanos now);
-    /// Records that a peer was heard. Starts a check for a new endpoint only if `is_wanted` is
-    /// true.
+    /// Records that `peer` has announced itself or sent a query. If its endpoint is new, starts a
+    /// check for it only if `is_wanted` is true.
     void hear(const HeardPeer& peer, bool is_wanted, base::Nanos now);
-    /// Advances all checks, blocking for up to 10 ms. If `seeds_may_come` is true, redials seeds
-    /// that refused the connection, since they may still be starting.
+    /// Advances all checks, blocking for up to 10 ms. If `seeds_may_come` is true, redials the
+    /// seeds that refused the connection and have not been heard from, since they may still be
+    /// starting.
     void advance(bool seeds_may_come);
     bool are_over(base::Nanos now) const;
 
     const std::deque<EndpointCheck>& all() const { return checks_; }
-    /// Returns the number of peers that have sent a ZMTP greeting or connected to this host.
+    /// Returns the number of peers that have connected to this host, or that have sent a ZMTP
+    /// greeting and have no inbound test pending. An endpoint that leads back to this process does
+    /// not count.
     std::size_t met() const;
     /// Returns true if some endpoints were not checked because the limit was reached.
     bool skipped_endpoints() const { return skipped_endpoints_; }

@@ -38,7 +38,7 @@ constexpr std::size_t frame_head_bytes = message_command.size() + number_bytes +
 constexpr std::string_view hello_purpose = "CurveZMQHELLO---";
 constexpr std::string_view initiate_purpose = "CurveZMQINITIATE";
 constexpr std::string_view ready_purpose = "CurveZMQREADY---";
-// C: sent by the client (the dialler)
+// The final C marks a message from the client (the dialler).
 constexpr std::string_view frame_purpose = "CurveZMQMESSAGEC";
 constexpr std::string_view welcome_purpose = "WELCOME-";
 constexpr std::string_view vouch_purpose = "VOUCH---";
@@ -120,7 +120,9 @@ struct ConnectionKey::LongFrame {
         : box(nonce_of(frame_purpose, number), key) {}
     BoxStream box;
     std::size_t text_at = 0;  ///< when encrypting: the ciphertext's offset in the caller's buffer
-    std::string head;  ///< when decrypting: a copy of the head, whose end the plaintext overwrites
+    /// When decrypting: a copy of the first frame_head_bytes, because the plaintext overwrites the
+    /// last of them
+    std::string head;
 };
 
 ConnectionKey::~ConnectionKey() = default;
@@ -179,7 +181,8 @@ std::string ConnectionKey::append_frame_head(std::size_t text_bytes, std::string
     return number;
 }
 
-/// Encrypts in place in `into`, so that the frame is copied only once.
+/// Appends the encrypted `frame` and `proof` to `into`, with a ZMTP header. Encrypts in place, so
+/// that the frame is copied only once.
 void ConnectionKey::seal_frame(std::string_view frame, std::string_view proof, std::string& into) {
     const std::size_t text_bytes = 1 + frame.size() + proof.size();  // 1 is for the flags byte
     const std::string number = append_frame_head(text_bytes, into);

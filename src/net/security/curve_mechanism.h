@@ -48,7 +48,8 @@ public:
 
     /// Returns the next outgoing sequence number, for a message that is encrypted with another key.
     std::uint64_t count() { return ++last_sent_; }
-    /// Returns true, and records `number`, if it is the peer's next sequence number.
+    /// Returns true, and records `number`, if it is the peer's next sequence number. The peer's
+    /// first message may have any number except 0.
     bool follows(std::uint64_t number);
 
 private:

@@ -61,8 +61,9 @@ struct Cipher {
     std::string_view name;
     const EVP_CIPHER* found;  ///< null if the system's OpenSSL does not allow the cipher
 };
-/// Returns the ciphers, which are fetched once and never freed. A process may exit while its groups
-/// are running, and their threads may still open connections while OpenSSL is being cleaned up.
+/// Returns the ciphers, which are fetched once and never freed. OpenSSL's cleanup at exit is
+/// disabled too, because a process may exit while its groups' threads are still opening
+/// connections.
 const std::array<Cipher, 2>& ciphers() {
     static const std::array<Cipher, 2> all = [] {
         OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
@@ -77,8 +78,8 @@ const std::array<Cipher, 2>& ciphers() {
 }  // namespace
 
 FrameCipher::Names FrameCipher::names() {
-    // This type has no destructor, so the names remain valid while the process exits (see
-    // ciphers()).
+    // This type has a trivial destructor, so the names stay valid for threads that are still
+    // running while the process exits.
     struct Fast {
         std::array<std::string_view, 2> names;
         std::size_t count = 0;

@@ -42,8 +42,8 @@ public:
     static std::unique_ptr<FrameCipher> to_open(std::string_view name,
                                                 const SecretKey& connection_key);
 
-    /// Encrypts `frame` and the deployment `proof`, and appends the result to `into` with its ZMTP
-    /// header.
+    /// Encrypts `frame` followed by `proof`, and appends the result to `into` with its ZMTP header.
+    /// `proof` shows that the sender knows the deployment's token (curve.h).
     void seal_frame(std::string_view frame, std::string_view proof, std::string& into);
     /// Incremental version of seal_frame(); see zmtp::Mechanism. `text_bytes` includes the proof.
     void begin_seal(std::size_t text_bytes, std::string& into);
@@ -66,7 +66,7 @@ private:
 
     Context context_;
     [[maybe_unused]] std::uint64_t count_ = 0;  ///< the number of frames completed
-    // The current frame, as offsets into the caller's buffer:
+    // The state of the current frame. Positions are offsets into the caller's buffer.
     [[maybe_unused]] std::size_t tag_at_ = 0;
     [[maybe_unused]] std::size_t done_ = 0;  ///< the end of the processed bytes; 0 if not begun
     [[maybe_unused]] bool failed_ = false;   ///< OpenSSL has rejected a step

@@ -18,7 +18,8 @@ constexpr std::size_t growth = 4;
 /// The size in bytes above which a frame counts as long. A long frame is decrypted as it arrives.
 /// Once complete, it uses up the read budget of the current loop iteration.
 constexpr std::size_t longest_short_frame = 256 * 1024;
-/// A frame that arrives at fewer bytes per second may be disconnected when memory is scarce.
+/// The minimum rate, in bytes per second, at which an incomplete frame must arrive. A slower
+/// connection may be closed when memory is scarce.
 constexpr std::size_t least_a_second = 16 * 1024;
 constexpr int most_silent_seconds = 30;
 
@@ -170,7 +171,8 @@ bool IncomingStream::end_frame(ReadBudget& budget, std::vector<io::TransportEven
     Frame frame = std::exchange(frame_, {});
     // Handling the frame may copy it, so complete at most one long frame per loop iteration.
     if (frame.size > longest_short_frame) budget.bytes = 0;
-    // On an encrypted connection these flags belong inside the ciphertext, not in the header.
+    // On an encrypted connection the command and multipart flags belong inside the ciphertext, so a
+    // header that sets them violates the protocol.
     if (handshake_.mechanism().seals() && (frame.command || frame.more)) return false;
     if (frame.command) return true;
     if (frame.more || inside_parts_) {

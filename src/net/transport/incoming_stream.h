@@ -46,7 +46,8 @@ public:
     bool has_more() const { return !rest_.empty(); }
     /// Returns the number of bytes allocated for the partly received frame.
     std::size_t held() const;
-    /// Returns the number of bytes that must still be allocated to complete that frame.
+    /// Returns the number of bytes that must still be allocated to complete the partly received
+    /// frame.
     std::size_t needs() const { return frame_.size - frame_.room; }
     /// Returns the number of bytes of the current frame that have not arrived yet.
     std::size_t missing() const { return frame_.missing(); }
@@ -85,8 +86,9 @@ private:
     bool take(std::string_view bytes, ReadBudget& budget, std::vector<io::TransportEvent>& out);
     bool begin_frame(std::string_view& bytes, const ReadBudget& budget);
     bool open(std::string_view& bytes);
-    /// Decrypts the completed frame and appends it to `out`; drops commands and multipart messages.
-    /// Returns false if the frame fails authentication.
+    /// Decrypts the completed frame and appends it to `out`. On a plaintext connection, drops ZMTP
+    /// commands and multipart messages. On an encrypted connection, returns false for those, and
+    /// for a frame that fails authentication.
     bool end_frame(ReadBudget& budget, std::vector<io::TransportEvent>& out);
 
     Fd socket_;

@@ -14,11 +14,13 @@ struct LinkLimits {
     /// The maximum bytes queued on one link; an empty queue always accepts one frame
     std::size_t link_bytes = 256 << 20;
     std::size_t frame_bytes = 64 << 20;  ///< the maximum frame size; longer frames are rejected
-    /// The minimum timeout for redialling a host that was connected before and no longer responds.
+    /// The lower bound on the connect timeout when redialling an endpoint that was connected
+    /// before.
     std::chrono::nanoseconds redial_after = std::chrono::seconds(1);
 };
 
-/// The rate limit for one-shot dials. Beacons can be forged, and each dial costs a connection.
+/// The maximum number of temporary connections per second that StreamLinks::knock() opens. Beacon
+/// announcements trigger them and can be forged, so the rate must be limited.
 inline constexpr std::size_t knocks_a_second = 64;
 
 }  // namespace quorate::net

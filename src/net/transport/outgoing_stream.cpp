@@ -24,7 +24,8 @@ constexpr std::size_t sealed_at_once = 64 * 1024;
 /// allowing for std::string's growth.
 constexpr std::size_t most_kept = 2 * sealed_at_once + 16 * 1024;
 constexpr std::size_t longest_sealed_whole = 256 * 1024;
-/// An upper bound on the bytes that encryption adds to a frame: header, tag and proof.
+/// An upper bound on the bytes that encryption adds to a frame: the header, the authentication tag
+/// and the DeploymentProof.
 constexpr std::size_t sealing_overhead = 256;
 
 std::size_t length_of(const io::OutgoingFrame& frame) {
@@ -53,8 +54,8 @@ void OutgoingStream::take_over(Fd socket, std::unique_ptr<zmtp::Mechanism> mecha
     socket_ = std::move(socket);
     const int on = 1;
     setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    // Limit the unsent bytes in the kernel. This class counts them as sent, but they delay
-    // heartbeats.
+    // Limit the unsent bytes in the kernel's buffer. They no longer appear in this stream's queue,
+    // so they would delay heartbeats without the link counting as congested.
     setsockopt(socket_.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &most_unsent, sizeof most_unsent);
     handshake_.emplace(std::move(mechanism), zmtp::Handshake::Part::dials);
     state_ = State::dialling;
@@ -114,8 +115,8 @@ OutgoingStream::StreamEvent OutgoingStream::connected(base::Nanos now) {
     socklen_t size = sizeof error;
     getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
     if (error != 0) return give_up(StreamEvent::unanswered);
-    // A missing peer address is the only sign that connect() found no route. Also, if the port has
-    // no listener, a TCP socket can connect to itself.
+    // SO_ERROR misses two failures. If connect() found no route, the socket has no peer address. If
+    // a local port has no listener, the socket may have connected to itself.
     const auto other = remote_address(socket_.get());
     if (!other || other == local_address(socket_.get())) return give_up(StreamEvent::unanswered);
     send_handshake(handshake_->initial_bytes());

@@ -3,8 +3,8 @@
 //
 // The send queue outlives the connection: frames that the kernel has not accepted are sent over the
 // next connection. When a session key reaches its byte limit, the stream half-closes the connection
-// and waits for the peer to read everything and close it. Only then can the next connection open,
-// so rekeying never loses or reorders frames.
+// and waits up to 5 s for the peer to read everything and close it. The next connection opens only
+// after that wait, so that rekeying does not lose or reorder frames.
 //
 //   stream.push(frame);
 //   stream.dial(address, std::make_unique<NullMechanism>(true), now);
@@ -77,9 +77,10 @@ public:
     /// pending.
     base::Nanos due() const { return due_; }
     StreamEvent advance(short revents, base::Nanos now);
-    /// Writes queued frames until the socket is full or `most` bytes are written. In the latter
-    /// case the next poll() returns at once. A long frame is encrypted over several calls, `most`
-    /// bytes in each.
+    /// Writes queued frames until the queue is empty, the socket is full, or `most` bytes are
+    /// written. In the last two cases, writing pauses until poll() reports that the socket is
+    /// writable. A long frame is encrypted over several calls, `most` bytes in each. Does nothing
+    /// unless is_open().
     void write(std::size_t most);
     /// Works like write(), but lifts the limit on unsent bytes in the kernel, because this may be
     /// the last write before the link closes.
@@ -105,7 +106,8 @@ private:
     std::optional<zmtp::Handshake> handshake_;  ///< the handshake of the current connection
     base::RecyclingDeque<io::OutgoingFrame> waiting_;
     std::size_t waiting_bytes_ = 0;
-    /// Bytes sent of the first frame and its header, or of sealed_ if encrypting
+    /// The number of bytes already sent: of sealed_ on an encrypted connection, and otherwise of
+    /// the first queued frame, including its header.
     std::size_t written_ = 0;
     bool paused_ = false;  ///< writing is suspended until poll() reports POLLOUT
     bool backlogged_ = false;

@@ -16,7 +16,8 @@ namespace {
 
 /// The longest single wait. The caller reaches a later deadline by waiting repeatedly.
 constexpr base::Nanos longest_sleep = std::chrono::hours(1);
-/// The maximum number of events per epoll_wait(). Any others are returned first by the next call.
+/// The maximum number of events per epoll_wait(). If more descriptors are ready, the next call
+/// returns those first.
 constexpr int most_ready = 256;
 
 static_assert(POLLIN == EPOLLIN && POLLERR == EPOLLERR && POLLHUP == EPOLLHUP);

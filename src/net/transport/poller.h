@@ -26,12 +26,13 @@ public:
     static constexpr int busy_waits = 256;
     static constexpr base::Nanos short_wait = std::chrono::milliseconds(1);
 
-    /// Waits until a descriptor is ready, for `timeout` at most; it may return earlier. Sets
-    /// `revents`, which must be 0, and returns the number of ready descriptors.
+    /// Waits until a descriptor is ready, for `timeout` at most; it may return earlier. Each
+    /// `revents` must be 0 on entry, and is set for the ready descriptors. Returns the number of
+    /// ready descriptors.
     std::size_t wait(std::span<pollfd> fds, base::Nanos timeout);
-    /// Discards the epoll set. Must be called if a descriptor number in the list may have been
-    /// reused for another socket, unless that socket first waits for POLLOUT, which wait() detects
-    /// as a change.
+    /// Discards the epoll set. The caller must call this if a descriptor number in the list may
+    /// have been reused for another socket. That is unnecessary if the new socket is first polled
+    /// for POLLOUT, because wait() then discards the set itself.
     void reset();
 
     /// Returns the time spent in all waits so far.

@@ -17,8 +17,9 @@
 namespace quorate::net {
 
 struct ReverseConnectionOffer {
-    std::string group;     ///< the group being queried; may be empty
-    std::string endpoint;  ///< the client's endpoint, which the connection substitutes for
+    std::string group;  ///< the group being queried; may be empty
+    /// The client's endpoint; the member uses this connection instead of dialling it
+    std::string endpoint;
 
     /// The prefix of an offer. No frame of the members' protocol starts with it (wire/prefix.h).
     static constexpr std::string_view magic = "QRW ";

@@ -13,12 +13,12 @@ namespace quorate::net {
 
 namespace {
 
-/// The limit on the bytes queued for one group, which the last connection may exceed. A worker
-/// normally empties its queue in the next loop iteration, but not while it is still loading its
-/// state from disk.
+/// The limit on the bytes queued for one group, as counted by weight_of(). The connection that
+/// crosses the limit is still accepted. A worker normally empties its queue in the next loop
+/// iteration, but not while it is still loading its state from disk.
 constexpr std::size_t most_passed_bytes = 64 << 20;
-/// The minimum weight of a connection. It limits the queue to 1024 connections, like the listen
-/// backlog.
+/// The bytes charged for each queued connection, in addition to its frames. This limits the queue
+/// to 1024 connections, like the listen backlog.
 constexpr std::size_t least_passed_bytes = most_passed_bytes / 1024;
 
 std::size_t weight_of(const PassedConnection& connection) {
@@ -89,8 +89,9 @@ PortShare::Owner PortShare::owner(const std::string& named) const {
     if (named == group_) return Owner::own;
     const std::lock_guard lock(port_->mutex);
     const SharedPort::Place* place = port_->find(named);
-    // If the first group is absent, no other group takes a connection that names no group. It might
-    // otherwise apply a change that was meant for the first group.
+    // A connection that names no group is meant for the port's first group. If that group has left,
+    // return `other`, so that pass_on() closes the connection. This group might otherwise apply a
+    // change that was meant for the first group.
     if (place == nullptr) return named.empty() ? Owner::other : Owner::none;
     return place->group == group_ ? Owner::own : Owner::other;
 }

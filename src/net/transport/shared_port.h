@@ -53,7 +53,8 @@ public:
     enum class Owner : std::uint8_t { own, other, none };
     /// Returns whether a connection whose frames name the group `named` belongs to this group, to
     /// another group, or to none on this port. An empty name means the first group that listened
-    /// here.
+    /// here. If that first group has left, an empty name yields `other`, and pass_on() closes the
+    /// connection.
     Owner owner(const std::string& named) const;
     /// Queues the connection for the group `named`. Closes it instead if that group is absent or
     /// its queue is full; the sender then redials.
@@ -70,8 +71,9 @@ private:
 class SharedPorts {
 public:
     /// Returns `group`'s handle on the port `listen`, opening the port if necessary. Returns null
-    /// for port 0, since each group then gets its own port. Fails as listen_on() does, and with
-    /// cannot_bind if the groups already on the port use different keys.
+    /// if `listen` is malformed, or if its port is 0, since each group then gets its own port.
+    /// Fails with the errors of cannot_bind() if the port cannot be opened, or if the groups
+    /// already on it use different keys.
     Result<std::unique_ptr<PortShare>> share(const std::string& listen, const std::string& group,
                                              const Security& security);
 

@@ -19,11 +19,11 @@ namespace {
 constexpr std::size_t stream_bytes_per_turn = 64 * 1024;
 constexpr std::size_t scratch_bytes = 64 * 1024;
 /// The memory limit for incomplete frames, as a multiple of the maximum frame size. Above the
-/// limit, some connections are paused so that others can finish, using up to one more maximum frame
-/// size.
+/// limit, some connections are paused. The unpaused connections may use one more maximum frame size
+/// to finish their frames.
 constexpr std::size_t unfinished_frames = 4;
-/// How long all growing frames may stay paused before the inbox closes a connection that is merely
-/// slow.
+/// How long every connection that needs a larger frame buffer may stay paused. After this time the
+/// inbox frees memory by closing a connection, even if none is below the minimum receive rate.
 constexpr base::Nanos longest_wait = std::chrono::seconds(5);
 /// How many bytes of a new frame are read while memory is scarce. Short frames, such as heartbeats,
 /// fit.
@@ -33,7 +33,7 @@ constexpr std::ptrdiff_t most_silent = 256;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, so a flood
 /// of connections must not be handled at once.
 constexpr std::size_t openings_per_turn = 8;
-/// The bytes that CURVE and the deployment proof add to a frame.
+/// The bytes that CURVE (33) and the proof of the deployment's token (curve.h) add to a frame.
 constexpr std::size_t sealing_bytes = 33 + sizeof(DeploymentProof);
 /// A connection that has not completed its handshake within this time is closed.
 constexpr base::Nanos silent_for = std::chrono::seconds(5);
@@ -274,8 +274,9 @@ bool StreamInbox::authorize(Connection& connection, std::size_t first,
     return !take_offer(connection, first, out);
 }
 
-/// Returns true if `out[first]` offers this connection as a reverse connection. In that case
-/// discards the frames from `first` on, and keeps the offer if it comes from the same deployment.
+/// Returns true if `out[first]` offers this connection as a reverse connection. In that case,
+/// discards the frames from index `first` on, and queues the offer for take_offers() unless the
+/// sender has a different token (Security::token).
 bool StreamInbox::take_offer(Connection& connection, std::size_t first,
                              std::vector<io::TransportEvent>& out) {
     if (first == out.size()) return false;
@@ -304,8 +305,9 @@ bool StreamInbox::read_little(Connection& connection, IncomingStream::ReadBudget
     return goes_on;
 }
 
-/// Strips the deployment proof from the end of each frame from index `first`, and records in the
-/// event the sender's key and whether the proof matched. Drops frames too short to hold a proof.
+/// Strips the proof of the deployment's token (curve.h) from the end of each frame in `out`, from
+/// index `first`. Records in each event the sender's key and whether the proof matched. Drops
+/// frames that are too short to hold a proof.
 void StreamInbox::prove(Connection& connection, std::size_t first,
                         std::vector<io::TransportEvent>& out) {
     const PublicKey& sender = connection.proof->sender();
@@ -330,9 +332,9 @@ void StreamInbox::prove(Connection& connection, std::size_t first,
     out.resize(kept);
 }
 
-/// Emits a security notice if the handshake failed because the peer uses plaintext or its key is
-/// not authorized. A peer that guessed this member's key wrongly is not reported: it is trying keys
-/// in turn.
+/// Emits a security notice if this member uses CURVE and the handshake failed because the peer uses
+/// plaintext or an unauthorized key. A peer that dialled with the wrong public key for this member
+/// is not reported, because diallers normally try their authorized keys in turn.
 void StreamInbox::report_handshake_failure(const Connection& connection,
                                            std::vector<io::TransportEvent>& out) const {
     using State = zmtp::Handshake::State;
@@ -363,9 +365,10 @@ void StreamInbox::close_stalled(base::Nanos now, std::vector<io::TransportEvent>
     if (holds_too_much()) close_to_free_memory(now, out);
 }
 
-/// Frees memory by closing connections whose incomplete frames arrive too slowly, largest buffer
-/// first, so that members do not suffer for a stalled sender. If no connection lags but the paused
-/// ones have waited for `longest_wait`, closes the unpaused connection with the largest buffer.
+/// Frees memory by closing connections, so that a stalled sender cannot block other peers. Closes
+/// the unpaused connections whose incomplete frames arrive too slowly, largest buffer first, until
+/// memory is within the limit. If there are none, and every connection that needs a larger buffer
+/// has been paused for `longest_wait`, closes the unpaused connection with the largest buffer.
 void StreamInbox::close_to_free_memory(base::Nanos now, std::vector<io::TransportEvent>& out) {
     std::vector<const IncomingStream*> holding;
     for (const Connection& each : connections_) {

@@ -89,8 +89,10 @@ private:
     std::size_t frame_bytes_ = 0;
     std::vector<Connection> connections_;
     std::vector<ReverseConnection> offers_;
-    std::size_t held_ = 0;     ///< bytes allocated for incomplete frames, over all connections
-    base::Nanos shared_at_{};  ///< the last time when not all growing frames were paused
+    std::size_t held_ = 0;  ///< bytes allocated for incomplete frames, over all connections
+    /// When a connection that needs a larger frame buffer was last allowed to read, or none needed
+    /// one
+    base::Nanos shared_at_{};
     const Curve* curve_ = nullptr;
     std::shared_ptr<const AuthorizedKeys> keys_;
     std::uint64_t generation_ = 0;  ///< the key ring's generation when keys_ was last refreshed

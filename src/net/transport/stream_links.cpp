@@ -11,10 +11,11 @@ namespace {
 
 /// How long a closed link may keep trying to send its queued frames.
 constexpr base::Nanos closes_within = std::chrono::seconds(1);
-/// The timeout for offering a reverse connection, which takes several round trips on any network.
+/// The timeout for offering a reverse connection. It allows for the several round trips of the dial
+/// and handshake, even on a slow network.
 constexpr base::Nanos offered_within = std::chrono::seconds(2);
-/// How long a dial may take on a real-time control network. A link that has not connected within
-/// this time is dropped at once when it is closed.
+/// How long a dial may take on a real-time control network. When a link is closed, its queued
+/// frames are dropped at once if it is older than this and has never connected.
 constexpr base::Nanos fast_dial_time = std::chrono::milliseconds(100);
 /// How often a link asks the resolver whether its host name has new addresses.
 constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
@@ -26,13 +27,13 @@ constexpr std::size_t rounds_a_long_dial = 64;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
 /// delay timers.
 constexpr std::size_t openings_at_once = 8;
-/// The write budget, in bytes, that all connections share. Writing that much takes the kernel 1 to
-/// 2 ms.
+/// The bytes that all links together may write at a time, although each link gets at least
+/// `least_share`. Writing that much takes the kernel 1 to 2 ms.
 constexpr std::size_t written_at_once = 1024 * 1024;
 constexpr std::size_t least_share = 64 * 1024;
 /// A frame that is queued behind at most this many bytes is not noticeably delayed.
 constexpr std::size_t short_wait_bytes = 64 * 1024;
-/// The maximum number of addresses that a one-shot dial tries. The host name comes from an
+/// The maximum number of addresses that knock() dials for one host name. The name comes from an
 /// unauthenticated datagram, and may resolve to unrelated hosts.
 constexpr std::ptrdiff_t max_addresses_per_dial = 4;
 constexpr base::Nanos dead_check_interval = std::chrono::milliseconds(500);
@@ -72,7 +73,8 @@ bool StreamLinks::is_held_up(const std::string& endpoint) const {
     const auto found = links_.find(endpoint);
     if (found == links_.end() || !found->second.stream.is_open()) return false;
     const OutgoingStream& stream = found->second.stream;
-    // A link without a backlog counts as congested only if its queue exceeds its next write budget.
+    // If the last write stopped early, a queue of more than short_wait_bytes means congestion.
+    // Otherwise the link is congested only if its queue will not fit into the next write.
     return stream.waiting_bytes() >
            (stream.is_backlogged() ? short_wait_bytes : write_budget_per_link());
 }
@@ -152,8 +154,8 @@ StreamLinks::Link* StreamLinks::find_or_open(const std::string& endpoint, base::
 }
 
 /// Updates the link's addresses from the resolver. Reconnects if the host name no longer resolves
-/// to the address in use. If the name has several addresses, reports them when they change or
-/// `news` is set.
+/// to the address in use. If the name has several addresses, emits a SeveralAddresses event when
+/// they have changed or `news` is true.
 void StreamLinks::follow_name(Link& link, base::Nanos now, bool news) {
     link.follow_name_at = now + follow_again_after;
     std::vector<SocketAddress> addresses = resolver_.look_up(link.where);
@@ -187,9 +189,10 @@ void StreamLinks::names_resolved() {
     }
 }
 
-/// Returns the timeout for the next dial. TCP retransmits a SYN only after a second, so short
-/// timeouts reconnect to a known host sooner when the network recovers. An occasional long timeout
-/// still succeeds if the network has become slower.
+/// Returns the timeout for the next dial. An endpoint that was connected before gets a short
+/// timeout: TCP retransmits a SYN only after a second, so a fresh dial reconnects sooner when the
+/// network recovers. Every `rounds_a_long_dial` rounds, the full timeout is used in case the
+/// network has become slower. A new endpoint always gets the full timeout.
 base::Nanos StreamLinks::dial_timeout_for(const Link& link) const {
     const auto known = opened_in_.find(link.endpoint);
     const bool is_long = known == opened_in_.end() || (link.rounds + 1) % rounds_a_long_dial == 0;
@@ -209,7 +212,8 @@ void StreamLinks::dial(Link& link, base::Nanos now) {
 
 void StreamLinks::take(Link& link, OutgoingStream::StreamEvent news, base::Nanos now) {
     using StreamEvent = OutgoingStream::StreamEvent;
-    // Drop the heartbeat connection too, because the next dial may reach a different process.
+    // When the link's connection fails, also drop its second connection for heartbeats, because the
+    // next dial may reach a different process.
     if (news != StreamEvent::none && news != StreamEvent::open) link.ahead.reset();
     switch (news) {
         case StreamEvent::none:
@@ -318,7 +322,8 @@ bool StreamLinks::knock(const std::string& endpoint, const PublicKey& key, const
     const auto where = base::parse_endpoint(endpoint);
     if (!where || where->port == 0 || knocks_ >= knocks_a_second || !lets_in(key)) return false;
     const auto addresses = resolver_.look_up(*where);
-    if (addresses.empty()) ++knocks_;  // the name is being resolved for a later call
+    // The lookup has started for a later call, and counts towards the rate limit
+    if (addresses.empty()) ++knocks_;
     bool sent = false;
     for (const SocketAddress& address : addresses) {
         if (knocks_ >= knocks_a_second || (&address - addresses.data()) >= max_addresses_per_dial)
@@ -392,7 +397,8 @@ void StreamLinks::redial_connections_from(const SocketAddress& former, base::Nan
         const auto from =
             link.stream.is_disconnected() ? std::nullopt : local_address(link.stream.socket());
         if (!from || !same_host(*from, former)) return;
-        link.search.start_again();  // the key being tried may have been the right one
+        // The interrupted handshake did not rule out its key, so restart the search
+        link.search.start_again();
         redial(link, now);
     });
 }

@@ -41,25 +41,28 @@ public:
     /// Queues a frame for `endpoint`. Returns false if the frame is too long, the endpoint is
     /// invalid, the link's queue is full, or there are too many links.
     bool send(const std::string& endpoint, io::OutgoingFrame frame);
-    /// Queues a heartbeat. If the link is congested, the frame goes over a second connection,
-    /// opened on first use, so that it does not wait behind long frames. Returns false if it could
-    /// not be queued.
+    /// Queues a heartbeat. If the link is connected but congested or full, the frame goes over a
+    /// second connection, opened on first use, so that it does not wait behind long frames. Returns
+    /// false if the frame could not be queued.
     bool send_ahead(const std::string& endpoint, io::OutgoingFrame frame);
     bool is_held_up(const std::string& endpoint) const;
-    /// Writes every queue that holds at most 64 KiB. Longer queues wait for add_to(), which bounds
-    /// the bytes written in one iteration.
+    /// Writes the queue of every link that has at most 64 KiB queued. Longer queues and the second
+    /// connections for heartbeats wait for add_to(), which bounds the bytes written in one
+    /// iteration.
     void flush();
-    /// Closes the link. Its queued frames are still sent if that takes less than a second.
+    /// Closes the link without blocking. The link keeps trying to send its queued frames for up to
+    /// a second, but drops them sooner if the peer appears to be unreachable.
     void close(const std::string& endpoint);
     void close_others(const std::function<bool(const std::string&)>& keeps);
     /// Closes all links, and blocks for up to `linger` until their queued frames are sent.
     void close_all(std::chrono::milliseconds linger);
-    /// Sends one frame over a temporary connection that is dialled once, and only with `key`. For a
-    /// host name, dials each of its first four addresses. Returns false if the key is not
-    /// authorized, the rate limit is reached, or the endpoint is invalid or not yet resolved.
+    /// Sends one frame over a temporary connection. The dial is not retried, and expects the peer
+    /// to hold `key`. For a host name, dials each of its first four addresses. Returns false if the
+    /// key is not authorized, the rate limit is reached, or the endpoint is invalid or not yet
+    /// resolved.
     bool knock(const std::string& endpoint, const PublicKey& key, const Payload& frame);
-    /// Aborts and redials the connections from the local address `former`, which may no longer get
-    /// replies.
+    /// Aborts and redials the connections whose local address is `former`, because replies to that
+    /// address may no longer reach this host.
     void redial_connections_from(const SocketAddress& former, base::Nanos now);
     /// Updates the links that use host names. Call this when the resolver has new results.
     void names_resolved();
@@ -78,7 +81,8 @@ public:
     void dial_from(const std::optional<AssignedAddress>& source) { source_ = source; }
 
     // ---- reverse connections (reverse_connection.h) ----
-    /// Sends `offer` over a second connection to `endpoint`, if the first one is open.
+    /// Opens a second connection to `endpoint` and sends `offer` over it. Does nothing unless the
+    /// link to `endpoint` has completed its handshake.
     void offer_way_back(const std::string& endpoint, Payload offer);
     /// Returns and clears the sockets on which an offer has been sent. The caller must receive on
     /// them.
@@ -105,8 +109,9 @@ private:
         std::size_t at = 0;                    ///< the index of the address in use
         std::size_t tried = 0;  ///< the number of consecutive addresses that have failed
         KeySearch search;
-        std::optional<PublicKey> only_key;  ///< set for a one-shot dial: the only key to try
-        bool offers = false;                ///< the link's only frame offers a reverse connection
+        /// The only key to try; set only on the temporary links of knock()
+        std::optional<PublicKey> only_key;
+        bool offers = false;  ///< true if the link exists only to offer a reverse connection
         OutgoingStream stream;
         bool heard = false;  ///< the link has completed a handshake at least once
         base::Nanos opened{};
@@ -114,7 +119,8 @@ private:
         base::Nanos dialled_at{};
         std::size_t rounds = 0;  ///< consecutive rounds in which every address failed
         base::Nanos dial_at = base::long_ago;
-        base::Nanos pause = std::chrono::milliseconds(10);  ///< the next backoff between rounds
+        /// The next backoff, used when every address has failed or a connection was short-lived
+        base::Nanos pause = std::chrono::milliseconds(10);
         base::Nanos follow_name_at = base::long_ago;
         base::Nanos give_up_at = base::never;  ///< when a closing link is abandoned
         std::size_t place = 0;                 ///< the index of the link's socket in the poll list

@@ -43,8 +43,10 @@ void StreamLinks::disconnect_revoked(base::Nanos now) {
     });
 }
 
-/// Handles a peer's rejection of this member's key. A peer known only from the beacon (a one-shot
-/// dial) may belong to another deployment on the same network, so its rejection is only logged.
+/// Handles a peer's rejection of this member's key: reports RefusedByPeer and delays the next dial.
+/// A link from knock() reports only a SecurityNotice, because its peer is known only from the
+/// beacon and may belong to another deployment on the same network. Without CURVE, just tries the
+/// next address.
 void StreamLinks::take_refusal(Link& link, base::Nanos now) {
     if (curve_ == nullptr) return try_next_address(link, now);
     std::string why = "the member at " + link.endpoint + " refused the connection: the local key " +
