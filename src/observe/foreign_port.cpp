@@ -24,8 +24,8 @@ namespace {
 std::mutex foreign_ports_mutex;
 ForeignPort* first_foreign_port = nullptr;
 
-/// Calls `visit` with every open descriptor, and possibly with other numbers. Avoids opendir() in
-/// order to be async-signal-safe.
+/// Calls `visit` with every open descriptor listed in /proc. If /proc is unavailable, calls it with
+/// every number below 4096 instead. Avoids opendir() in order to be async-signal-safe.
 void for_each_descriptor(void (*visit)(int)) {
     const int directory = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (directory < 0) {
@@ -86,7 +86,7 @@ void ForeignPort::after_fork_in_child() {
     if (first_foreign_port == nullptr) return;
     const int saved = errno;
     for_each_descriptor(close_if_registered);
-    first_foreign_port = nullptr;  // the child may bind these ports itself
+    first_foreign_port = nullptr;  // forget the ports, since the child may bind them itself
     errno = saved;
 }
 

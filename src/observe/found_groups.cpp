@@ -49,7 +49,8 @@ public:
             leaderless,
             status->quorum,
             status->leader};
-        note(group, seen);  // a member that has not joined appears in no roster
+        // Record the responder itself, which is in no roster until it has joined
+        note(group, seen);
         for (const MemberInfo& member : status->members) {
             seen.member = {
                 .id = member.id,

@@ -19,7 +19,9 @@ using base::Nanos;
 
 /// The retry interval. A member drops queries when too many are queued, and may still be starting.
 constexpr Nanos ask_again_after = std::chrono::milliseconds(400);
-/// The delay before probing a member that answered its last query. A probe costs it a connection.
+/// How long to wait for a response before probing whether the endpoint refuses connections. The
+/// delay applies only to a member that answered its last query, and usually saves it the probe's
+/// connection.
 constexpr Nanos probe_after = std::chrono::milliseconds(20);
 /// The delay before offering a reverse connection, in case a local firewall blocks the response.
 constexpr Nanos offer_way_back_after = std::chrono::milliseconds(50);
@@ -36,7 +38,8 @@ std::optional<std::string> own_host_towards(const base::HostPort& where) {
     return std::nullopt;
 }
 
-/// Returns the nonce of the companion query, which names no group (see send_what_is_due()).
+/// Returns the nonce of the companion query. That query names no group, and reveals which group is
+/// at the endpoint (see send_what_is_due()).
 std::uint64_t companion_nonce(std::uint64_t nonce) {
     return ~nonce;
 }
@@ -118,9 +121,10 @@ void QueryClient::send_what_is_due(Question& question, Nanos now) {
     if (now < question.ask_at) return;
     question.ask_at = now + ask_again_after;
     send(question, options_.group, question.asked);
-    // A member ignores queries for another group, but answers one that names no group. Send such a
-    // companion query to learn which group is at the endpoint if it is the wrong one. The companion
-    // goes second, because on a shared port the first frame selects the group.
+    // A member ignores queries for another group, but answers one that names no group. Unless the
+    // endpoint has just answered, also send such a companion query, so that an error can name the
+    // group that is there. The companion goes second, because on a shared port the first frame
+    // selects the group.
     const bool is_expected = answering_.erase(question.endpoint) > 0;
     if (options_.group.empty() || is_expected) return;
     send(question, {},
@@ -176,7 +180,8 @@ void QueryClient::take(const io::TransportEvent& event) {
         } else if (const auto* refusal = std::get_if<io::RefusedByPeer>(&event)) {
             if (refusal->endpoint == question.endpoint) question.key_error = refusal->reason;
         } else if (const auto* notice = std::get_if<io::SecurityNotice>(&event)) {
-            // Ignore notices about anything else, such as unknown peers or invalid key files.
+            // Use only notices that mention the queried endpoint. Other notices concern unknown
+            // peers or invalid key files, for example.
             const bool of_it = notice->sentence.find(question.endpoint) != std::string::npos;
             if (of_it) question.key_error = notice->sentence;
         }

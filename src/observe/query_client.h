@@ -7,7 +7,7 @@
 //       for (const QueryClient::Outcome& outcome : asker.wait(base::never)) use(outcome);
 //   }
 //
-// Not thread-safe. begin() may block on DNS; wait() and ask() block.
+// Not thread-safe. reach() and begin() may block on DNS; wait() and ask() block.
 #pragma once
 
 #include <list>

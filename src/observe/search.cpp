@@ -44,8 +44,8 @@ private:
 
     void listen();
     Result<> ask(const Candidate& candidate);
-    /// Handles a finished query. Returns true if the member has the full state, which ends the
-    /// search.
+    /// Handles a finished query. Returns true if the responding member satisfies has_full_state(),
+    /// which ends the search.
     bool take(const QueryClient::Outcome& outcome);
     void failed(const std::string& endpoint, const Error& error);
     Error not_found_error() const;

@@ -14,8 +14,9 @@ namespace quorate::observe {
 /// Returns an error if the options are invalid, or nullopt. An empty endpoint is allowed.
 std::optional<Error> find_problem_in(const InspectorOptions& options);
 
-/// Returns the endpoint of the first member that has a quorum and a copy of the registry, or
-/// failing that, of any member that responds. `known` lists recent endpoints of members, which are
+/// Returns the endpoint of the first responding member that has the group's full state: it has
+/// joined, is not a witness, and has a quorum unless the group is leaderless. Failing that, returns
+/// the endpoint of any member that responds. `known` lists recent endpoints of members, which are
 /// tried too. Blocks for at most the search time plus one timeout. Fails with no_answer, or as
 /// QueryClient::reach() does.
 Result<std::string> find_member(const InspectorOptions& options, QueryClient& asker,
