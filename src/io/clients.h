@@ -25,7 +25,7 @@ struct ClientRequests {
 struct ClientNews {
     std::vector<registry::Recorded> changes;  ///< registry changes since the previous update
     bool lists_all = true;                    ///< false if `changes` is incomplete
-    std::uint64_t changed_at = 0;             ///< the number of the latest registry change
+    std::uint64_t changed_at = 0;             ///< the sequence number of the latest registry change
     std::vector<consensus::ClientOpened> opened;
     std::vector<consensus::ClientChanged> changed;  ///< results of change and close requests
     /// A session that this member no longer serves on the connection `link` or any earlier
@@ -37,8 +37,9 @@ struct ClientNews {
         bool is_over = false;
     };
     std::vector<Gone> gone;
+    /// The leader's acknowledgement of forwarded keepalives.
     struct Kept {
-        base::Nanos asked{};  ///< when the leader was queried (Moment::elapsed)
+        base::Nanos asked{};  ///< when this member forwarded the keepalives (Moment::elapsed)
         /// Sessions that stay valid for a full timeout after `asked`.
         std::vector<std::uint64_t> sessions;
     };

@@ -30,7 +30,8 @@ namespace quorate::io {
 class ForkDelay {
 public:
     ForkDelay() {
-        // Register before waiting, so that a series of forks cannot starve this thread.
+        // Count this instance before waiting. The next fork() then waits for it, so a series of
+        // forks cannot starve this thread.
         if (++state_ >= one_fork) await_fork();
     }
     ~ForkDelay() {
@@ -58,10 +59,12 @@ private:
         errno = saved;
     }
 
-    /// Waits until no ForkDelay exists. New instances are not blocked meanwhile; otherwise a worker
-    /// opening a connection could wait, through the fork(), for another thread's slow disk. The
-    /// timeout covers a hung file system and a fork() in a signal handler. After a timeout, the
-    /// child may keep the descriptor that was being opened or closed.
+    /// Waits until no ForkDelay exists, for about a second at most, and then marks a fork() as in
+    /// progress. The timeout covers a hung file system and a fork() in a signal handler. After a
+    /// timeout, the child may keep the descriptor that was being opened or closed.
+    ///
+    /// New ForkDelays are not blocked during this wait. If they were, one thread that holds a
+    /// ForkDelay on a slow disk would stall every worker that opens a connection.
     static void before_fork() {
         fork_is_overdue_ = false;
         constexpr timespec pause{0, 1'000'000};
@@ -85,8 +88,9 @@ private:
     const ForkWatch fork_;
 };
 
-/// The set of descriptors to close in a forked child. Thread-safe and lock-free. Callers must hold
-/// a ForkDelay, unless the descriptor is open both before and after the call.
+/// The set of descriptors to close in a forked child. Thread-safe and lock-free. A thread that
+/// opens or closes a descriptor must hold one ForkDelay across both that system call and add() or
+/// remove().
 class CloseOnFork {
 public:
     /// Adds `fd` to the set. Allocates only for descriptors above 8,191; if the allocation fails, a
@@ -154,9 +158,10 @@ private:
     }
 };
 
-/// Installs the handlers at load time. Prepare handlers run in reverse order of registration, so
-/// the host's handlers take their locks before before_fork() runs. This avoids a deadlock with a
-/// thread that constructs a ForkDelay while it holds such a lock.
+/// Installs the fork handlers at load time, and thus normally before the host program installs its
+/// own. Prepare handlers run in reverse order of registration, so the host's handlers take their
+/// locks before before_fork() runs. This avoids a deadlock with a thread that constructs a
+/// ForkDelay while it holds such a lock.
 inline const bool close_on_fork_installed = CloseOnFork::install();
 
 }  // namespace quorate::io

@@ -16,9 +16,10 @@
 
 namespace quorate::io {
 
-/// The library's policy for support::BasicDescriptor. The guard delays fork() between opening a
-/// descriptor and registering it. A child that is forked before an already open descriptor is
-/// adopted keeps that descriptor, unless the caller holds a ForkDelay.
+/// The library's policy for support::BasicDescriptor: a forked child closes the descriptor. The
+/// guard delays fork() between opening a descriptor and registering it. If the caller opens the
+/// descriptor itself and passes in the number, it must hold its own ForkDelay, or a child that is
+/// forked in between keeps the descriptor.
 class ClosedOnFork {
 public:
     using Guard = ForkDelay;
