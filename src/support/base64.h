@@ -29,7 +29,8 @@ inline std::string to_base64(std::string_view bytes) {
     return text;
 }
 
-/// Returns the decoded bytes, or nullopt unless `text` is exactly their to_base64().
+/// Returns the decoded bytes, or nullopt if `text` is not canonical base64, as to_base64() writes
+/// it.
 inline std::optional<std::string> from_base64(std::string_view text) {
     std::string bytes;
     std::uint32_t group = 0;

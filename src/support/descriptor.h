@@ -13,7 +13,8 @@ namespace quorate::support {
 struct InheritedOnFork {
     /// Held while a descriptor is opened and adopted, or released and closed.
     struct Guard {};
-    /// Takes a new descriptor or -1, and returns the descriptor to store.
+    /// Takes ownership of a newly opened descriptor, or receives -1 if opening failed. Returns the
+    /// descriptor to store.
     static int adopt(int fd) { return fd; }
     /// Called when ownership of `fd` ends.
     static void forget(int /*fd*/) {}
