@@ -28,7 +28,8 @@ public:
         LogEnd before;
         std::uint64_t file_bytes = 0;
     };
-    /// Reads only the file header and the first block. Returns nullopt if either is unreadable.
+    /// Reads only the file header and the first block of segment `number`. Returns nullopt if
+    /// either is unreadable, or if open() would fail.
     static std::optional<Beginning> peek(Folder& folder, MemberId owner, std::uint64_t number);
 
     /// Returns the next block, or nullopt if it is missing, incomplete, corrupt or out of sequence.
@@ -36,9 +37,9 @@ public:
     /// Returns the number of the block that next() will read. offset() returns its byte offset.
     std::uint64_t number() const { return number_; }
     std::uint64_t offset() const { return offset_; }
-    /// Returns true if the next block may be a torn write: it is not the first block, and neither
-    /// the file header nor a later block records it as synced. Meaningful only for the newest
-    /// segment.
+    /// Call this after next() has returned nullopt. Returns true if the unreadable block may be a
+    /// torn write or unwritten space: it is not the segment's first block, and neither the file
+    /// header nor a later block records it as synced. Meaningful only for the newest segment.
     bool is_torn() const { return offset_ > FileHeader::bytes && !is_recorded_as_synced(number_); }
     const std::shared_ptr<const void>& memory() const { return memory_; }
     std::uint64_t file_bytes() const { return file_bytes_; }
@@ -46,7 +47,8 @@ public:
 private:
     static Result<BlockReader> open(Folder& folder, MemberId owner, std::uint64_t number,
                                     std::size_t at_most);
-    /// Returns true if the file header or an unread block records block `number` as synced.
+    /// Returns true if the file header, or a valid block at or after offset(), records that block
+    /// `number` was synced.
     bool is_recorded_as_synced(std::uint64_t number) const;
     BlockReader(const FileHeader& header, std::string_view bytes,
                 std::shared_ptr<const void> memory)
@@ -62,7 +64,7 @@ private:
     std::shared_ptr<const void> memory_;
     std::uint64_t number_;
     std::uint64_t file_bytes_;
-    /// The last block that was synced before the file was renamed to its final name.
+    /// The number of the last block that was already synced when the segment got its final name.
     std::uint64_t synced_at_creation_;
     std::uint64_t offset_ = FileHeader::bytes;
 };

@@ -104,7 +104,7 @@ std::optional<Block> read_block(const FileKey& key, std::string_view bytes) {
     const std::uint64_t about = word_at(bytes, 4);
     const std::size_t length = about & 0xffffffff;
     const std::uint64_t kind = about >> 32;
-    // Unwritten space in a new segment is zero-filled, and no block has kind 0.
+    // No block has kind 0, so this also rejects the zero-filled, unwritten space of a new segment.
     if (kind == 0 || kind > 0xff || length > bytes.size() - Block::header_bytes)
         return std::nullopt;
     if (word_at(bytes, 0) != checksum(key, bytes.substr(word, Block::header_bytes - word))) {

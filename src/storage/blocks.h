@@ -30,8 +30,9 @@ void put_word(std::string& bytes, std::uint64_t value);
 std::uint64_t word_at(std::string_view bytes, std::size_t place);
 
 /// The key of all checksums in one file: the data directory's id, the file's number, and a random
-/// salt. Stale contents of a recycled file therefore fail their checksums. The salt covers the case
-/// that the file had the same number before, which happens if a power loss undid its rename.
+/// salt. A recycled file gets a new key, so its stale contents fail their checksums. The number
+/// alone would not ensure that: if a power loss undoes a file's rename, the file can get the same
+/// number a second time.
 struct FileKey {
     MemberId owner;
     std::uint64_t number = 0;
@@ -67,16 +68,16 @@ struct Block {
         truncation = 3,
         base = 4,     ///< names the snapshot after which the log starts
         entries = 5,  ///< consecutive log entries (stored_entries.h)
-        stop = 6,     ///< clean shutdown; all earlier blocks are synced
+        stop = 6,     ///< records a clean shutdown; all earlier blocks are synced
         identity = 7,
         applied = 8,
-        run = 9,  ///< member restart; holds the start count and the boot id
+        run = 9,  ///< records a restart: the start count and the machine's boot id
         acted = 10,
-        mark = 11,  ///< sync marker; empty, written only for its `synced` field
+        mark = 11,  ///< sync marker: an empty block, written only for its `synced` field
     };
     Kind kind = Kind::stop;
     std::uint64_t number = 0;  ///< sequence number across all segments, starting at 1
-    std::uint64_t synced = 0;  ///< the last block that was synced when this block was written
+    std::uint64_t synced = 0;  ///< number of the last synced block when this block was written
     std::string_view content;
 
     std::size_t size() const { return header_bytes + whole_words(content.size()); }

@@ -87,8 +87,9 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
         consensus::epoch_after(founding.epoch, std::chrono::system_clock::now().time_since_epoch());
     founding.incarnation = random.id<IncarnationId>();
     founding.spec.size = machine.coming_size();
-    // If the timing was changed at run time to an election timeout below the default, restore the
-    // default timing. This rescues a group whose timeouts became too short to elect a leader.
+    // The group may have failed because a timing change made its timeouts too short to elect a
+    // leader. So if the timing was ever changed at run time, and election_min is now below its
+    // default, restore the default timing.
     if (founding.retimings > 0 && founding.spec.timing.election_min < Timing{}.election_min) {
         founding.spec.timing = {};
         ++founding.retimings;

@@ -68,10 +68,10 @@ void Disk::compact(std::shared_ptr<const raft::Snapshot> state) {
 }
 
 std::optional<io::Written> Disk::take() {
-    // Release the snapshots that only lent_ still references. The disk thread has finished with
-    // them, because dropping its reference is its last use of a snapshot.
+    // Release each snapshot whose only remaining reference is in lent_. The disk thread has dropped
+    // its own reference, so it no longer uses that snapshot.
     std::erase_if(lent_, [](const auto& state) { return state.use_count() == 1; });
-    Queue finished;  // freed after the unlock
+    Queue finished;  // declared before the lock, so that it is freed after the unlock
     const std::lock_guard lock(mutex_);
     finished.swap(finished_);
     return std::exchange(written_, std::nullopt);
@@ -83,15 +83,16 @@ bool Disk::has_news() {
 }
 
 /// Runs the disk thread. It alternates between log writes and background work (preallocating a
-/// segment, writing a snapshot). Under load, log writes are always pending, so giving them priority
-/// would starve the snapshot and no old segment could ever be released.
+/// segment, writing a snapshot). Log writes do not get priority, because under load some are always
+/// pending: the snapshot would never be finished, and no old segment could be released.
 void Disk::work() {
     Result<> outcome = Done{};
     bool wrote_log = false;
     std::unique_lock lock(mutex_);
     while (outcome) {
         if (state_) log_writer_.compact(std::exchange(state_, nullptr));
-        // Abandon any unfinished snapshot; the log still has its entries.
+        // On shutdown, wait only for the log writes. An unfinished snapshot can be abandoned,
+        // because the log still has its entries.
         if (ends_ && waiting_.empty()) break;
         const bool ahead = (log_writer_.needs_preallocation() || log_writer_.has_state()) &&
                            !ends_ && (waiting_.empty() || wrote_log);
@@ -104,7 +105,7 @@ void Disk::work() {
             outcome = ahead ? work_ahead() : log_writer_.mark();
             lock.lock();
         }
-        // Any successful write ends a shortage, so report that the disk is no longer full.
+        // The step returned no error, so clear any shortage that was reported earlier.
         if (outcome && std::exchange(full_, false))
             publish(lock, {written_ ? written_->number : 0});
     }
@@ -114,7 +115,8 @@ void Disk::work() {
     (void)log_writer_.stop();
 }
 
-/// Waits for work. Returns true if a sync marker is due because no work arrived within mark_after_.
+/// Waits for work or shutdown, and then returns false. If the last fsync still needs a sync marker
+/// (Journal::mark()), waits at most mark_after_, and returns true on timeout.
 bool Disk::is_quiet(std::unique_lock<io::Mutex>& lock) {
     const auto comes = [this] { return ends_ || state_ || !waiting_.empty(); };
     if (!log_writer_.is_marked())
@@ -133,9 +135,10 @@ void Disk::publish(std::unique_lock<io::Mutex>& lock, io::Written written) {
     lock.lock();
 }
 
-/// Handles a shortage of disk space or descriptors, on the disk thread. Reports the shortage once,
-/// pauses, and returns true to retry; pending writes stay queued, as on a slow disk. Returns false
-/// during background work or shutdown.
+/// Handles a shortage of disk space or descriptors, on the disk thread. Returns true if the failed
+/// operation should be retried. Background work is never retried. For a log write, reports the
+/// shortage once and pauses before the retry; pending writes stay queued, as on a slow disk.
+/// Returns false if the Disk is shutting down.
 bool Disk::wait_for(Shortage shortage) {
     if (log_writer_.works_ahead()) {
         no_room_ahead_ = true;
@@ -161,7 +164,8 @@ Result<> Disk::work_ahead() {
     return Done{};
 }
 
-/// Writes all queued writes to the log with a single fsync (group commit).
+/// Appends all queued writes to the log, syncs them together (group commit), and publishes the
+/// result on success. Releases `lock` during the I/O.
 Result<> Disk::write_log(std::unique_lock<io::Mutex>& lock) {
     Queue writes;
     writes.swap(waiting_);

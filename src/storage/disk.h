@@ -35,13 +35,15 @@ public:
                                               std::uint64_t seed, LogState log_state,
                                               const JournalLimits& limits,
                                               std::function<void()> wake);
-    /// Blocks until all queued writes are synced, unless disk space or descriptors run out.
+    /// Blocks until all queued writes are synced. Gives up on them if a write fails or if disk
+    /// space or descriptors run out.
     ~Disk() override;
 
     void write(std::uint64_t number, Write write) override;
     void compact(std::shared_ptr<const raft::Snapshot> state) override;
-    /// Returns the latest write progress or the error that stopped the disk thread, or nullopt if
-    /// there is no update since the last call. Also frees the finished writes.
+    /// Returns the disk thread's latest report: its write progress, a shortage of space or
+    /// descriptors, or the error that stopped it. Returns nullopt if there is no new report since
+    /// the last call. Also frees the writes and snapshots that the disk thread has finished with.
     std::optional<io::Written> take();
     bool has_news();
     /// Returns the duration of the most recent log write, including its fsync.
@@ -58,8 +60,8 @@ private:
         std::uint64_t number = 0;
         Write write;
     };
-    /// Writes move between the threads by list splicing, so only the calling thread allocates and
-    /// frees them.
+    /// A list of writes. Its nodes are spliced between the threads, so the disk thread never
+    /// allocates or frees a node.
     using Queue = std::list<Waiting, base::RecyclingAllocator<Waiting>>;
     void work();
     bool is_quiet(std::unique_lock<io::Mutex>& lock);
@@ -73,8 +75,8 @@ private:
     LogWriter log_writer_;  ///< used only by the disk thread
     const base::Nanos mark_after_;
     const std::function<void()> wake_;
-    /// The snapshots passed to compact(). Holding them here ensures that the calling thread drops
-    /// the last reference.
+    /// The snapshots passed to compact(). These references ensure that a snapshot is destroyed on
+    /// the thread that calls the Disk, never on the disk thread.
     std::vector<std::shared_ptr<const raft::Snapshot>> lent_;
     std::uint64_t run_ = 0;
     bool rebooted_ = false;
@@ -88,7 +90,8 @@ private:
     std::atomic<base::Nanos> sync_took_{base::Nanos{0}};
     DurationHistogram syncs_;  ///< durations of log writes; used only by the disk thread
     bool full_ = false;
-    bool no_room_ahead_ = false;  ///< background work hit a shortage; disk thread only
+    /// True if the current background work ran out of space or descriptors. Disk thread only.
+    bool no_room_ahead_ = false;
     bool ends_ = false;
     std::thread thread_;
 };

@@ -14,8 +14,9 @@ class EntriesBetween {
 public:
     EntriesBetween(raft::Index behind, raft::Index up_to) : behind_(behind), up_to_(up_to) {}
 
-    /// Processes the next block. Returns false if the block is invalid or makes the range
-    /// impossible to reconstruct.
+    /// Processes the next block. Returns false if the block is malformed, or if it shows that the
+    /// range cannot be rebuilt: the log was truncated to before index `behind`, or was replaced by
+    /// a received snapshot with a higher index.
     bool take(const Block& block, const std::shared_ptr<const void>& memory) {
         const std::string_view content = block.content;
         if (block.kind == Block::Kind::beginning) {

@@ -16,8 +16,8 @@ namespace quorate::storage {
 
 /// Returns an older snapshot and the entries from there up to the latest snapshot. Starts at the
 /// newest snapshot before index `wanted` or, if there is none, at the oldest snapshot. If that
-/// history is damaged, starts at a later snapshot instead of failing. Returns nullopt if `wanted`
-/// is after the latest snapshot or no history is readable.
+/// snapshot or its entries are damaged, tries the next newer snapshot. Returns nullopt if `wanted`
+/// is after the latest snapshot, or if none of the attempts succeeds.
 std::optional<io::LogStore::Earlier> read_earlier(Folder& folder, MemberId owner,
                                                   const LogState& log_state, raft::Index wanted,
                                                   const raft::MakeStateReader& read);

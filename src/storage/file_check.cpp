@@ -45,8 +45,9 @@ private:
     raft::Index last_ = 0;
 };
 
-/// Checks the blocks of segment `number`. `end` is the number of the next segment's first block, or
-/// 0 if unknown.
+/// Checks the blocks of segment `number`, and records its range of entries and any damage in
+/// `checked`. `end` is the number of the next segment's first block, or 0 if there is no readable
+/// next segment.
 void check_log(BlockReader& file, std::uint64_t number, std::uint64_t end, CheckedFile& checked) {
     LogCheck log(checked);
     while (end == 0 || file.number() < end) {

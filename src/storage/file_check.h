@@ -13,9 +13,10 @@ namespace quorate::storage {
 
 struct CheckedFile {
     std::string name;
-    raft::Index first = 0;  ///< index of the first entry in a segment; 0 if none
-    raft::Index last = 0;   ///< index of the last entry that the file contains or covers
-    raft::Term term = 0;    ///< term of the entry at `last`
+    /// Lowest entry index in a segment; 0 for a snapshot or if there is none
+    raft::Index first = 0;
+    raft::Index last = 0;  ///< index of the last entry that the file contains or covers
+    raft::Term term = 0;   ///< term of the entry at `last`
     std::optional<Error> damage = {};
 };
 

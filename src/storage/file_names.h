@@ -10,16 +10,17 @@
 namespace quorate::storage {
 
 inline constexpr const char* metadata_name = "member";  ///< the metadata file
-/// The marker file of a repaired member, which may join a group but not found a new group.
+/// The name of the marker file that `quorate repair` leaves. While it exists and the member has no
+/// data, the member may join a group but not found one.
 inline constexpr const char* only_joins = "joins";
 
-/// The temporary name of the next segment, which has no number yet.
+/// The temporary name of a new segment file while it is being filled with zeros.
 inline constexpr const char* unfinished_log = "new-log";
 
 /// Returns the temporary name under which the file `name` is written until it is complete.
 std::string unfinished_name(const std::string& name);
-/// Returns the name of a spare segment. `file` is its former segment number, or 0 if it was
-/// preallocated.
+/// Returns the name of a spare, which is a segment file that is ready for reuse. `file` is its
+/// former segment number, or 0 for a preallocated file that has never been used.
 std::string spare_name(std::uint64_t file);
 
 /// Returns true if `name` is a spare segment, which is kept for reuse.

@@ -17,8 +17,9 @@ Journal::Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState lo
       segments_(folder, limits.file_bytes, std::exchange(log_state_.spares, {})) {}
 
 Result<> Journal::begin() {
-    // A previous process may have been killed after renaming a segment to a spare but before
-    // syncing the directory. Make that rename durable before the spare is overwritten.
+    // A previous process may have been killed after it renamed a segment to a spare (a file kept
+    // for reuse) but before it synced the directory. Make that rename durable before the spare is
+    // overwritten.
     if (auto synced = folder_.sync(); !synced) return synced;
     key_ = next_key();
     ++log_state_.end.run;
@@ -46,7 +47,7 @@ Result<> Journal::begin() {
 }
 
 /// Returns the blocks of segment `file`, checksummed with the new `key`. Recovery has already read
-/// them all, so an unreadable block is an error.
+/// these blocks, so this returns an error if one is now unreadable.
 Result<std::string> Journal::copy_of(const LogState::LogFile& file, const FileKey& key) const {
     auto blocks = BlockReader::open(folder_, owner_, file.number);
     if (!blocks) return blocks.error();
@@ -65,12 +66,12 @@ Result<std::string> Journal::copy_of(const LogState::LogFile& file, const FileKe
 }
 
 Result<> Journal::begin_file(const std::string& blocks, std::uint64_t first_block) {
-    // Reserve space for a sync marker after the blocks.
+    // Ask for one extra block header, so that a sync marker (see mark()) fits after the blocks.
     auto room = segments_.take(FileHeader::bytes + blocks.size() + Block::header_bytes);
     if (!room) return room.error();
     file_ = std::move(room->file);
-    // The segment gets its final name only after the fsync, so its header can already record these
-    // blocks as synced.
+    // The header records `blocks` as synced before they are. That is safe, because the segment gets
+    // its final name only after the fsync.
     const FileHeader header{
         FileKind::log, key_, {first_block, file_->size(), log_state_.last_block}};
     std::string bytes = header.text() + blocks;
@@ -92,13 +93,13 @@ std::uint64_t Journal::room_wanted() const {
 Result<> Journal::add(Block::Kind kind, std::string_view content) {
     close_entries();
     Block block{kind, log_state_.last_block + 1, synced_, content};
-    // Always leave space in the segment for a sync marker after the last block.
+    // Every block except a sync marker must leave space for a marker after it (see mark()).
     const std::size_t for_a_mark = kind == Block::Kind::mark ? 0 : Block::header_bytes;
     if (written_ + waiting_.size() + block.size() + for_a_mark > file_->size()) {
         if (auto synced = sync(); !synced) return synced;
         key_ = next_key();
-        // Start a new segment with this block. A block larger than the segment size gets an
-        // oversized segment of its own.
+        // The block does not fit, so start a new segment with it. If the block exceeds the normal
+        // segment size, the new segment is made large enough to hold it.
         std::string first;
         put_block(first, key_,
                   {Block::Kind::beginning, block.number, synced_, log_state_.end.text()});
@@ -134,7 +135,8 @@ Result<> Journal::add(const Truncation& truncation) {
     return added;
 }
 
-/// Consecutive entries share one block, as long as they fit in the current segment.
+/// Appends `entry` to the log. Consecutive entries share one block until the next write() or the
+/// end of the segment.
 Result<> Journal::add(const raft::Entry& entry) {
     const std::size_t before = waiting_.size();
     if (!entries_at_) {
@@ -216,8 +218,9 @@ Result<> Journal::write() {
     return written;
 }
 
-/// Pads the write with zeros to a page boundary. A partial page write to a recycled segment would
-/// make the kernel first read the old page from disk, which would stall the log.
+/// Writes `blocks`, padded with zeros to a page boundary or the end of the segment. Without the
+/// padding, a write to part of a page in a recycled segment would make the kernel read the old page
+/// from disk first, which would stall the log.
 Result<> Journal::append(std::string& blocks) {
     constexpr std::uint64_t page = 4096;
     const std::uint64_t end = written_ + blocks.size();
@@ -256,8 +259,9 @@ Result<> Journal::forget() {
     return clear_up();
 }
 
-/// Keeps the newest older snapshots that are needed to replay the last `entries_for_replays`
-/// entries, within the byte limits of JournalLimits. Schedules the other snapshots for removal.
+/// Schedules the removal of older snapshots that no replay needs. Going back from the latest
+/// snapshot, keeps snapshots until one precedes the last `entries_for_replays` entries. Stops
+/// earlier if a byte limit of JournalLimits would be exceeded.
 Result<> Journal::release_earlier_states() {
     std::deque<SavedState>& earlier = log_state_.earlier;
     const raft::Index last = log_state_.end.last;
@@ -286,8 +290,9 @@ Result<> Journal::release_earlier_states() {
     return Done{};
 }
 
-/// Returns the total size of the segments that are kept only for a replay of the entries after
-/// `index`.
+/// Returns the total size of the segments that must be kept only to replay the entries after
+/// `index`. Segments that are needed anyway do not count: the newest, and any that extend beyond
+/// the latest snapshot.
 std::uint64_t Journal::log_bytes_from(raft::Index index) const {
     std::uint64_t bytes = 0;
     bool wanted = false;

@@ -34,8 +34,9 @@ struct LogState {
         std::uint64_t bytes = 0;
     };
     std::deque<LogFile> files;
-    std::deque<SavedState> earlier;      ///< older snapshots kept for replays, oldest first
-    std::vector<std::string> spares;     ///< names of the spare segments
+    /// Snapshots older than the latest, kept for replays; oldest first.
+    std::deque<SavedState> earlier;
+    std::vector<std::string> spares;     ///< names of the segment files that can be reused
     std::vector<std::string> leftovers;  ///< names of the files to remove
     LogEnd end;
     std::uint64_t last_block = 0;
@@ -46,14 +47,17 @@ struct JournalLimits {
     std::size_t file_bytes = 16 << 20;
     /// The chunk size of snapshot files. Log writes can proceed between two chunks.
     std::uint32_t state_piece_bytes = StateWriter::usual_piece;
-    /// The number of recent entries to keep for replays, along with a snapshot that precedes them.
+    /// The number of most recent entries that should stay on disk, even after compaction, for
+    /// MemberOptions::replay_from. A snapshot that precedes them is kept too. The two byte limits
+    /// below take precedence.
     raft::Index entries_for_replays = 0;
     /// The maximum total size of the segments that are kept only for replays. A replay loads all of
     /// them into memory at once (earlier.h).
     std::uint64_t log_bytes_for_replays = 512 << 20;
     /// The maximum total size of the older snapshots that are kept for replays.
     std::uint64_t earlier_states_bytes = 64 << 20;
-    /// The idle time after an fsync at which a sync marker is written (Journal::mark()).
+    /// How long the disk thread must be idle after an fsync before it writes a sync marker
+    /// (Journal::mark()).
     base::Nanos mark_after = std::chrono::milliseconds(10);
 };
 
@@ -63,9 +67,9 @@ public:
     Journal(Folder& folder, MemberId owner, std::uint64_t seed, LogState log_state,
             const JournalLimits& limits = {});
 
-    /// Opens the log for appending. Copies the newest segment, if any, into a new segment and syncs
-    /// the copy. The blocks that recovery read may have existed only in the page cache, and
-    /// retrying an fsync that failed earlier would not make them durable.
+    /// Opens the log for appending, and records this start of the member. The blocks that recovery
+    /// read may exist only in the page cache, and if an earlier fsync of them failed, another fsync
+    /// would not make them durable. So the newest segment, if any, is replaced by a synced copy.
     Result<> begin();
 
     Result<> add(const raft::HardState& state);
@@ -79,19 +83,22 @@ public:
     Result<> add(const SavedState& state, bool received);
     Result<> write();
     Result<> sync();
-    /// Appends a sync marker, unless a block already records the last fsync. The marker lets
-    /// recovery classify an unreadable block from that fsync as damage rather than a torn write.
-    /// The marker itself is not synced, so it is cheap.
+    /// Appends a sync marker: an empty block that records which blocks have been synced. If one of
+    /// those blocks later turns out unreadable, recovery reports damage instead of discarding it as
+    /// a torn write. Does nothing if the log already records the last fsync. The marker itself is
+    /// not synced, so it is cheap.
     Result<> mark();
     bool is_marked() const { return recorded_synced_ == synced_; }
     /// Returns true if preallocation of the next segment is behind schedule. Any part that is not
     /// preallocated delays the write that starts the segment.
     bool needs_preallocation() const { return segments_.needs_preallocation(room_wanted()); }
     Result<> preallocate() { return segments_.preallocate(room_wanted()); }
-    /// Abandons preallocation after a shortage. The next segment is then created on demand.
+    /// Abandons the preallocation of the next segment, after disk space or descriptors ran out.
+    /// That segment is then created when it is needed.
     void skip_preallocation() { segments_.skip_preallocation(); }
-    /// Releases the segments and older snapshots that the latest snapshot has made obsolete. Does
-    /// nothing while any block is unsynced.
+    /// Removes or recycles the segments and older snapshots that the latest snapshot has made
+    /// obsolete, except those that JournalLimits keeps for replays. Does nothing while any block is
+    /// unsynced.
     Result<> forget();
     /// Syncs the log, then appends and syncs a stop block. Recovery then treats any unreadable
     /// earlier block as damage rather than a torn write.
@@ -126,11 +133,12 @@ private:
     bool rebooted_ = false;
     FileKey key_;  ///< checksum key of the newest segment
     std::unique_ptr<File> file_;
-    std::uint64_t written_ = 0;              ///< bytes written to the newest segment
-    std::string waiting_;                    ///< buffered blocks that are not yet written
-    std::optional<std::size_t> entries_at_;  ///< offset in waiting_ of the open entries block
-    std::uint64_t synced_ = 0;               ///< number of the last synced block
-    std::uint64_t recorded_synced_ = 0;      ///< the latest value of synced_ recorded in the log
+    std::uint64_t written_ = 0;  ///< bytes written to the newest segment
+    std::string waiting_;        ///< buffered blocks that are not yet written
+    /// Offset in waiting_ of the unfinished entries block, if any.
+    std::optional<std::size_t> entries_at_;
+    std::uint64_t synced_ = 0;           ///< number of the last synced block
+    std::uint64_t recorded_synced_ = 0;  ///< the latest value of synced_ recorded in the log
 };
 
 }  // namespace quorate::storage

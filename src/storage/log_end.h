@@ -16,7 +16,8 @@ namespace quorate::storage {
 
 struct LogEnd {
     static constexpr std::size_t words = 14;
-    static constexpr std::size_t fewest_words = 12;  ///< length without the two boot ids
+    /// Length of a record that lacks `boot` and `acted_boot`.
+    static constexpr std::size_t fewest_words = 12;
     raft::HardState hard_state;
     SavedState state;
     raft::Index last = 0;  ///< index of the last log entry
@@ -28,9 +29,10 @@ struct LogEnd {
     std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
 
     void note_act(base::Nanos at);
-    /// Returns true if the machine has rebooted since the last executed action or, if there was no
-    /// action, since the last run. The action's boot matters because `acted` may come from a clock
-    /// that restarts at boot. Returns false if either boot id is unknown.
+    /// Returns true if the machine has rebooted since the last executed action, that is, if
+    /// `this_boot` differs from `acted_boot`. This matters because `acted` may come from a clock
+    /// that restarts at boot. If no action was ever executed, compares with `boot` instead. Returns
+    /// false if either of the compared ids is unknown (0).
     bool is_before(std::uint64_t this_boot) const;
 
     std::string text() const;

@@ -69,8 +69,9 @@ Result<> LogReading::find_files() {
     return Done{};
 }
 
-/// Returns the index of the latest snapshot according to the newest segment, or nullopt if that
-/// segment is unreadable.
+/// Returns the index of the latest snapshot according to the newest segment, or 0 if that segment
+/// names no snapshot. Returns nullopt if the segment cannot be opened or its first block is
+/// malformed.
 std::optional<raft::Index> LogReading::find_covered() {
     auto newest = open(logs_.back());
     if (!newest) return std::nullopt;
@@ -103,9 +104,10 @@ void LogReading::skip_covered() {
     }
 }
 
-/// Lists the segments before position `first`, newest first. If the start of a segment is
-/// unreadable, that segment and all older segments are scheduled for removal, and replays start
-/// after it.
+/// Adds the segments before position `first` in logs_ to the result's file list, reading only their
+/// first blocks. `next` describes the segment at `first`. If a segment's first block is unreadable,
+/// schedules that segment and all older segments for removal. Also schedules the removal of a
+/// segment that Journal::begin() has replaced with a copy.
 void LogReading::skip_files_before(std::size_t first, BlockReader::Beginning next) {
     LogState& log_state = found_.log_state;
     bool leads_on = true;
@@ -271,8 +273,9 @@ Result<> LogReading::put_together(const raft::MakeStateReader& read) {
     return Done{};
 }
 
-/// Keeps the older snapshots from which the remaining segments reach the latest snapshot. Schedules
-/// all other snapshots, except the latest, for removal.
+/// Lists the older snapshots that a replay can start from, which requires that the segments still
+/// hold the entries after the snapshot. Schedules all other snapshots, except the latest, for
+/// removal.
 void LogReading::find_earlier_states() {
     LogState& log_state = found_.log_state;
     const auto beginning = log_state.files.empty()

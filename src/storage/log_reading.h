@@ -25,13 +25,15 @@ public:
     /// damaged.
     Result<> read(const raft::MakeStateReader& read);
 
-    /// Lists the files in the directory. To salvage a damaged log, call this once, then call
-    /// read_from() on a copy of this object for each readable fragment.
+    /// Lists the files in the directory. Returns an error if the listing fails, or if the directory
+    /// has snapshots or spare segments but no log segment. To salvage a damaged log, call this
+    /// once, then call read_from() on a copy of this object for each fragment (a run of readable
+    /// segments).
     Result<> find_files();
-    /// Reads segments from position `place` in the segment list until the first damage, and pairs
-    /// them with the newest snapshot that leaves no gap. Skips the snapshots in `damaged`, and adds
-    /// any other unreadable snapshots to that set. Returns the position at which to try the next
-    /// fragment.
+    /// Reads one fragment of a damaged log into found(): the segments from position `place` in the
+    /// segment list up to the first damage, and the newest snapshot that leaves no gap before their
+    /// entries. Skips the snapshot numbers in `damaged`, and adds those that it finds unreadable.
+    /// Returns the position at which to try the next fragment.
     std::size_t read_from(std::size_t place, const raft::MakeStateReader& read,
                           std::set<std::uint64_t>& damaged);
     std::size_t files() const { return logs_.size(); }
@@ -67,7 +69,8 @@ private:
     std::vector<std::uint64_t> logs_;
     std::size_t first_to_read_ = 0;  ///< position in logs_ of the first segment to read
     std::size_t reached_ = 0;        ///< position in logs_ of the last segment attempted
-    bool keeps_covered_ = false;     ///< keep entries even if a later local snapshot covers them
+    /// True if entries are kept even when a local snapshot covers them
+    bool keeps_covered_ = false;
     std::vector<std::uint64_t> states_;
     std::optional<Replay> replay_;
     Recovered found_;

@@ -39,8 +39,9 @@ public:
     bool needs_preallocation() const { return journal_.needs_preallocation(); }
     Result<> preallocate();
     void skip_preallocation() { journal_.skip_preallocation(); }
-    /// Returns true during background work (a snapshot chunk or preallocation), which can be
-    /// abandoned so that it does not delay the log.
+    /// Returns true while a snapshot chunk is being written or a segment is being preallocated. If
+    /// space or descriptors run out, the caller can abandon such background work instead of
+    /// delaying the log.
     bool works_ahead() const { return works_ahead_; }
     /// Abandons the snapshot being written and removes its file. A later compaction will supply a
     /// new snapshot.

@@ -19,12 +19,14 @@ struct Metadata {
 /// Returns an unusable_data error that names the data directory `path` and the reason `why`.
 Error unusable_directory(const std::string& path, const std::string& why);
 
-/// Subdirectories in which a recovery stages its new files. The files are written to the first; it
-/// is renamed to the second once the old files have been moved aside.
+/// The subdirectories in which `quorate recover` stages its new files. It writes them to
+/// `beginning_name`, and renames that subdirectory to `placing_name` once the old files have been
+/// moved aside.
 inline constexpr const char* beginning_name = "beginning";
 inline constexpr const char* placing_name = "beginning-in-place";
 /// Reads the metadata file. Returns nullopt if the directory is new. Returns unusable_data if the
-/// file is damaged, has a newer format, or is missing from a directory that holds data.
+/// file is damaged or has a newer format, or if it is missing although the directory holds
+/// segments, snapshots or the files of an interrupted recovery.
 Result<std::optional<Metadata>> read_metadata(Folder& folder, const std::string& path);
 Result<> write_metadata(Folder& folder, const Metadata& metadata);
 
@@ -35,7 +37,8 @@ struct FoundMetadata {
     std::optional<Error> damage;
 };
 /// Reads the metadata for inspection and recovery. Unlike read_metadata(), tolerates a damaged or
-/// missing metadata file, and returns an error for a new directory.
+/// missing metadata file, provided that a segment or snapshot has a valid header. Returns an error
+/// for a new directory or a newer format.
 Result<FoundMetadata> find_metadata(Folder& folder, const std::string& path);
 
 /// Writes the `joins` marker file. A repaired member with this marker may join a group but not

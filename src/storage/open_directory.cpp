@@ -19,8 +19,8 @@ Result<MemberId> find_owner(Folder& folder, const std::string& path, const std::
         return owner;
     }
     if ((*metadata)->group.empty()) {
-        // The directory was recovered without a readable metadata file, so it has no group name
-        // yet.
+        // `quorate recover` leaves the group name empty if the old metadata file was unreadable.
+        // Fill in the name now.
         const Metadata named{group, (*metadata)->owner};
         if (auto written = write_metadata(folder, named); !written) return written.error();
     } else if ((*metadata)->group != group) {

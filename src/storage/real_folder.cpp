@@ -182,7 +182,8 @@ Result<std::unique_ptr<RealFolder>> RealFolder::open_read_only(const std::string
 }
 
 Result<std::vector<std::string>> RealFolder::names() const {
-    // Reopen by descriptor, not by path: the working directory may have changed.
+    // Open the directory relative to its descriptor, because path_ may be relative and the working
+    // directory may have changed.
     Descriptor again(
         [&] { return openat(folder_.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC); });
     DIR* entries = again.get() < 0 ? nullptr : fdopendir(again.get());
@@ -205,7 +206,8 @@ Result<std::vector<std::string>> RealFolder::names() const {
 Result<std::unique_ptr<File>> RealFolder::open_file(const std::string& name, int flags) {
     const std::string path = path_ + "/" + name;
     const int access = only_read_ ? O_RDONLY : O_RDWR;
-    // Keep the file off descriptors 0 to 2 even briefly, or printed output could corrupt it.
+    // Occupy any closed descriptor from 0 to 2 first. If the file got one of those numbers even
+    // briefly, output to stdout or stderr could corrupt it.
     io::hold_standard_descriptors();
     Descriptor file;
     retry_on_shortage(when_short_, [&] {

@@ -10,8 +10,8 @@ namespace quorate::storage {
 
 namespace {
 
-/// Salvages a damaged log. Returns the most up-to-date readable fragment, combined with the hard
-/// state that has the highest term in any fragment.
+/// Salvages a damaged log. The damage splits the log into readable fragments. Returns the best of
+/// them by LogReading::extent(), but with the hard state that has the highest term in any fragment.
 Survey salvage(Folder& folder, MemberId owner, const raft::MakeStateReader& read) {
     std::optional<LogReading> longest;
     raft::HardState last;

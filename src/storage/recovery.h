@@ -16,15 +16,16 @@
 namespace quorate::storage {
 
 struct Recovered {
-    /// `run` is the previous run's number; `rebooted` is set later, from Disk.
+    /// The member's persistent state. `stored.run` is still the number of the previous run, and
+    /// `stored.rebooted` is not set; open_data_directory() updates both.
     io::LogStore::Stored stored;
     LogState log_state;
 };
 
-/// Returns the stored state, or an error if the data is damaged. `read` creates the snapshot
-/// decoder; if it is null, the snapshot is kept as raw bytes. If `replay_from` is set,
-/// `stored.earlier` receives the already compacted entries from that index on, as far as they are
-/// still on disk.
+/// Returns the stored state, or an error if the latest snapshot or the log after it is damaged.
+/// `read` creates the snapshot decoder; if it is null, the snapshot is kept as raw bytes. If
+/// `replay_from` is set, `stored.earlier` receives the result of read_earlier() for that index: an
+/// older snapshot and the compacted entries after it, if they are still on disk.
 Result<Recovered> recover(Folder& folder, MemberId owner, const raft::MakeStateReader& read,
                           std::optional<raft::Index> replay_from = std::nullopt);
 
@@ -33,7 +34,8 @@ Result<Recovered> recover(Folder& folder, MemberId owner, const raft::MakeStateR
 /// readable snapshot.
 struct Survey : Recovered {
     bool stopped = false;  ///< true if the member shut down cleanly
-    /// Damage that prevents a start or, failing that, damage that affects only replays.
+    /// The damage that prevents the member from starting. If the member can start, the first damage
+    /// in any other file, such as one that is kept only for replays. Nullopt if no file is damaged.
     std::optional<Error> damage;
     std::vector<CheckedFile> files;
 };

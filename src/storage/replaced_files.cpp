@@ -45,9 +45,9 @@ public:
         on_rollback([this, from, to] { (void)folder_.rename(to, from); });
         return Done{};
     }
-    /// Moves files between the data directory and a subdirectory. One of `from` and `to` is "" (the
-    /// data directory), and the other ends with a slash. The move is synced before the next step,
-    /// and so is its rollback.
+    /// Moves the files `names` between the data directory and a subdirectory, then syncs both
+    /// directories. `from` and `to` are path prefixes: "" for the data directory, and "name/" for
+    /// the subdirectory.
     Result<> move(const Names& names, const std::string& from, const std::string& to) {
         for (const std::string& name : names) {
             if (auto moved = rename(from + name, to + name); !moved) return moved;
@@ -95,9 +95,9 @@ Result<std::string> places_aside(const Steps& steps) {
     return steps.in(names->size() == 1 ? names->front() : aside_prefix + std::string("*"));
 }
 
-/// Moves the member's files into a new set-aside directory. The metadata file moves first, along
-/// with any names in `first` that exist. A member refuses a log without a metadata file, so a
-/// partly moved log is never used.
+/// Moves the member's files, except the `joins` marker, into a new set-aside directory. The
+/// metadata file and any existing names in `first` are moved and synced before the other files. A
+/// member refuses a log without a metadata file, so a partly moved log is never used.
 Result<> move_aside(Steps& steps, Names first) {
     const auto names = steps.folder().names();
     if (!names) return names.error();
@@ -109,7 +109,8 @@ Result<> move_aside(Steps& steps, Names first) {
         if (!stays && is_member_file(name)) rest.push_back(name);
     }
     if (first.empty() && rest.empty()) {
-        // An interrupted run already moved the files, but may not have synced the directories.
+        // There is nothing to move. An interrupted earlier attempt may have moved the files without
+        // syncing the set-aside directories, so sync them now.
         for (const std::string& name : *names) {
             if (!is_aside(name)) continue;
             if (auto synced = steps.sync(steps.in(name)); !synced) return synced;
@@ -126,8 +127,8 @@ Result<> move_aside(Steps& steps, Names first) {
 }
 
 /// Moves the staged files into the data directory, the metadata file last. The old files must
-/// already be set aside. The staging directory is renamed first, which records that all of the
-/// member's files in the data directory are new.
+/// already be set aside. First renames the staging directory to `placing_name`, so that
+/// finish_replacement() knows after a crash that the member's files in the data directory are new.
 Result<> move_in(Steps& steps) {
     const auto begins = steps.has(beginning_name);
     if (!begins) return begins.error();
@@ -180,7 +181,7 @@ Result<std::string> set_aside(Folder& folder, const std::string& path) {
 
 Result<std::string> replace(Folder& folder, const std::string& path,
                             const std::function<Result<>(const std::string& path)>& write) {
-    remove_new_files(path);  // left over from an interrupted replacement
+    remove_new_files(path);  // an interrupted replace() may have left staged files
     Steps steps(folder, path);
     steps.on_rollback([&] { remove_new_files(path); });
     if (auto written = write(steps.in(beginning_name)); !written) return written.error();

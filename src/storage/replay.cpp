@@ -10,15 +10,15 @@ bool Replay::take(Record record) {
 }
 
 bool Replay::add(const raft::HardState& state) {
-    // The term never decreases, except that the hard state is reset before the snapshot of a new
-    // incarnation.
+    // Reject a decreasing term. The exception is an empty hard state, which is written before the
+    // snapshot of a new incarnation.
     if (state.term < hard_state_.term && state != raft::HardState{}) return false;
     hard_state_ = state;
     return true;
 }
 
 bool Replay::add(const Truncation& truncation) {
-    if (truncation.from <= base_->index) return false;  // a snapshot's entries are committed
+    if (truncation.from <= base_->index) return false;  // committed entries cannot be truncated
     if (last_index() >= truncation.from) {
         entries_.shorten_to(truncation.from - 1 - std::min(before_, truncation.from - 1));
     }
@@ -28,8 +28,8 @@ bool Replay::add(const Truncation& truncation) {
 
 bool Replay::add(Base& base) {
     const raft::Index index = base.snapshot->index;
-    // A snapshot at index 0 founds a new incarnation, which replaces an incarnation that committed
-    // nothing. Otherwise the snapshot index never decreases.
+    // Reject a snapshot that is older than the current snapshot. The exception is index 0, which
+    // starts a new incarnation in place of an incarnation that committed nothing.
     if (index < base_->index && index != 0) return false;
     if (base.received) {
         applied_ = 0;

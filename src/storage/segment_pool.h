@@ -24,20 +24,23 @@ public:
     SegmentPool(Folder& folder, std::uint64_t file_bytes, std::vector<std::string> names)
         : folder_(folder), file_bytes_(file_bytes), names_(std::move(names)) {}
 
-    /// Renames segment `file` to a spare. The caller must sync the directory before the next
-    /// take(). Returns false, and leaves the file alone, if there are already enough spares.
+    /// Renames segment `file` to a spare and returns true. Also returns true if the file no longer
+    /// exists. Returns false, and leaves the file alone, if there are already enough spares. The
+    /// caller must sync the directory before the next take().
     Result<bool> keep(std::uint64_t file);
 
     struct Room {
         std::string name;
         std::unique_ptr<File> file;
     };
-    /// Returns a file of at least `bytes` bytes, all of which have been written before.
+    /// Returns a file of at least `bytes` bytes for a new segment: a spare if one is large enough,
+    /// otherwise a new file filled with zeros.
     Result<Room> take(std::uint64_t bytes);
 
     bool needs_preallocation(std::uint64_t bytes) const;
     Result<> preallocate(std::uint64_t bytes);
-    /// Abandons preallocation after a shortage. take() then creates the segment on demand.
+    /// Removes the partly preallocated file, after disk space or descriptors ran out. Preallocation
+    /// stays off until take() has created a segment on demand.
     void skip_preallocation();
 
 private:
