@@ -8,9 +8,10 @@ namespace quorate::base {
 
 namespace {
 
-/// The stack of blocks returned to one owner. Blocks point to it and may outlive their owner, so it
-/// is never freed: the next owner reuses it. A forked child does not drain the stacks of its
-/// parent's workers, and so keeps at most the blocks that existed at the fork.
+/// The stack of blocks that other threads have returned to one owner thread. Allocated blocks point
+/// to their stack and may outlive the owner, so a stack is never freed; a later BlockOwner reuses
+/// it. After fork(), no thread in the child drains the stacks of the parent's workers, which leaks
+/// at most the blocks that existed at the fork.
 struct ReturnStack {
     std::atomic<ReturnedBlock*> top{nullptr};  ///< points to `closed` while there is no owner
     ReturnedBlock closed;

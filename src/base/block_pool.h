@@ -53,7 +53,7 @@ private:
     const std::size_t block_bytes_;
     const std::size_t region_bytes_;
     std::vector<std::unique_ptr<std::byte[]>> regions_;
-    std::size_t used_bytes_ = 0;  ///< bytes handed out from the last region
+    std::size_t used_bytes_ = 0;  ///< bytes handed out so far from regions_.back()
     Free* free_ = nullptr;
 };
 

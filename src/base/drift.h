@@ -6,18 +6,20 @@
 
 namespace quorate::base {
 
-/// The maximum rate error of an unslewed clock (Moment::raw), in ppm. The kernel assumes the same
+/// The maximum rate error of CLOCK_MONOTONIC_RAW (Moment::raw), in ppm. The kernel assumes the same
 /// bound.
 inline constexpr std::int64_t own_drift_ppm = 500;
-/// The maximum rate difference between two unslewed clocks, in ppm: one may run fast while the
-/// other runs slow.
+/// The maximum rate difference between the raw clocks of two machines, in ppm: one may run fast
+/// while the other runs slow.
 inline constexpr std::int64_t raw_drift_ppm = 2 * own_drift_ppm + 1;
 
-/// Returns a local duration that ends no later than `time` ends on the other machine's clock.
+/// Shortens `time` by the relative clock `drift`. The result, measured locally, ends no later than
+/// `time` measured on another machine.
 inline Nanos shorter_than(Nanos time, double drift) {
     return Nanos(static_cast<Nanos::rep>(static_cast<double>(time.count()) * (1.0 - drift)));
 }
-/// Returns a local duration that ends only after `time` has ended on the other machine's clock.
+/// Lengthens `time` by the relative clock `drift`. The result, measured locally, ends later than
+/// `time` measured on another machine.
 inline Nanos longer_than(Nanos time, double drift) {
     return Nanos(static_cast<Nanos::rep>(static_cast<double>(time.count()) / (1.0 - drift)) + 1);
 }

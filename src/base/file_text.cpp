@@ -64,8 +64,8 @@ bool is_plain(std::string_view bytes) {
 std::optional<std::string> to_utf8(std::string_view bytes) {
     if (bytes.starts_with("\xFF\xFE")) return from_utf16(bytes.substr(2), true);
     if (bytes.starts_with("\xFE\xFF")) return from_utf16(bytes.substr(2), false);
-    // Detect UTF-16 without a byte-order mark: our files start with an ASCII character, so exactly
-    // one of the first two bytes is zero.
+    // Detect UTF-16 without a byte-order mark. The files that Quorate reads start with an ASCII
+    // character, so in UTF-16 exactly one of the first two bytes is zero.
     if (bytes.size() >= 2 && bytes[0] != 0 && bytes[1] == 0) return from_utf16(bytes, true);
     if (bytes.size() >= 2 && bytes[0] == 0 && bytes[1] != 0) return from_utf16(bytes, false);
     if (bytes.starts_with("\xEF\xBB\xBF")) bytes.remove_prefix(3);

@@ -19,13 +19,13 @@ struct GroupTime {
     /// Bound on the error (±) of `offset` at `since`; `never` if there is no bound.
     Nanos error = never;
     Nanos since{};  ///< the Moment::raw at which `error` was valid
-    /// Moment::elapsed minus Moment::raw. A system suspend changes that difference and invalidates
-    /// the error bound.
+    /// The value of Moment::elapsed minus Moment::raw for which `error` is valid. A system suspend
+    /// changes that difference, and error_at() then returns nullopt.
     Nanos slept{};
-    std::int64_t drift_ppm = 0;  ///< growth rate of the error bound
-    /// The accumulated clock error: the sum of the errors that leaders may have introduced when
-    /// they took over the clock. The difference between two values bounds how far the group clock
-    /// has shifted in between. 0 means that the clock has not started.
+    std::int64_t drift_ppm = 0;  ///< growth rate of `error` after `since`, in ppm
+    /// The accumulated clock error: the sum of the errors that new leaders may have introduced when
+    /// they took over the group clock. The difference between two readings of this field bounds how
+    /// far the group clock has shifted between them. 0 means that the clock has not started.
     Nanos strayed{};
 
     bool operator==(const GroupTime&) const = default;
@@ -37,8 +37,8 @@ struct GroupTime {
         if (error == never || now.elapsed - now.raw != slept) return std::nullopt;
         return error + grown(now.raw - since, drift_ppm);
     }
-    /// Returns the clock error accumulated since `strayed` had the value `then`. A time that was
-    /// agreed at that point may be off by this much.
+    /// Returns the clock error accumulated since `strayed` had the value `then`. A group time that
+    /// the members agreed on back then may now be off by this much.
     Nanos error_accumulated_since(Nanos then) const {
         return strayed > then ? strayed - then : then - strayed;
     }

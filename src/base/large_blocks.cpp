@@ -18,8 +18,8 @@ constexpr unsigned smallest_large_bits = 12;  ///< 4 KiB
 constexpr std::size_t large_sizes = 10;
 static_assert(std::size_t{1} << (smallest_large_bits + large_sizes - 1) == longest_kept_block);
 constexpr Nanos idle_for = std::chrono::seconds(1);
-/// Smaller blocks are freed at once, because malloc reuses them instead of returning them to the
-/// system.
+/// The smallest block size that GradualRelease queues. Smaller blocks are cheap to free at once,
+/// because malloc reuses them instead of returning them to the system.
 constexpr std::size_t shortest_released_gradually = 256 << 10;
 
 constinit thread_local GradualRelease* gradual_release = nullptr;
@@ -41,11 +41,12 @@ struct Store {
     std::size_t kept_bytes = 0;
     Nanos last_sweep_at{};
 };
-/// Never destroyed, because threads may still use it during static destruction.
+/// The process-wide block cache. It is never destroyed, because threads may still use it during
+/// static destruction.
 constinit Store store;
 
-/// A scoped try-lock on the cache; converts to false if another thread holds the lock. A child of
-/// fork() may inherit a held lock, and then works without the cache.
+/// A scoped try-lock on the cache; converts to false if another thread holds the lock. If fork()
+/// happens while the lock is held, the child can never acquire it and works without the cache.
 class TryLock {
 public:
     TryLock() : has_it_(!store.busy.test_and_set(std::memory_order_acquire)) {}

@@ -28,16 +28,18 @@ void* take_large_block(std::size_t bytes);
 std::size_t large_block_length(std::size_t bytes);
 /// Caches or frees `block`. `bytes` must be the size that was passed to take_large_block().
 void give_large_block_back(void* block, std::size_t bytes) noexcept;
-/// Frees the cached blocks that have been unused for a second. `now` is CLOCK_MONOTONIC.
+/// Frees the cached blocks that have stayed unused since the previous sweep. Does nothing if that
+/// sweep was less than a second ago or another thread has the cache locked. `now` is
+/// CLOCK_MONOTONIC.
 void let_go_of_idle_blocks(Nanos now);
 /// Returns the number of cached bytes, or 0 if another thread has the cache locked.
 std::size_t large_bytes_kept();
 
-/// While a GradualRelease exists, large uncached blocks that its thread frees are queued, and
-/// release_some() returns them to the system gradually. This avoids a long pause: unmapping takes
-/// time proportional to the size, and a log compaction frees hundreds of MiB at once. Allocating a
-/// new large block first releases the same number of bytes, so the delay does not raise peak memory
-/// use. A thread may have at most one GradualRelease.
+/// While a GradualRelease exists, blocks of 256 KiB or more that its thread gives back are queued
+/// if the cache does not take them, and release_some() frees them gradually. This avoids a long
+/// pause: unmapping takes time proportional to the size, and a log compaction frees hundreds of MiB
+/// at once. Before the thread allocates a new large block, it releases as many queued bytes, so the
+/// delay does not raise peak memory use. A thread may have at most one GradualRelease.
 class GradualRelease {
 public:
     GradualRelease();

@@ -6,8 +6,8 @@
 //   std::optional<Value> value = numbered.take(7);
 //
 // Removing a value leaves an empty slot. Empty slots are dropped when they reach the front, or when
-// they outnumber the values, so one long-lived value does not pin all the slots after it. Numbered
-// is a value type and performs no I/O.
+// they outnumber the values by more than 64, so one long-lived value does not pin all the slots
+// after it. Numbered is a value type and performs no I/O.
 #pragma once
 
 #include <algorithm>
@@ -68,9 +68,9 @@ private:
     };
     using Places = RecyclingDeque<Place>;
 
-    /// Returns the index at which `number` is stored or would be inserted. Numbers strictly
-    /// increase, so the index is at most `number` minus the first number, and exactly that if no
-    /// number was skipped.
+    /// Returns the index at which `number` is stored or would be inserted. The stored numbers
+    /// strictly increase, so the index is at most `number` minus the first number. That position is
+    /// tried first, and a binary search is needed only if numbers are missing in between.
     std::size_t place_of(std::uint64_t number) const {
         if (places_.empty() || places_.back().number < number) return places_.size();
         const std::uint64_t first = places_.front().number;

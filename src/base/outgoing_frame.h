@@ -10,8 +10,9 @@
 
 namespace quorate::base {
 
-/// A frame in two parts, to avoid copies. Frames for several receivers differ only in `beginning`
-/// and share `rest`. `rest` can also refer to a large payload at the end of a frame.
+/// A frame whose bytes are `beginning`, then `rest`, then the padding. The split avoids copies:
+/// frames for several receivers can share the same `rest`, or `rest` can refer to a large payload
+/// at the end of the frame.
 struct OutgoingFrame {
     Payload beginning;
     Payload rest = {};

@@ -150,7 +150,8 @@ public:
     /// Truncates the sequence to its first `count` elements. `count` must not exceed size().
     void shorten_to(std::size_t count) {
         if (count == size_) return;
-        // Do not reuse the truncated slots: other sequences may still share those elements.
+        // Make the next push_back() start a new chunk instead of overwriting the truncated
+        // elements, which other sequences may still share.
         room_ = 0;
         size_ = count;
         const std::size_t end = dropped_ + count;
@@ -173,8 +174,8 @@ private:
             [](std::size_t wanted, const Piece& piece) { return wanted < piece.before; });
         return *std::prev(after);
     }
-    /// Allocates a new chunk. Chunk sizes start at one element and double up to `usual`; they start
-    /// over after append() shares a chunk.
+    /// Appends a new, empty chunk. Chunk capacities start at one element and double up to `usual`,
+    /// unless reserve() asked for more. They start over at one after append() shares a chunk.
     void begin_piece() {
         const std::size_t room = std::max(next_, std::exchange(wanted_, 0));
         auto memory = std::allocate_shared<T[]>(RecyclingAllocator<T>{}, room);
