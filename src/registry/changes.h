@@ -30,9 +30,10 @@ struct Create {
     std::string path;
     Payload data = {};
     Lifetime lifetime = Lifetime::persistent;
-    /// Appends the parent's sequence number to the name, like a sequential node in ZooKeeper.
+    /// If true, a sequence number from the parent's child counter is appended to the name, as for a
+    /// sequential node in ZooKeeper.
     bool numbered = false;
-    bool make_parents = false;  ///< Also creates any missing ancestors.
+    bool make_parents = false;  ///< If true, missing ancestors are created too.
     std::uint64_t expires_after_ms = 0;
     std::vector<Access> access = {};  ///< The ACL. An empty list permits everything.
     bool lacks_data = false;          ///< See Node::lacks_data.
@@ -56,7 +57,8 @@ struct Remove {
 /// another tree. The node's change numbers stay the same, so no watch fires.
 struct SetStat {
     std::string path;
-    /// Can only raise the counter, so that no sequence number is used twice.
+    /// The new value of Node::children_ever, from which sequential nodes take their numbers. A
+    /// lower value than the current one is ignored, so that no number is used twice.
     std::int64_t children_ever = 0;
     std::uint32_t data_version = 0;
     std::uint32_t access_version = 0;
@@ -72,10 +74,10 @@ inline Part impossible_part() {
 
 /// The maximum number of operations in a transaction.
 inline constexpr std::size_t max_parts = 1024;
-/// Returns the combined size of the operation's path, data and ACL, in bytes.
+/// Returns the approximate size of the operation in bytes: the sum of its path, data and ACL.
 std::size_t bytes_of(const Part& part);
-/// Checks a transaction's limits and arguments without consulting the tree. Returns the first
-/// error, or nullopt if there is none.
+/// Checks the number of operations, the length and depth of each path, the ACLs and the expiry
+/// settings, without consulting the tree. Returns the first error, or nullopt if there is none.
 std::optional<Error> find_problem_in(std::span<const Part> parts);
 
 /// The context of a transaction: the caller's session and identities, and the time of the change.
@@ -95,7 +97,8 @@ struct PartDone {
     /// For Create, the path of the new node, including any sequence number.
     base::RecyclingString path;
     std::uint32_t version = 0;  ///< The node's data version after the operation.
-    /// The change number that created the node. Clients that wait in a queue use it as a token.
+    /// The number of the change that created the node (Node::created_at). Clients that wait in a
+    /// queue use it as a token.
     std::uint64_t created_at = 0;
     /// The node's metadata right after the operation, if the operation created or changed the node.
     Stat stat = {};

@@ -1,5 +1,6 @@
 // Compares the direct children of a node in two versions of a tree. Subtrees that both versions
-// share are skipped, so the cost is proportional to the size of the change.
+// share are skipped, so the cost depends mainly on the size of the change, not on the number of
+// children.
 #pragma once
 
 #include <string_view>

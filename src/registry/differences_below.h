@@ -1,5 +1,5 @@
 // Compares all descendants of a node in two versions of a tree. Subtrees that both versions share
-// are skipped, so the cost is proportional to the size of the change.
+// are skipped, so the cost depends mainly on the size of the change, not on the size of the tree.
 #pragma once
 
 #include <string>

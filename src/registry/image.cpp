@@ -127,7 +127,8 @@ public:
     Window(std::uint64_t offset, std::span<char> into) : offset_(offset), into_(into) {}
 
     bool full() const { return into_.empty(); }
-    /// Skips the next `bytes` bytes and returns true if they all precede the requested range.
+    /// If the image's next `bytes` bytes all precede the requested range, skips them and returns
+    /// true. Otherwise returns false and skips nothing.
     bool pass(std::uint64_t bytes) {
         if (bytes > offset_) return false;
         offset_ -= bytes;
@@ -207,14 +208,14 @@ bool ImageReader::add(std::string_view piece) {
         if (taken == 0) break;
         bytes.remove_prefix(taken);
     }
-    // Buffer the unparsed bytes. A large record spans many pieces, so avoid copying the buffer
-    // again while nothing has been consumed from it.
+    // Keep the unparsed bytes in rest_. If they are all of rest_ already, skip the copy, which
+    // would otherwise be repeated for every piece of a large record.
     if (!copied || bytes.size() < rest_.size()) rest_ = std::string(bytes);
     return !failed_;
 }
 
 /// Parses one record from the front of `bytes` and returns its size. Returns 0 if the record is
-/// incomplete or invalid; an invalid record also sets failed_.
+/// incomplete. Returns 0 and sets failed_ if the record is invalid or follows the end of the image.
 std::size_t ImageReader::read_node(std::string_view bytes) {
     if (complete()) failed_ = true;
     if (failed_ || bytes.size() < numbers_bytes) return 0;

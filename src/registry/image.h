@@ -35,18 +35,19 @@ std::uint64_t image_bytes(const Node& root);
 /// the image.
 void read_image(const Node& root, std::uint64_t offset, std::span<char> into);
 
-/// Parses and validates an untrusted image that arrives in pieces of any size. The cost of adding a
-/// piece depends only on the size of that piece.
+/// Parses and validates an untrusted image that arrives in pieces of any size. Each record is
+/// decoded as soon as its last byte arrives, so the work is spread over the pieces.
 class ImageReader {
 public:
-    /// Parses the next piece. Returns false if the image is invalid; do not call add() again then.
+    /// Parses the next piece. Returns false if the image is invalid, after which add() must not be
+    /// called again.
     bool add(std::string_view piece);
     /// Returns true once the last node has been parsed.
     bool complete() const { return static_cast<bool>(root_); }
     Shared<Node> take() { return std::move(root_); }
     /// Moves out the index of the image's non-persistent nodes.
     Lifetimes take_lifetimes() { return std::move(lifetimes_); }
-    /// Returns the highest change number in the image.
+    /// Returns the highest change number (see Node::created_at) in the nodes parsed so far.
     std::uint64_t changed_at() const { return changed_at_; }
 
 private:

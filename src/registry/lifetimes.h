@@ -26,7 +26,8 @@ public:
     using Owned = std::map<std::uint64_t, Paths>;
 
     void note(const LifetimeChange& change);
-    /// Removes the session's nodes of the given lifetime from the index, and returns their paths.
+    /// Removes the nodes that `session` owns from the index, and returns their paths. `lifetime`
+    /// selects either its ephemeral nodes or its lock nodes.
     Paths end(std::uint64_t session, Lifetime lifetime);
     void expired(const std::string& path) { expirable_.erase(path); }
 

@@ -9,9 +9,9 @@ namespace quorate::registry {
 
 /// The limit on a node's data while the group uses protocol level 1.
 inline constexpr std::size_t max_data_bytes_of_level_1 = 1'000'000;
-inline constexpr std::size_t max_data_bytes = 16 << 20;  ///< Per node.
-inline constexpr std::size_t max_children = 1 << 20;     ///< Per node.
-inline constexpr std::size_t max_access_entries = 64;    ///< Per node.
+inline constexpr std::size_t max_data_bytes = 16 << 20;  ///< The limit on one node's data.
+inline constexpr std::size_t max_children = 1 << 20;     ///< The limit on one node's children.
+inline constexpr std::size_t max_access_entries = 64;    ///< The limit on one ACL's entries.
 inline constexpr std::size_t max_identity_bytes = 1024;
 inline constexpr std::uint64_t max_nodes = 10'000'000;
 /// The limit on the encoded size of the whole tree (see image.h).

@@ -75,7 +75,9 @@ private:
 enum class Lifetime : std::uint8_t {
     persistent,
     ephemeral,  ///< Removed when its session ends.
-    lock,  ///< Removed after its session ends, but only once the owner must have noticed the loss.
+    /// Removed after its session ends, but not before the lock's holder must know that it has lost
+    /// the session.
+    lock,
     container,  ///< Removed after its last child has been removed.
     expiring,   ///< Removed when it has no children and has not changed for expires_after_ms.
 };
@@ -86,19 +88,21 @@ struct Node : RefCounted {
     Shared<Text> data;
     Shared<AccessList> access;  ///< The ACL. Null permits everything.
     Children children;
-    /// The change number (ZooKeeper's zxid) that created the node. Change numbers only increase.
+    /// The number of the change that created the node. Change numbers only increase, like
+    /// ZooKeeper's zxid.
     std::uint64_t created_at = 0;
     std::uint64_t changed_at = 0;  ///< The change number of the last write to the data.
-    /// The change number of the last creation or removal of a child.
+    /// The change number of the last creation or removal of a child; initially `created_at`.
     std::uint64_t children_at = 0;
     /// The creation time in milliseconds since 1970, by the leader's clock.
     std::int64_t created_ms = 0;
     std::int64_t changed_ms = 0;
     std::uint64_t session = 0;  ///< The owning session of an ephemeral or lock node, otherwise 0.
-    std::uint64_t children_ever = 0;  ///< The number of children ever created under this node.
+    /// The number of children ever created here; SetStat can raise it.
+    std::uint64_t children_ever = 0;
     std::uint64_t expires_after_ms = 0;
-    std::uint32_t version = 0;         ///< The number of writes to the data.
-    std::uint32_t access_version = 0;  ///< The number of writes to the ACL.
+    std::uint32_t version = 0;         ///< The data version, incremented by each write.
+    std::uint32_t access_version = 0;  ///< The ACL version, incremented by each SetAccess.
     Lifetime lifetime = Lifetime::persistent;
     /// True if the data is null, which ZooKeeper clients distinguish from empty data.
     bool lacks_data = false;

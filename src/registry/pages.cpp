@@ -86,7 +86,7 @@ bool read_page(const Tree& tree, const PageRequest& wanted,
     if (first == nullptr) return false;
     Page page(wanted, found);
     std::string_view after = wanted.after;
-    // The page is empty if `after` is outside the requested subtree.
+    // Return an empty page if the resume position does not start with the requested path.
     if (!after.empty() && !after.starts_with(wanted.path)) return false;
     if (after.empty() && !page.add(*first)) return true;
     after.remove_prefix(after.empty() || wanted.path == "/" ? 0 : wanted.path.size());

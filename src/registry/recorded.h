@@ -13,7 +13,7 @@ namespace quorate::registry {
 struct Recorded {
     enum class What : std::uint8_t { created, data_changed, removed } what = What::created;
     std::string path;
-    std::uint64_t at = 0;  ///< The change number.
+    std::uint64_t at = 0;  ///< The number of the change (ZooKeeper's zxid).
     /// The node's ACL at the time of the change. An empty list permits everything.
     std::vector<Access> access = {};
 };

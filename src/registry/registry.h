@@ -46,20 +46,22 @@ public:
     const Tree& tree() const { return tree_; }
     /// Returns the change number of the last change.
     std::uint64_t changed_at() const { return changed_at_; }
-    /// Raises changed_at() to at least `at`. A restored registry needs this, because not every
-    /// change leaves its number in the tree.
+    /// Raises changed_at() to at least `at`. A registry restored from an image needs this, because
+    /// some changes, such as SetAccess, do not store their change number in any node.
     void raise_changed_at(std::uint64_t at) { changed_at_ = std::max(changed_at_, at); }
     /// These return the indexes of the nodes that sessions own and of the nodes that expire
     /// automatically.
     const Lifetimes::Owned& ephemerals() const { return lifetimes_.ephemerals(); }
     const Lifetimes::Owned& locks() const { return lifetimes_.locks(); }
     const Lifetimes::Paths& expirable() const { return lifetimes_.expirable(); }
-    /// Removes the expired container or time-to-live node at `path`. Does nothing if the node has
-    /// children or no longer matches `changed_at` and `children_at`.
+    /// Removes the expired container or time-to-live node at `path`, with the change number `at`.
+    /// `changed_at` and `children_at` are the node's values when it was found to be expired. Does
+    /// nothing if either has changed since, if the node has children, or if there is no such node.
     void expire(const std::string& path, std::uint64_t changed_at, std::uint64_t children_at,
                 std::uint64_t at);
 
-    /// Appends all later node changes to `records`, in order. Null turns recording off.
+    /// Appends every later creation, data write and removal of a node to `records`, in order. Null
+    /// turns recording off.
     void record_into(std::vector<Recorded>* records) { records_ = records; }
 
 private:

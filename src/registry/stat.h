@@ -29,7 +29,8 @@ inline Stat stat_of(const Node& node) {
             .created_ms = node.created_ms,
             .changed_ms = node.changed_ms,
             .version = node.version,
-            // A removed child counts twice (created, removed), and an existing child once.
+            // Count creations plus removals: there were children_ever creations, and children_ever
+            // - children removals.
             .children_version = static_cast<std::uint32_t>(2 * node.children_ever - children),
             .access_version = node.access_version,
             .session = node.session,

@@ -71,7 +71,8 @@ std::uint64_t find_free_number(const Children& children, std::string_view name,
                                std::uint64_t number) {
     while (children.find(with_number(name, number)) != nullptr) {
         const std::size_t first = children.count_before(with_number(name, number));
-        // Find the end of the run: within it, the child at first + k has the suffix number + k.
+        // Search for the end of the run of used numbers. Within the run, the child at position
+        // first + k has the suffix number + k.
         std::size_t taken = 0;
         std::size_t beyond = children.size() - first;
         while (beyond - taken > 1) {
@@ -267,7 +268,8 @@ bool Transaction::has_room(std::size_t bytes, std::size_t former) const {
 
 std::optional<Error> Transaction::make(std::string_view path, const Create& how, Node node,
                                        PartDone& done) {
-    // For a path with a trailing slash, such as "/queue/", the sequence number is the whole name.
+    // Append the sequence number before validating the path, because a path such as "/queue/" is
+    // valid only with the number, which then is the node's whole name.
     std::string numbered(how.numbered ? path : "");
     if (how.numbered && path.starts_with('/')) {
         const Node* parent = tree_.find(parent_of(path));

@@ -24,8 +24,8 @@ public:
                 std::uint64_t max_bytes = max_image_bytes)
         : request_(request), max_bytes_(max_bytes), tree_(tree) {}
 
-    /// Each overload applies one operation. It returns nullopt on success, with the result in
-    /// `done`.
+    /// Each overload applies one operation, and returns an error if it fails or nullopt if it
+    /// succeeds. On success, all except Remove store their result in `done`.
     std::optional<Error> take(const Check& part, PartDone& done);
     std::optional<Error> take(const Create& part, PartDone& done);
     std::optional<Error> take(const Set& part, PartDone& done);
@@ -37,7 +37,8 @@ public:
 
     const std::vector<LifetimeChange>& lifetime_changes() const { return lifetime_changes_; }
 
-    /// Appends all later node changes to `records`. Null turns recording off.
+    /// Appends every later creation, data write and removal of a node to `records`. Null turns
+    /// recording off.
     void record_into(std::vector<Recorded>* records) { records_ = records; }
 
 private:

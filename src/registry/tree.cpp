@@ -5,7 +5,8 @@
 
 namespace quorate::registry {
 
-/// Checking the version counters is not enough, because SetStat can reset them to 0.
+/// Checks the root's change number, ACL and timestamps as well as its version counters, because
+/// SetStat can reset those counters to 0.
 bool Tree::is_untouched() const {
     const Node& root = *root_;
     return root.children_ever == 0 && root.version == 0 && root.access_version == 0 &&
