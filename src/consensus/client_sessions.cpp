@@ -26,8 +26,9 @@ void StateMachine::take(std::uint64_t index, const OpenClient& command, Effects&
     effects.push_back(opened);
 }
 
-/// Closes a session, either at the client's request (in sequence with its other requests) or
-/// because the leader expired it. Does nothing if the client has reconnected since.
+/// Closes a session and removes its ephemeral nodes, either at the client's request or because the
+/// leader expired it (`turn.number` is 0). Does nothing if the session is unknown, if the client
+/// has reconnected since the command was proposed, or if the client's request is out of sequence.
 void StateMachine::take(std::uint64_t index, const CloseClient& command, Effects& effects) {
     const Client* client = clients_.find(command.turn.session);
     if (client == nullptr || client->link != command.turn.link) return;

@@ -26,8 +26,8 @@ using Password = std::array<char, 16>;
 struct Turn {
     std::uint64_t session = 0;
     std::uint64_t link = 0;  ///< The value of Client::link when the client sent the request.
-    /// The sequence number, starting at 1 for each `link`. 0 marks a command from the leader, which
-    /// is outside the sequence.
+    /// The request's sequence number, starting at 1 for each `link`. 0 marks a command that does
+    /// not come from the client, such as the leader's expiry of the session.
     std::uint64_t number = 0;
     bool operator==(const Turn&) const = default;
 };
@@ -36,9 +36,11 @@ struct Client {
     Password password = {};
     std::uint32_t timeout_ms = 0;
     MemberId server;  ///< The member that serves the client, or last served it.
-    /// The number of the server's OpenClient request, used to detect duplicates.
+    /// The request number of the OpenClient command by which `server` opened or last resumed the
+    /// session. Used to detect a duplicate of that command.
     std::uint64_t request = 0;
-    /// The log index of that OpenClient entry, which identifies the client's current connection.
+    /// The log index of the OpenClient entry that opened or last resumed the session. It identifies
+    /// the client's current connection.
     std::uint64_t link = 0;
     /// The sequence number of the last request applied on this connection.
     std::uint64_t done = 0;
@@ -68,8 +70,8 @@ public:
     // ---- serialization: one fixed-size record per client, sorted by session id ----
     static constexpr std::size_t record_bytes = 5 * 8 + 8 + 16 + 4;
     std::string write() const;
-    /// Adds the client in the next record. Returns false if the record is invalid or out of order,
-    /// or if the table is full.
+    /// Decodes one record of write()'s output and adds its client. Returns false if the record is
+    /// invalid or out of order, or if the table is full.
     bool read(std::string_view record);
 
 private:

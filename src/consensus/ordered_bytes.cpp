@@ -24,7 +24,8 @@ constexpr Word pointer_to_bytes(std::size_t count) {
     return list | of_bytes << 32 | Word{count} << 35;
 }
 
-// The encoding of a `Command` (schema/log.capnp) with version 1 and the union member `ordered`.
+// The first words of every encoded ordered message: a `Command` (schema/log.capnp) with version 1
+// and the union member `ordered`.
 constexpr Word version_and_kind = 1 | 2 << 16;
 constexpr std::array<Word, 4> beginning = {pointer_to(2, 1), version_and_kind, 0, pointer_to(6, 1)};
 /// The encoded layout of the `OrderedMessage` struct in schema/log.capnp.

@@ -11,7 +11,8 @@
 
 namespace quorate::consensus {
 
-/// True if the fast path is available. Big-endian hosts need Cap'n Proto to swap the bytes.
+/// True if the fast path is available. It copies integers in host byte order, so it needs a
+/// little-endian host.
 inline constexpr bool has_ordered_bytes = std::endian::native == std::endian::little;
 
 Payload to_bytes(const OrderedMessage& message);
@@ -20,8 +21,9 @@ Payload to_bytes(const OrderedMessage& message);
 inline constexpr std::size_t ordered_head_bytes = 88;
 /// Writes only the header to `at`, for a caller that has already placed the data after it.
 void write_ordered_head(const OrderedMessage& message, char* at);
-/// Decodes an ordered message. Returns false if `bytes` is another command, is malformed, or has a
-/// different layout; decode() in commands.h distinguishes these cases.
+/// Decodes an ordered message. Returns false if `bytes` is not an ordered message, is malformed, or
+/// is not laid out exactly as to_bytes() writes it. decode() in commands.h then falls back to Cap'n
+/// Proto.
 bool read_ordered_bytes(const Payload& bytes, OrderedMessage& message);
 
 }  // namespace quorate::consensus

@@ -8,8 +8,8 @@ namespace quorate::consensus {
 
 namespace {
 
-/// The size limit of a transaction, equal to that of the largest message. An encoded transaction of
-/// this size still fits into a replication frame.
+/// The size limit of a transaction, which equals the size limit of a message. An encoded
+/// transaction of this size still fits into a replication frame.
 constexpr std::size_t max_change_bytes = std::size_t{32} << 20;
 
 Error of_a_later_level() {
@@ -62,7 +62,8 @@ void StateMachine::take(std::uint64_t index, const ChangeRegistry& command, Effe
     }
     if (command.client) return change_for_client(index, command, effects);
     const auto session = sessions_.find(command.from);
-    // Ignore a command that was appended after its sender's eviction, as for ordered messages.
+    // The sender has no session because it left or was evicted before this entry. Ignore its
+    // command, as is done for ordered messages.
     if (session == sessions_.end()) return;
     const bool visits = command.visit != 0;
     if (!visits && is_repeated(index, command, effects)) return;
@@ -83,8 +84,8 @@ registry::Outcome StateMachine::change_registry(std::uint64_t index, const Chang
                                            .now_ms = command.now_ms,
                                            .most_data_bytes = max_data_bytes_at(level_)};
     registry::Outcome outcome = registry_.apply(request, command.parts);
-    // Forget the orphaned sessions that have no locks left: the former holder may have removed its
-    // lock nodes in this transaction.
+    // orphaned_locks_ lists the ended sessions that still own lock nodes. This transaction may have
+    // removed such nodes, so drop the sessions that own none any more.
     std::erase_if(orphaned_locks_,
                   [this](std::uint64_t ended) { return !registry_.locks().contains(ended); });
     return outcome;
@@ -103,10 +104,11 @@ bool StateMachine::is_repeated(std::uint64_t index, const ChangeRegistry& comman
     return false;
 }
 
-/// The result increases across incarnations, because the epoch grows by at least the number of
-/// seconds between two foundings, and no group commits 2^22 entries per second. Subtracting
-/// first_epoch (July 2017) keeps the result below 2^53 until 2085, so programs that store all
-/// numbers as doubles can compare it exactly.
+/// Returns the registry's change number (ZooKeeper's zxid) for log index `index`: the epoch shifted
+/// left by 22 bits, plus the index. The result increases across incarnations, because the epoch
+/// grows by at least the number of seconds between two foundings, and no group commits 2^22 entries
+/// per second. Subtracting first_epoch (July 2017) keeps the result below 2^53 until 2085, so
+/// programs that store all numbers as doubles can compare it exactly.
 std::uint64_t StateMachine::change_number(std::uint64_t index) const {
     constexpr std::uint64_t first_epoch = 1'500'000'000;
     constexpr int bits_a_second = 22;
@@ -118,8 +120,9 @@ void StateMachine::begin_session(MemberId member) {
     sessions_[member] = change_number(++sessions_ever_);
 }
 
-/// Removes the member's ephemeral nodes. Its locks are removed too if it left voluntarily.
-/// Otherwise they remain until EndLocks, because the member may still believe that it holds them.
+/// Ends the member's registry session and removes its ephemeral nodes. If the member left
+/// voluntarily, removes its lock nodes too. Otherwise the member may still believe that it holds
+/// the locks, so they remain until the leader's EndLocks command.
 void StateMachine::end_session(std::uint64_t index, MemberId member, Departure reason) {
     const auto ended = sessions_.extract(member);
     if (ended.empty()) return;

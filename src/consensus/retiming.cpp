@@ -33,7 +33,8 @@ void StateMachine::take(std::uint64_t index, const Retime& command, Effects& eff
         return;
     }
     const bool same = wanted == spec();
-    // Requesting the same timing again does not restart the wait for old leases to expire.
+    // If a pending change already set this timing, keep its log index, so that the wait for the
+    // leases of the former timing to expire does not restart.
     const Retiming next{command.requester, command.request,
                         same && retiming_ ? retiming_->since : index, longest_lease()};
     if (retiming_) {

@@ -3,9 +3,10 @@
 // or a member retries it after an unknown outcome.
 //
 // A member gives its requests increasing serial numbers. Each request also carries settled_below:
-// the member no longer waits for any request with a lower number, so only the window above it is
-// kept. The window survives an eviction, because an evicted member rejoins with the same id. This
-// class is deterministic and part of the replicated state.
+// the member no longer waits for any request with a lower number, so only the requests from that
+// number on (the member's window) are remembered. The window survives an eviction, because an
+// evicted member rejoins with the same id. This class is deterministic and part of the replicated
+// state.
 #pragma once
 
 #include <cstdint>
@@ -39,17 +40,20 @@ public:
         std::uint64_t last_index = 0;
     };
 
-    /// Records `request` of `member` at log index `index`, and returns nullopt if the caller must
-    /// apply it. For a duplicate, returns the request's element of OfMember::applied. Returns 0 if
-    /// the request is older than the window. Also returns 0 if a later request overtook it (its
-    /// sender then reports an unknown outcome), unless `again` marks it as an explicit retry.
+    /// Decides whether the caller must apply `request` of `member`, which is at log index `index`.
+    /// - For a new request, records it and returns nullopt: the caller must apply it.
+    /// - For a duplicate, returns the request's element of OfMember::applied.
+    /// - For a serial number below OfMember::base, returns 0.
+    /// - For a request that was overtaken by a higher serial number, returns 0, and its sender
+    ///   reports an unknown outcome. But if `request.again` marks it as a retry, it counts as new.
     std::optional<std::uint64_t> apply(MemberId member, const Request& request,
                                        std::uint64_t index);
     /// Marks the request just recorded as rejected, so that a duplicate is reported as rejected
     /// too.
     void was_refused(MemberId member, std::uint64_t serial);
-    /// Forgets members until at most `most` remain. Prefers to keep members for which `is_in`
-    /// returns true, and then the most recently active.
+    /// Discards the windows of members until at most `most` remain. Discards first those of members
+    /// that are not in the group (`is_in` returns false), and within each class the least recently
+    /// active.
     void bound(std::size_t most, const std::function<bool(MemberId)>& is_in);
 
     const std::map<MemberId, OfMember>& all() const { return members_; }

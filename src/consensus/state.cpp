@@ -86,8 +86,8 @@ bool read_poll(schema_log::Poll::Reader reader, Poll& poll) {
         if (!poll.electorate.emplace(read_id<MemberId>(entry.getVoter()), ballot).second)
             return false;
     }
-    // A poll with a certain outcome is always closed, unless it is an action that still waits for
-    // the leader's CloseAction entry.
+    // Reject an open poll whose outcome is already certain, because it would have been closed. The
+    // exception is an approved action, which stays open until the leader's CloseAction entry.
     return poll.timeout > base::Nanos::zero() && (!poll.certain() || poll.waits_for_stamp());
 }
 

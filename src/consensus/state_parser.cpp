@@ -49,8 +49,8 @@ bool StateParser::add(std::string_view piece) {
 }
 
 std::optional<StateMachine> StateParser::take() {
-    // A witness's snapshot ends after the topics, so the clients and the tree may be absent. They
-    // must not be partial.
+    // A witness's snapshot has no client sessions and no registry tree, so accept their absence.
+    // Reject the snapshot if either section has begun but is incomplete.
     const bool lacks_clients = has_clients_ && to_come_.clients > 0;
     if (!machine_ || topics_there_ < to_come_.topics.size() || lacks_clients ||
         (has_tree_ && !tree_.complete()))

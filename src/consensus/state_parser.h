@@ -1,6 +1,6 @@
-// Restores a StateMachine from an untrusted snapshot that arrives in pieces of any size. The cost
-// of adding a piece depends only on its size. The exception is the piece that completes the leading
-// metadata section, which is then decoded all at once.
+// Restores a StateMachine from an untrusted snapshot that arrives in pieces of any size. Each item
+// is decoded as soon as its last byte arrives, so the work is spread over the pieces. The leading
+// metadata section (roster, polls and so on) is a single item, and is decoded all at once.
 //
 //   StateParser parser;
 //   while (…) if (!parser.add(next_piece())) return refuse();
@@ -18,16 +18,17 @@ namespace quorate::consensus {
 
 class StateParser {
 public:
-    /// Parses the next piece. Returns false if the snapshot is invalid; do not call add() again
-    /// then.
+    /// Parses the next piece. Returns false if the snapshot is invalid, after which add() must not
+    /// be called again.
     bool add(std::string_view piece);
     /// Returns the restored state machine, or nullopt if the snapshot is incomplete or invalid.
     std::optional<StateMachine> take();
 
 private:
-    /// The received bytes of the current item: the metadata section, a topic or a client record.
+    /// The bytes received so far of the incomplete item: the metadata section, the topic of a poll
+    /// or action, or a client record.
     std::string beginning_;
-    /// The state machine, without its registry until take().
+    /// The state machine, once the metadata section has been decoded. take() adds its registry.
     std::optional<StateMachine> machine_;
     StateMachine::BehindBeginning to_come_;
     std::size_t topics_there_ = 0;
