@@ -1,4 +1,5 @@
-// The size that an entry counts for in the leader's limits on its log and on data in flight.
+// Defines how many bytes an entry counts towards the leader's limits on its log and on data in
+// flight.
 #pragma once
 
 #include <cstddef>

@@ -5,8 +5,8 @@
 namespace quorate::raft {
 
 namespace {
-/// The maximum number of leaders tracked by id. Beyond that, the lease that expires first is merged
-/// into heard_until_, which has no leader id.
+/// The maximum number of leaders whose leases are tracked individually. To make space for another
+/// leader, the lease that expires first is merged into heard_until_, which has no leader id.
 constexpr std::size_t most_by_name = 8;
 }  // namespace
 

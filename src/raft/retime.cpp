@@ -28,9 +28,11 @@ void Raft::expect_leases_of(Moment now, Nanos longest) {
     if (role_ == Role::leader) await_former_leases(now);
 }
 
-/// Returns the interval between heartbeat rounds. A responsive follower that promises less than
-/// election_min uses a faster timing, so it gets three heartbeats per promise. The reported
-/// duration is untrusted, so it cannot push the interval below 1 ms.
+/// Returns the interval between heartbeat rounds, normally options_.heartbeat. Each acknowledgement
+/// states for how long the follower will support no other candidate (`promised_for`). If a
+/// responsive follower states less than election_min, it already uses a faster timing, so the
+/// interval is capped at a third of its value. That value is untrusted, so the cap is never below 1
+/// ms.
 Nanos Raft::between_rounds(Moment now) const {
     Nanos pause = options_.heartbeat;
     for (const auto& [id, progress] : leading_.progress) {
