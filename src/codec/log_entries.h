@@ -1,5 +1,6 @@
-// Converts Raft log entries and configurations to and from Cap'n Proto. The network and the disk
-// use the same encoding.
+// Converts Raft log entries and configurations to and from Cap'n Proto, for the network. The disk
+// uses the same encoding for configurations (stored.h), but has its own for entries
+// (storage/stored_entries.h).
 //
 // The read functions treat their input as untrusted: they return false if it exceeds the limits,
 // and may throw kj::Exception. This header includes Cap'n Proto, so include it only from source

@@ -1,6 +1,7 @@
 // Presents the replicated state machine as a snapshot that Raft can store and send. The small
-// metadata is serialized immediately. The topics of polls and actions, which may be large, are
-// shared with the state machine. The registry's tree is serialized piece by piece on demand.
+// metadata and the client sessions are serialized immediately. The topics of polls and actions,
+// which may be large, are shared with the state machine instead of copied. The registry's tree is
+// serialized piece by piece on demand.
 #pragma once
 
 #include <algorithm>
@@ -63,7 +64,8 @@ private:
         before_tree_ += size;
     }
 
-    std::vector<Part> parts_;  ///< The bytes that precede the tree. No part is empty.
+    /// The serialized sections before the registry's tree; none is empty.
+    std::vector<Part> parts_;
     std::size_t before_tree_ = 0;
     std::size_t size_for_witnesses_ = 0;
     const registry::Tree tree_;
@@ -103,7 +105,8 @@ private:
 
 /// Returns true if a member with the given role applies `entry` to its state machine.
 inline bool changes_state(const raft::Entry& entry, Role role) {
-    // A witness receives application entries until it has a seat, but it must not apply them.
+    // Check the role as well as withheld(): until a witness has a seat, the leader sends it the
+    // data of application entries, which it must not apply.
     return entry.kind == raft::EntryKind::command || (entry.kind == raft::EntryKind::application &&
                                                       role != Role::witness && !entry.withheld());
 }

@@ -7,8 +7,8 @@ namespace quorate::codec {
 
 namespace {
 
-/// Effectively no limit on the number of members: this member validated the configuration before
-/// storing it.
+/// The member limit for decoding a stored configuration. It is effectively unlimited, because this
+/// member validated the configuration before storing it.
 constexpr std::size_t any_number = 1 << 20;
 
 template <class Schema, class Read>
