@@ -12,7 +12,8 @@ namespace {
 
 const Payload* last_payload_of(const Body& body) {
     if (const auto* raft = std::get_if<RaftFrame>(&body)) {
-        // A leader sends a long entry in an Append of its own.
+        // A leader sends a long entry in an Append of its own, so only an Append with a single
+        // entry needs to be considered.
         const auto* append = std::get_if<raft::Append>(&raft->message);
         const bool alone = append != nullptr && append->entries.size() == 1;
         return alone ? &append->entries.front().data : nullptr;
@@ -66,7 +67,8 @@ void point_to_tail(consensus::FlatBuilder& message, std::size_t bytes) {
     auto holder = holder_of_tail(message.getRoot<schema::wire::Frame>().getBody());
     kj::byte* const pointer = holder.getDataSection().end();
     const auto between = static_cast<std::uint64_t>(segments[0].asBytes().end() - pointer);
-    // A list pointer, little-endian: kind, offset in words from its end, element size, count.
+    // Encode a Cap'n Proto list pointer. From the lowest bit, it holds the pointer kind, the offset
+    // in words from the end of the pointer to the data, the element size and the element count.
     constexpr std::uint64_t list = 1;
     constexpr std::uint64_t of_bytes = 2;
     const std::uint64_t offset = between / consensus::word_bytes - 1;

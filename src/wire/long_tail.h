@@ -1,6 +1,7 @@
-// Lets a frame refer to a long payload instead of copying it. Senders close a batch after a long
-// payload, so it is the last object in its Cap'n Proto message: the frame is built without it, and
-// the payload follows on the wire. The bytes are the same as if it had been copied.
+// Lets a frame refer to a long payload instead of copying it. Senders end a batch after a long
+// payload, so that payload is the last object in its Cap'n Proto message. The frame is therefore
+// built without the payload, which follows it on the wire. The receiver gets the same bytes as if
+// the payload had been copied.
 //
 // These functions have no shared state and may be called from any thread.
 #pragma once
@@ -15,16 +16,19 @@ class FlatBuilder;
 
 namespace quorate::wire {
 
-/// Up to this size, a copy costs less than a second pass over the frame.
+/// The size of the largest payload that is copied into its frame. Up to this size, the copy costs
+/// less than the extra pass over the frame that referring to the payload needs.
 inline constexpr std::size_t longest_copied_payload = 64 * 1024;
 
-/// Returns the long payload that ends `body`, or null if there is none. A payload without an owner
-/// does not count: its bytes may be gone before the frame is written.
+/// Returns the last payload of `body` if it exceeds longest_copied_payload, otherwise null. Also
+/// returns null for an Append with several entries, and for a payload without an owner, whose bytes
+/// may be freed before the frame is written.
 const Payload* find_long_tail(const Body& body);
 /// Returns `body` with its long payload emptied. Requires that find_long_tail(body) is not null.
 Body without_tail(Body body);
-/// Makes the empty payload in `message`, built from without_tail(), point to `bytes` bytes that
-/// follow the message. The payload cannot be read through `message` afterwards.
+/// Makes the emptied payload in `message` point to the `bytes` bytes that will follow the message
+/// on the wire. `message` must have been built from the result of without_tail(). The payload
+/// cannot be read through `message` afterwards.
 void point_to_tail(consensus::FlatBuilder& message, std::size_t bytes);
 
 }  // namespace quorate::wire

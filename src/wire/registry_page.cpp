@@ -14,7 +14,8 @@ using consensus::words_for;
 
 namespace {
 
-/// The encoded size of a list element, in words, excluding the contents of its strings and data.
+/// The words to reserve for each node of a page and for each operation of a result, excluding the
+/// contents of their strings and data.
 constexpr std::size_t words_per_node = 13;
 constexpr std::size_t words_per_part = 8;
 
@@ -43,7 +44,7 @@ std::size_t words_of_page(const RegistryPage& page) {
 void write_page(capn::RegistryPage::Builder to, const RegistryPage& page) {
     to.setMore(page.more);
     to.setChangedAt(page.changed_at);
-    if (page.nodes.empty()) return;  // a null list takes no space in the message
+    if (page.nodes.empty()) return;  // an unset list reads as empty and takes no space
     auto nodes = to.initNodes(count_of(page.nodes.size()));
     for (unsigned i = 0; i < page.nodes.size(); ++i) {
         const RegistryNode& node = page.nodes[i];
@@ -72,7 +73,7 @@ std::size_t words_of_change(const RequestDone& done) {
 void write_change(capn::ChangeDone::Builder to, const RequestDone& done) {
     to.setIndex(done.index);
     write_error(to, done.error);
-    if (done.parts.empty()) return;  // a null list takes no space in the message
+    if (done.parts.empty()) return;  // an unset list reads as empty and takes no space
     auto parts = to.initParts(count_of(done.parts.size()));
     for (unsigned i = 0; i < done.parts.size(); ++i) {
         const quorate::PartDone& part = done.parts[i];
