@@ -38,8 +38,8 @@ MemberOptions EnsembleManager::member_options() const {
     MemberOptions options = config_.member;
     options.role = role_;
     if (!notes_ || config_.ensemble.servers.empty()) return options;
-    // Also use the last agreed servers as seeds, because all servers in zoo.cfg may have been
-    // replaced since it was written.
+    // The ensemble may have replaced every server that zoo.cfg lists. So also use the servers last
+    // seen in /zookeeper/config as seeds.
     for (const auto& [id, server] : servers_in(notes_->agreed).servers) {
         if (!config_.ensemble.servers.contains(id) && !is_any_address(server.host)) {
             options.seeds.push_back(endpoint_of(server));
@@ -94,8 +94,8 @@ EnsembleManager::Step EnsembleManager::find_step(const GroupStatus& status,
     const auto own = std::find_if(status.members.begin(), status.members.end(),
                                   [&](const MemberInfo& member) { return member.id == status.id; });
     if (own == status.members.end() || !status.quorum) return {};
-    // A server that first ran standalone keeps its old member name, so it publishes its id as a
-    // property.
+    // Other servers derive this server's id from its member name. A server that first ran
+    // standalone has no id in that name, so it publishes the id as a member property.
     if (server_id_of(*own) != config_.id) return {Step::Kind::publish_id};
     if (must_publish_file(status, node)) return {Step::Kind::publish_file};
     if (notes_ != notes_of(node)) return {Step::Kind::save_notes};
@@ -103,15 +103,18 @@ EnsembleManager::Step EnsembleManager::find_step(const GroupStatus& status,
     if (wanted.participants() == 0) return {};
     if (changes_role(wanted, status, config_.id, role_)) return {Step::Kind::change_role};
     const std::uint32_t size = next_size(wanted, status);
-    // A group of size 1 may have a pending resize to 2 that is no longer wanted. Resizing to 1
-    // cancels it.
+    // A group of size 1 may have a pending resize to 2 that is no longer wanted. To cancel it,
+    // request size 1 once, even though that is the current size.
     const bool resizes = size != status.size || (size == 1 && asked_size_ != 1);
     return status.leader == status.id && resizes ? Step{Step::Kind::resize, size} : Step{};
 }
 
-/// Returns true if this server has to write the servers of its zoo.cfg to /zookeeper/config. An
-/// existing server does so when its file has changed. A new server's file may be out of date, so it
-/// is written only if the ensemble was never reconfigured and has to grow for the new server.
+/// Returns true if this server has to write the servers of its zoo.cfg to /zookeeper/config. There
+/// are two reasons to do so:
+/// - The file's server.N lines have changed since this server last applied them.
+/// - The node does not exist yet, and this participant's file needs a larger group.
+/// Otherwise the file may be out of date and is ignored. Also returns false if the write would
+/// change nothing, or would leave fewer than two participants (one, in a group of size 1).
 bool EnsembleManager::must_publish_file(const GroupStatus& status, const Node& node) const {
     const bool has_changed = notes_ && notes_->own_file != config_.serve.ensemble;
     const bool has_to_grow = !node && role_ == Role::member && config_.spec.size > status.size;

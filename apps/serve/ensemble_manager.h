@@ -25,16 +25,17 @@ public:
 
     explicit EnsembleManager(const ZooConfig& config);
 
-    /// Returns the member options from zoo.cfg, with the saved role and the saved servers as
-    /// additional seeds.
+    /// Returns the member options from zoo.cfg. If the data directory has saved state
+    /// (ServerNotes), its role replaces the file's role, and the servers that it lists are added as
+    /// seeds.
     MemberOptions member_options() const;
 
     /// Checks the ensemble and starts the next reconfiguration step, if any. Returns true if this
     /// server must leave the group, call take_other_role() and join again.
     bool advance(Group& group);
-    /// Moves the data directory aside and saves the other role (participant or observer). The
-    /// server then rejoins under a new member id, so that another member can take the old id's
-    /// seat. Errors: unusable_data.
+    /// Moves the data directory aside, and saves the opposite role: observer for a participant, and
+    /// vice versa. The server then rejoins under a new member id, so that another member can take
+    /// the old id's seat. Errors: unusable_data.
     std::optional<Error> take_other_role();
 
 private:
@@ -57,9 +58,9 @@ private:
     const ZooConfig& config_;
     std::optional<ServerNotes> notes_;
     const Role role_;
-    /// The step that the last check found. A step is taken only if two consecutive checks find it,
-    /// with a sync in between. So it never depends on a stale registry, or on a `may_fail` that is
-    /// about to change.
+    /// The step that the last call of advance() found. A step is taken only if two consecutive
+    /// checks find it, with a sync in between. This avoids acting on a stale registry, or on a
+    /// GroupStatus::may_fail that is about to change.
     Step found_;
     bool is_synced_ = false;
     bool is_busy_ = false;

@@ -10,7 +10,7 @@ namespace {
 /// Counts of the members that count towards the group's size, which excludes observers.
 struct Places {
     std::uint32_t taken = 0;
-    /// The desired participants, plus the other participants that have not left yet.
+    /// The number of desired participants, plus the current participants that still have to leave.
     std::uint32_t needed = 0;
     std::optional<std::uint64_t> next_to_go;
 };
@@ -56,7 +56,8 @@ bool changes_role(const EnsembleConfig& wanted, const GroupStatus& group, std::u
                   Role role) {
     if (role == Role::observer) return wanted.has_participant(id);
     const Places places = count_places(wanted, group);
-    // Do not leave while a resize is due, because `may_fail` is about to change.
+    // Leave only if the group can tolerate the loss of a voter (`may_fail`). Wait for any due
+    // resize first, because it changes that tolerance.
     return places.next_to_go == id && group.size == places.needed && group.may_fail > 0;
 }
 

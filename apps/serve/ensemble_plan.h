@@ -1,9 +1,9 @@
 // Pure functions that compute a server's next step towards the ensemble that /zookeeper/config
 // lists (docs/decisions/014-ensemble-in-the-registry.md).
 //
-// Invariant: no step costs the group its quorum. The size grows by one at a time, and only while
-// the group is full. Participants leave one at a time, and only while the group has the required
-// size and can tolerate the loss of a member.
+// Invariant: no step costs the group its quorum. The size grows by one at a time, and only once the
+// group has as many participants as its size. Participants leave one at a time, and only while no
+// resize is due and the group can tolerate the loss of a voter.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,9 @@
 
 namespace quorate::apps {
 
-/// Returns `agreed` with the server lines that were added, changed or removed between `file_before`
-/// and `file`. Unchanged lines are ignored, because they may be out of date.
+/// Applies the edits of a zoo.cfg to the server list `agreed`, and returns the result. The edits
+/// are the server lines that were added, changed or removed between `file_before` and `file`.
+/// Unchanged lines are ignored, because they may be out of date.
 EnsembleConfig with_changes_of_file(EnsembleConfig agreed, const EnsembleConfig& file_before,
                                     const EnsembleConfig& file);
 

@@ -38,15 +38,15 @@ OptionGroups serve_options() {
 /// The command-line options of `quorate serve`.
 struct ServeArguments {
     std::string file;
-    std::optional<std::string> metrics;  ///< HOST:PORT, or off
+    std::optional<std::string> metrics;  ///< the value of --metrics, if given: HOST:PORT, or off
     LogLevels log{};
 };
 
 /// The descriptor limit to request: enough for 10,000 clients and the server's other descriptors.
 constexpr unsigned long descriptors_for_clients = 65'536;
 
-/// How long to wait after a split for the other servers to rejoin. Servers that founded a second
-/// ensemble by mistake abandon it quickly, unless clients have used it.
+/// How long to wait for the other servers to rejoin after they have founded a separate ensemble by
+/// mistake. They abandon that ensemble quickly, unless clients have used it.
 constexpr std::chrono::seconds split_timeout{10};
 
 /// Runs a server for one membership: from joining its group until leaving it.
@@ -62,7 +62,8 @@ public:
           ensemble_(config),
           coordinator_({.component = config.component}) {}
 
-    /// Returns the exit status, or std::nullopt if the server must rejoin in its other role.
+    /// Serves clients until this server has left its group. Returns the exit status, or
+    /// std::nullopt if the server must rejoin because it changes between participant and observer.
     std::optional<int> run() {
         if (!manager_.problem().empty()) complain("serve", manager_.problem());
         auto joined = coordinator_.join_group("zookeeper", "ensemble", config_.spec,
@@ -164,7 +165,9 @@ private:
     Clock::time_point next_check_at_;
     Clock::time_point split_ends_at_ = Clock::time_point::max();
     Coordinator coordinator_;
-    std::unique_ptr<MetricsServer> metrics_;  ///< destroyed before the group
+    /// The metrics endpoint, or null. Declared after `coordinator_`, so that it is destroyed before
+    /// the group that it reads.
+    std::unique_ptr<MetricsServer> metrics_;
     int code_ = exit_ok;
     bool stops_ = false;
     bool changes_role_ = false;

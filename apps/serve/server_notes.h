@@ -12,7 +12,7 @@ namespace quorate::apps {
 
 struct ServerNotes {
     Role role = Role::member;  ///< the role in which this data directory joined the group
-    std::string own_file;      ///< the server lines of zoo.cfg when they were last applied
+    std::string own_file;      ///< the server.N lines of zoo.cfg as last applied
     std::string agreed;        ///< the last seen contents of /zookeeper/config
     bool operator==(const ServerNotes&) const = default;
 };

@@ -32,8 +32,9 @@ Result<std::string> read_text_file(const std::string& file) {
     return wrong(file + " has NUL bytes, so it is not text in UTF-8 or UTF-16: save it as UTF-8");
 }
 
-/// Returns the first word of the file myid as a number. Later text is ignored, as Apache ZooKeeper
-/// ignores later lines, but a second, different number is an error.
+/// Parses the text of the file myid, and returns the number at its start. Returns an error if there
+/// is no such number, or if a different number follows it directly. Other trailing text is ignored,
+/// just as Apache ZooKeeper ignores all lines but the first.
 Result<std::uint64_t> parse_my_id(const std::string& text) {
     constexpr std::size_t max_shown = 40;
     std::optional<std::uint64_t> id;
@@ -56,8 +57,9 @@ Result<std::uint64_t> parse_my_id(const std::string& text) {
     return *id;
 }
 
-/// Returns the server.N lines of zoo.cfg or of its dynamicConfigFile. Apache ZooKeeper moves the
-/// lines to that file automatically.
+/// Returns the servers in the server.N lines of zoo.cfg or of its dynamicConfigFile, to which
+/// Apache ZooKeeper moves those lines automatically. Returns an error if both files have such
+/// lines, or if the lines or the dynamic file are invalid.
 Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     const std::string own_lines = settings.take_lines("server.");
     const bool names_file = settings.has("dynamicConfigFile");
@@ -87,8 +89,9 @@ Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     return ensemble;
 }
 
-/// Returns the server list as published to clients. Curator replaces its configured addresses with
-/// the published ones, so client ports are omitted unless every server has a usable client address.
+/// Returns the server list as published to clients in /zookeeper/config. The Curator client library
+/// replaces its configured addresses with the published ones. So all client addresses are omitted
+/// unless every server has a client port and a host that is not a wildcard.
 std::string text_for_clients(EnsembleConfig ensemble) {
     const bool all_have_client_address =
         std::ranges::all_of(ensemble.servers, [](const auto& each) {
@@ -232,10 +235,11 @@ void take_bounds(ZooSettings& settings, ZooConfig& config) {
                                               " bytes, not " +
                                               std::to_string(serve.most_request_bytes));
     }
-    // A server never replays ordered messages, so the log is needed only for catching up members.
+    // Keep only a short log. A server never replays ordered messages, so the log serves only to
+    // catch up lagging members.
     config.member.kept_bytes = 8 << 20;
-    // Clients create a container and then a node in it. Some clients fail if the container is
-    // deleted in between, so keep empty containers for a minute.
+    // Clients create a container znode and then a child in it. Some clients fail if the container
+    // is deleted in between, so keep empty containers for a minute by default.
     config.member.container_grace = std::chrono::minutes(1);
     settings.take_ms("znode.container.checkIntervalMs", config.member.container_grace);
 }
@@ -289,7 +293,8 @@ std::optional<Error> find_stray_text_in(const std::string& data_dir) {
                  " has quotes or a comment, which would become part of the path: remove them");
 }
 
-/// Parses the text of a zoo.cfg. `my_id` may be an error unless the text has server.N lines.
+/// Parses the text of a zoo.cfg. `my_id` is the text of the file myid, or the error from reading
+/// that file. That error is reported only if the configuration has server.N lines.
 Result<ZooConfig> parse_settings(const std::string& text, const Result<std::string>& my_id) {
     ZooSettings settings(text);
     refuse_misspelled_settings(settings);
@@ -325,9 +330,11 @@ Result<ZooConfig> parse_settings(const std::string& text, const Result<std::stri
     if (auto words = settings.take_list("4lw.commands.whitelist"); !words.empty()) {
         config.serve.words = std::move(words);
     }
-    // These settings are ignored without a warning. A group has its own timeouts and can always
-    // grow from one server. The server.N line decides whether a server is an observer, as in Apache
-    // ZooKeeper. serverCnxnFactory names a Java class.
+    // Discard these settings without a warning:
+    // - initLimit and syncLimit, because a group has its own timeouts.
+    // - standaloneEnabled, because a group can always grow from one server.
+    // - peerType, because the server.N line decides the role, as in Apache ZooKeeper.
+    // - serverCnxnFactory, because it names a Java class.
     for (const char* name :
          {"initLimit", "syncLimit", "standaloneEnabled", "peerType", "serverCnxnFactory"}) {
         settings.take(name);

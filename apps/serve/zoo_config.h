@@ -1,6 +1,6 @@
 // Reads a ZooKeeper configuration file (zoo.cfg), and converts it to the options of `quorate
-// serve`. A setting that defines the servers, their addresses or access control is either applied
-// or causes the file to be rejected; it is never ignored.
+// serve`. The file is rejected if ignoring an unsupported setting would affect the set of servers,
+// their addresses or access control.
 //
 //   const auto read = read_zoo_config("/etc/zookeeper/conf/zoo.cfg");
 //   if (!read) return complain("serve", read.error().message);
@@ -23,13 +23,15 @@ struct ZooConfig {
     EnsembleConfig ensemble;           ///< the file's server.N lines; empty for a standalone server
     std::uint64_t id = 0;              ///< this server's id, from `myid`; 0 for a standalone server
     std::string metrics;               ///< HOST:PORT, or off
-    std::vector<std::string> unknown;  ///< names of settings that are ignored
+    std::vector<std::string> unknown;  ///< names of unknown or unsupported settings
     /// Names of settings that the file sets to different values. The last value is used.
     std::vector<std::string> overridden;
 };
 
-/// Reads and parses `file`. Errors: bad_argument, with a message that names the line or the
-/// setting; unusable_data, if dataDir holds Apache ZooKeeper's data and no Quorate data.
+/// Reads and parses `file`. Errors:
+/// - bad_argument, with a message that names the file and any faulty line or setting.
+/// - unusable_data, if there is no Quorate data yet, but dataDir or dataLogDir holds Apache
+/// ZooKeeper's data or cannot be checked for it.
 Result<ZooConfig> read_zoo_config(const std::string& file);
 /// Parses the text of a zoo.cfg. `my_id` is the text of the file myid. Reads the files that the
 /// settings refer to, but does not access dataDir.

@@ -190,12 +190,13 @@ std::string explain_near_miss(const std::string& name, std::string_view intended
 
 void refuse_misspelled_settings(ZooSettings& settings) {
     for (const auto& [name, value] : settings.rest()) {
-        // Java does not treat ";" or "//" as a comment, but the file's author meant it as a
-        // comment.
+        // Skip lines that start with ";" or "//". Java does not treat them as comments, but the
+        // file's author meant them as comments.
         if (name.starts_with(';') || name.starts_with("//") || is_exact_setting(name)) continue;
         std::string_view intended = find_intended_setting(name);
-        // Also recognize a server.N line by its value. The second test matches a whole server.N
-        // line after another word, such as "export" or "-".
+        // If the name resembles no setting, the value may still reveal a server.N line. The value
+        // is then either a server address, or a whole server.N line that follows a stray word such
+        // as "export" or "-".
         if (intended.empty() && (parse_ensemble("server.1=" + value) ||
                                  (value.starts_with("server.") && parse_ensemble(value)))) {
             intended = "server.";

@@ -29,8 +29,9 @@ std::string take_unicode_escapes(std::string_view& text) {
     return units.empty() ? std::string() : utf16_to_utf8(units);
 }
 
-/// Removes and returns the front of `text`, up to the end of the line or a character in `ends`. A
-/// backslash escapes the next character, or continues the line.
+/// Removes the front of `text`, up to the end of the line or a character in `ends`. Returns that
+/// part with escapes decoded and without trailing blanks. A backslash escapes the next character,
+/// continues the line, or begins \uXXXX.
 std::string take_property_text(std::string_view& text, std::string_view ends) {
     std::string taken;
     while (!text.empty() && text.front() != '\n' && text.front() != '\r' &&

@@ -43,16 +43,19 @@ public:
     std::string take(std::string_view name);
     /// Consumes a setting and returns its items, which are separated by commas or whitespace.
     std::vector<std::string> take_list(std::string_view name);
-    /// Consumes a boolean setting and returns its value, or false if it is missing or invalid.
+    /// Consumes a boolean setting and returns its value, or false if it is missing or empty. For an
+    /// invalid value, records an error in problem() and returns false.
     bool take_switch(std::string_view name);
     /// Consumes all settings whose names start with `prefix`, and returns them as NAME=VALUE lines.
     std::string take_lines(std::string_view prefix);
-    /// Consumes a numeric setting. Leaves `into` unchanged if the setting is missing or empty.
+    /// Consumes a numeric setting and stores it in `into`. Leaves `into` unchanged if the setting
+    /// is missing or empty. Records an error in problem() if the value is invalid.
     template <class Number>
     void take(std::string_view name, Number& into) {
         const std::string text = take(name);
         if (text.empty()) return;
-        // Apache ZooKeeper's documentation gives jute.maxbuffer in hexadecimal.
+        // Accept hexadecimal too, because Apache ZooKeeper's documentation uses it for
+        // jute.maxbuffer.
         const bool is_hex = text.starts_with("0x");
         const char* const last = text.data() + text.size();
         const auto [end, error] =
@@ -63,8 +66,9 @@ public:
                              text + '"');
         }
     }
-    /// Consumes a duration in milliseconds. Leaves `into` unchanged if the setting is missing or
-    /// -1.
+    /// Consumes a duration in milliseconds and stores it in `into`. Leaves `into` unchanged if the
+    /// setting is missing or -1. An empty value counts as 0. Records an error in problem() if the
+    /// value is invalid.
     void take_ms(std::string_view name, Duration& into);
 
     /// Records the error "`name` `why`" as problem(), unless an error is already recorded.
