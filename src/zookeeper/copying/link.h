@@ -7,9 +7,10 @@
 //       link.go_on(wanted.revents);
 //   }
 //
-// If the connection breaks, the link connects to the next server and resends unanswered requests. A
-// write may therefore be applied twice unless it specifies an expected version. The link resumes
-// its session if possible, which makes the servers drop late requests from the old connection.
+// If the connection breaks, the link connects to the next server and resends unanswered requests,
+// except those with Repeat::never. A write may therefore be applied twice unless it specifies an
+// expected version. The link resumes its session if possible, which makes the servers drop late
+// requests from the old connection.
 #pragma once
 
 #include <poll.h>
@@ -36,8 +37,8 @@ using Clock = std::chrono::steady_clock;
 
 /// The result of a request with Repeat::never whose connection broke before the response arrived.
 inline constexpr auto unanswered = static_cast<Code>(-4);
-/// The result of a request whose connection broke on every attempt. Servers reject an oversized
-/// request in this way.
+/// The result of a request during which the connection broke three times, each time with no other
+/// request in flight. Servers reject an oversized request by closing the connection.
 inline constexpr auto hung_up = static_cast<Code>(-1000);
 
 class Link {
@@ -46,8 +47,9 @@ public:
     enum class Repeat : std::uint8_t {
         never,
         after_a_break,
-        /// Like `after_a_break`, for a request that the server may well reject by closing the
-        /// connection. Such a break is not reported, and does not count in connections().
+        /// Resends the request like `after_a_break`, but expects that the server may reject it by
+        /// closing the connection. Such a break is not reported to `on_notice`, and the
+        /// reconnection does not count in connections().
         as_probe,
     };
 
@@ -72,11 +74,12 @@ public:
     /// Restarts the timer that find_failure() uses to measure how long the ensemble has been
     /// unreachable.
     void reset_outage_timer() { broken_at_ = Clock::now(); }
-    /// Returns the number of connections established so far. Watches are lost with their
-    /// connection.
+    /// Returns the number of connections established so far, except reconnections after a
+    /// Repeat::as_probe request. Watches are lost with their connection, so an increase means that
+    /// the caller must set its watches again.
     std::uint64_t connections() const { return connections_; }
-    /// Returns the highest zxid seen in a response. A server with an older tree rejects this
-    /// client.
+    /// Returns the highest zxid seen in a response. The link sends it when reconnecting, so that a
+    /// server with an older tree rejects the connection.
     std::int64_t newest_change() const { return newest_change_; }
 
     std::function<void(std::string_view path)> on_event = [](std::string_view) {};
@@ -120,7 +123,8 @@ private:
     std::uint32_t answers_ = 0;
 
     std::size_t dialled_ = 0;
-    int failures_ = 0;  ///< Connection failures since the link was last open.
+    /// Connection failures since the link was last open, except those caused by probes.
+    int failures_ = 0;
     std::string server_, trouble_ = "no server responded";
     std::optional<Error> refusal_;
     Clock::duration timeout_{};

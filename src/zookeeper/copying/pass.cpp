@@ -115,8 +115,8 @@ void Pass::copy(std::span<Node> nodes) {
 }
 
 void Pass::read(Node& node) {
-    // Older servers allow exists() without the READ permission, which reveals whether the znode is
-    // ephemeral.
+    // Ephemeral znodes are not copied, so an unreadable one is no error. Try exists() to find out
+    // whether this znode is ephemeral: older servers allow it without the READ permission.
     if (node.from.code == Code::no_access) {
         sides_.from.read_numbers(node.path, node.from, [](Code) {});
     }
@@ -149,8 +149,9 @@ Pass::Plan Pass::plan_for(Node& node) {
                                              : why_unreadable("TO", node.to.code));
         return Plan::skip;
     }
-    // The source znode was recreated or deleted between two reads, so the children that would have
-    // to be deleted with it may not have been read. Leave it to a later pass.
+    // Leave the znode to a later pass if it was recreated or deleted on the source between two
+    // reads. Deleting it on the target would require its list of children, which this pass may not
+    // have read.
     if (node.from.is_torn || (!node.from.is_there() && node.to.is_there() && !node.is_deep)) {
         was_overtaken_ = true;
         return Plan::skip;
@@ -199,33 +200,35 @@ std::optional<std::string> Pass::check_size(Node& node, const Acl& list) {
            std::to_string(bytes + sides_.to.whole(node.path).size() + overhead);
 }
 
-/// Plans the copy of a znode that exists on both sides. A copy is never newer than its source, so a
-/// newer target znode means that a client wrote to the target, or that the source znode is a
-/// different znode with the same path.
+/// Returns the plan for a znode that exists on both sides. A copy is normally not newer than its
+/// source. A newer target znode means that a client wrote to the target, or that the two znodes are
+/// unrelated and merely share a path.
 Pass::Plan Pass::plan_for_both(Node& node) {
     const ZnodeState &from = node.from, &to = node.to;
-    // The exception is a version-0 znode that the copier creates empty and then fills. After either
-    // write, the target can look newer than the source.
+    // The copier itself can make the target look newer: it creates a large version-0 znode empty,
+    // and writes the data in a second request. Recognize the state after either write.
     const bool is_own_work =
         node.needs_two_writes && from.version == 0 &&
         (to.version == 0 ? to.data == "" : to.version == 1 && to.data == from.data);
     const bool is_newer = !is_own_work && (to.version > from.version ||
                                            (to.version == from.version && to.data != from.data));
-    // The root cannot be recreated, so the write that copied its data may leave its version ahead.
+    // Writing the root's data can put its version ahead of the source's, and the root cannot be
+    // recreated. So a newer root is no conflict if it is unmodified or has the source's data.
     const bool is_root = sides_.to.whole(node.path) == "/";
     if (is_newer && !trims_ && !(is_root && (to.version == 0 || to.data == from.data))) {
         spare(node, "the znode on TO is newer or unrelated: use CopyOptions::trim to overwrite it");
         return Plan::children_only;
     }
-    // No server can lower a sequence counter, and Apache ZooKeeper cannot lower a version either.
+    // Check whether only recreating the znode can make it equal. No server can lower the counter
+    // for sequential children, and Apache ZooKeeper cannot lower a version either.
     const bool counts_ahead = to.next_number > from.next_number;
     const bool is_stuck = target_.supports_set_stat()
                               ? counts_ahead && to.created_ms != from.created_ms
                               : counts_ahead || is_newer;
     if (!is_stuck || is_root) return Plan::bring;
     if (trims_) return Plan::recreate;
-    // The znode counts as equal, but it did not come from the source. Record it as spared so that
-    // later passes do not delete it.
+    // The target's sequence counter is ahead, so this znode was not copied from the source. Do not
+    // report it as a difference, but set `spared_`, which keeps later passes from trimming.
     if (!spared_)
         spared_ = shown(node) +
                   ": more children were created under this znode on TO than on FROM: use "

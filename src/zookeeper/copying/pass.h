@@ -43,11 +43,11 @@ public:
     /// included.
     void over(const std::set<std::string>& paths);
 
-    /// Returns true if a znode changed between a read and a write, or if a write was repeated. The
-    /// trees may then still differ.
+    /// Returns true if a znode changed while the pass was copying it, or if a resent write failed
+    /// because its first attempt had been applied. The trees may then still differ.
     bool was_overtaken() const { return was_overtaken_; }
-    /// Returns the path and reason for the first target znode that was kept because `trims` is
-    /// false, or nullopt if there was none.
+    /// Returns "PATH: REASON" for the first target znode that only trimming would have removed,
+    /// overwritten or recreated. Returns nullopt if there was no such znode or `trims` is true.
     const std::optional<std::string>& spared() const { return spared_; }
 
 private:
@@ -55,7 +55,7 @@ private:
     struct Node;
     /// A znode to visit, and the sides on which it may exist.
     struct Wanted {
-        Node* parent;      ///< Null if the parent is not part of this visit.
+        Node* parent;      ///< The parent znode, or null if the walk starts at this znode.
         std::string name;  ///< The znode's name, or its path if `parent` is null.
         bool at_from = true;
         bool at_to = true;
@@ -69,7 +69,7 @@ private:
         bool is_deep = false;  ///< True if the pass also visits the children.
         bool is_counted = false;
         bool is_named = false;
-        /// True if the target znode has the temporary ACL from Target::working_list().
+        /// True if the target znode was given the temporary ACL from Target::working_list().
         bool is_opened = false;
         /// True if the data fits into a setData request but not into a create request.
         bool needs_two_writes = false;

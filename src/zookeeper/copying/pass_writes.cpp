@@ -38,8 +38,8 @@ void Pass::make(Node& node) {
     Node* const parent = node.wanted->parent;
     open(parent, registry::may_create);
     if (would_be_denied(node, parent, registry::may_create, node.path)) return;
-    // If the real ACL grants the copier ADMIN, use it now: open() can replace it later if
-    // necessary.
+    // Create the znode with the temporary ACL only if its real ACL would deny the copier ADMIN.
+    // With ADMIN, open() can switch to the temporary ACL later if necessary.
     if (!target_.may(registry::may_administer, node.list)) node.to.list = target_.working_list();
     if (node.to.list.empty()) node.to.list = node.list;
     // If the data does not fit, create the znode empty. set_data() runs next and writes the data.
@@ -49,10 +49,11 @@ void Pass::make(Node& node) {
                                              "long to be sent with the request that creates it"});
     }
     target_.make(node.path, node.to.data, node.to.list, [this, &node, parent](Code code) {
-        // The subtree's root lacks a parent only if Target::make_parents() was denied.
+        // If the root of the copied subtree has no parent, Target::make_parents() was denied.
+        // Report that denial.
         if (code == Code::no_node && node.path.empty()) code = Code::no_access;
-        // A resent create fails with node_exists on its own znode. Treat the znode as present so
-        // that its children are copied in this pass.
+        // A resent create fails with node_exists if its first attempt was applied. Treat the znode
+        // as present so that its children are copied in this pass.
         if (code == Code::ok || code == Code::node_exists) node.to.code = Code::ok;
         if (!is_done(node, code, ChangeKind::would_make)) return;
         node.is_simulated = options_.dry_run;
@@ -130,13 +131,13 @@ void Pass::finish(Node& node) {
     const bool sets_list = has_other_list && (node.plan == Plan::bring || node.is_opened);
     if (node.plan == Plan::bring && target_.supports_set_stat()) {
         ZnodeState& from = node.from;
-        // Leave the sequence counter unchanged if it would decrease, or if the children were not
-        // visited: children that are created later will advance it.
+        // Keep the target's sequence counter if the source's is lower, since it cannot decrease.
+        // Also keep it if the children were not visited, since copying them later advances it.
         if (!node.is_deep || from.next_number < node.to.next_number) {
             from.next_number = node.to.next_number;
         }
-        // The ACL is set last because it may revoke the copier's permissions. Setting it increments
-        // the ACL version, so subtract 1 here.
+        // The ACL is set after the Stat, because it may revoke the copier's permissions. Setting
+        // the ACL increments the ACL version, so subtract 1 here.
         if (sets_list) --from.access_version;
         const auto numbers = [](const ZnodeState& of) {
             return std::tie(of.next_number, of.version, of.access_version, of.created_ms,
@@ -152,8 +153,9 @@ void Pass::finish(Node& node) {
     }
 }
 
-/// Gives the target znode the temporary ACL from Target::working_list() if the copier lacks
-/// `rights` but has ADMIN. finish() sets the real ACL.
+/// If the copier lacks `rights` on the target znode but has ADMIN, gives the znode the temporary
+/// ACL from Target::working_list(). Does nothing if `node` is null or the copier has no identity.
+/// finish() sets the real ACL.
 void Pass::open(Node* node, std::uint8_t rights) {
     if (node == nullptr || target_.may(rights, node->to.list) ||
         !target_.may(registry::may_administer, node->to.list)) {
@@ -169,10 +171,12 @@ void Pass::open(Node* node, std::uint8_t rights) {
     sides_.await();
 }
 
-/// In a dry run, reports `node` as differing and returns true if the ACL of `guard` would deny a
-/// write to `path`. A null `guard` stands for a parent that was not read. The ACL alone cannot
-/// prove a denial, because the servers may skip ACL checks or match the copier's address to a
-/// network.
+/// Returns true, and reports `node` as differing, if this is a dry run and the target would deny a
+/// write to `path` that needs `right`. `guard` is the znode whose ACL governs the write, or null
+/// for a parent that was not read.
+///
+/// If the ACL does not grant `right`, this confirms the denial with Target::denies(): the servers
+/// may skip ACL checks, or match the copier's address to a network in the ACL.
 bool Pass::would_be_denied(Node& node, Node* guard, std::uint8_t right, const std::string& path) {
     if (!options_.dry_run || (guard && target_.may(right, guard->to.list))) return false;
     Node unread;
@@ -186,7 +190,8 @@ bool Pass::would_be_denied(Node& node, Node* guard, std::uint8_t right, const st
 }
 
 /// Records the result of a write and returns true if it succeeded. After a failure the pass stops
-/// copying the znode, because matching versions would make it look equal to the source.
+/// copying the znode. Otherwise it would go on to copy the version, and the znode would wrongly
+/// look up to date.
 bool Pass::is_done(Node& node, Code code, ChangeKind kind) {
     if (code != Code::ok) {
         const bool is_overtaken = code == Code::node_exists || code == Code::no_node ||

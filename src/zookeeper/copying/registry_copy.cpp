@@ -74,7 +74,8 @@ private:
         if (from.code == Code::no_node) {
             return Error{ErrorCode::no_node, "FROM has no znode " + sides_.from.whole("")};
         }
-        // An ensemble's root always has the child `zookeeper`, which does not count.
+        // Refuse to trim the target down to an empty source. An ensemble's root always has the
+        // child `zookeeper`, which does not count.
         const bool has_nothing =
             from.is_there() && from.child_count <= (sides_.from.top.empty() ? 1 : 0);
         if (options_.trim && has_nothing && to.child_count > (sides_.to.top.empty() ? 1 : 0)) {
@@ -89,15 +90,16 @@ private:
         if (!sides_.failure && spared && options_.follow_while) {
             return Error{ErrorCode::not_empty, "cannot make TO equal to FROM: " + *spared};
         }
-        // If the target has no znodes of its own now, any znode that later exists only on the
-        // target was copied there, and is safe to delete.
+        // Enable trimming if the survey found no target znode to preserve. Any znode that later
+        // exists only on the target is then a stale copy, and is safe to delete.
         trims_ = !spared;
         return sides_.failure;
     }
 
-    /// Copies changes as watch events arrive. Events do not cover ACL changes or the sequence
-    /// numbers consumed by ephemeral children, so periodic full passes copy those. If watches are
-    /// available, these passes take at most a tenth of the time.
+    /// Copies changes as watch events arrive, for as long as CopyOptions::follow_while returns
+    /// true. Events do not cover ACL changes or the sequence numbers consumed by ephemeral
+    /// children, so periodic full passes copy those. If watches are available, the periodic passes
+    /// take at most a tenth of the time. A reconnect or lost events trigger a full pass at once.
     void follow() {
         Clock::time_point next_pass;
         std::uint64_t connections = 0;
@@ -126,8 +128,8 @@ private:
 
     /// Repeats full passes until the trees are known to be equal, or a pass limit is reached. They
     /// are equal if the source's zxid did not change during a pass. Sessions and unrelated paths
-    /// also advance the zxid, so a further pass that finds nothing to write is accepted as proof
-    /// too.
+    /// also advance the zxid, so a pass after the first that finds nothing to write is accepted
+    /// too. A pass whose writes met a conflict proves nothing. A dry run makes only one pass.
     void settle() {
         constexpr int most_calm_passes = 3;  // counts only passes without a reconnect
         constexpr int most_passes = 20;
@@ -160,8 +162,9 @@ private:
         return sides_.from.link.newest_change();
     }
 
-    /// Sets a recursive watch on the source. Call this before a full pass: it discards the queued
-    /// events, which that pass will cover.
+    /// Discards the queued events and sets a recursive watch on the source, unless this is a dry
+    /// run or an earlier attempt failed. Call this only before a full pass, which covers the
+    /// discarded events.
     void watch() {
         changed_.clear();
         has_lost_events_ = false;

@@ -2,8 +2,9 @@
 
 namespace quorate::copying {
 
-/// Probes ZooKeeper's default limit first. One probe then covers all znodes of ordinary size, and
-/// two probes cover all znodes if the target uses the default.
+/// Probes at ZooKeeper's default limit, then one byte above it, and only then at `body_bytes`. The
+/// first probe usually settles all znodes of ordinary size. If the target uses the default limit,
+/// the first two settle all sizes.
 bool RequestLimit::accepts(std::size_t body_bytes) {
     constexpr std::size_t header_bytes = 8;  // the xid and the opcode
     constexpr std::size_t by_default = zookeeper::longest_frame - header_bytes;

@@ -24,7 +24,8 @@ void take_stat(RecordReader& reader, ZnodeState& into) {
     into.data_bytes = count();
     into.child_count = count();
     into.children_at = reader.long_number();
-    // cversion counts creations plus deletions, and the child count is creations minus deletions.
+    // cversion counts child creations plus deletions, and the child count is creations minus
+    // deletions. Half their sum is therefore the number of creations.
     into.next_number = (children_version + into.child_count) / 2;
 }
 

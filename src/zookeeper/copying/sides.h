@@ -21,7 +21,8 @@ using Acl = std::vector<registry::Access>;
 
 /// A znode as read from one ensemble.
 struct ZnodeState {
-    Code code = Code::no_node;  ///< The error of the first failed read, or `ok`.
+    /// `ok`, or the error of the first failed read; `no_node` before any read.
+    Code code = Code::no_node;
     Acl list;
     std::optional<std::string> data;
     std::vector<std::string> children;  ///< The children's names, sorted.
@@ -65,8 +66,9 @@ public:
     std::string body_for(std::string_view path) const;
 
     /// These functions queue a read, and Sides::await() stores the response in `into`. Call
-    /// read_list() first: it reads the ACL and the whole Stat. The other two refresh the Stat
-    /// fields that must match the data or the children.
+    /// read_list() first: it reads the ACL and the whole Stat. read_data() reads the data, and
+    /// refreshes `version` and `changed_ms`. read_children() reads the children's names, and
+    /// refreshes `next_number`.
     void read_list(std::string_view path, ZnodeState& into);
     void read_data(std::string_view path, ZnodeState& into);
     void read_children(std::string_view path, ZnodeState& into);
@@ -88,7 +90,8 @@ public:
     /// Waits for the responses to all requests. Returns false if `failure` is set. After a failure
     /// no more callbacks run, so the objects that they refer to may be destroyed.
     bool await();
-    /// Performs I/O on both links, waiting for at most 100 ms.
+    /// Performs I/O on both links, and sets `failure` if a link has failed. Waits for at most 100
+    /// ms, plus the time to resolve host names.
     void turn();
     void report(const CopyNews& news) const;
 

@@ -119,7 +119,8 @@ std::optional<std::string> find_excess_for_apache(const std::string& path) {
 
 }  // namespace
 
-/// Sends one request at a time, because a server closes the connection after an unknown opcode.
+/// Waits for the whoAmI response before probing set_stat. A server may support neither opcode, and
+/// it closes the connection after an unknown one.
 void Target::probe_capabilities() {
     for (const std::string& login : options_.to.logins) {
         identities_.push_back("digest:" + zookeeper::user_digest(login));
@@ -204,8 +205,8 @@ bool Target::accepts_identity(const std::string& identity) {
     return known->second;
 }
 
-/// The znode may be created with the temporary ACL instead of `list`, so the larger of the two
-/// counts.
+/// The znode may be created with the temporary ACL from working_list() instead of `list`. In that
+/// case the request must fit with either ACL.
 bool Target::fits_create(std::string_view path, std::size_t data_bytes, const Acl& list) {
     const std::string named = sides_.to.body_for(path);
     std::size_t bytes = creation(named, "", list).size();
@@ -220,9 +221,9 @@ bool Target::fits_set(std::string_view path, std::size_t data_bytes) {
     return limit_.accepts(setting(sides_.to.body_for(path), "", 0).size() + data_bytes);
 }
 
-/// Servers check the ACL before the version. A setACL probe, which cannot be part of a multi, is
-/// therefore made to fail by a wrong version. Other probes are sent in a multi whose last
-/// operation, deleting the root, always fails.
+/// Sends a probe that cannot succeed, and checks whether it fails with no_access. Most probes are a
+/// multi whose last operation, deleting the root, always fails. A setACL cannot be part of a multi,
+/// so that probe uses a wrong version instead, which servers check after the ACL.
 bool Target::denies(std::uint8_t right, std::string_view path, const ZnodeState& node) {
     std::string whole = sides_.to.whole(path);
     if (right == registry::may_administer) {
@@ -257,8 +258,9 @@ void Target::forget_rejections() {
     std::erase_if(accepted_identities_, [](const auto& each) { return !each.second; });
 }
 
-/// Returns the size in bytes at which a multi counts as full. Its last operation may overshoot that
-/// size, so the target must accept twice as much.
+/// Returns the size in bytes after which no more operations are added to a multi. The last
+/// operation may overshoot that size, so it is halved until the target accepts twice as much, down
+/// to a minimum of 64 bytes.
 std::size_t Target::transaction_bytes() {
     constexpr std::size_t least = 64;
     std::size_t bytes = most_transaction_bytes;
@@ -275,7 +277,8 @@ bool Target::may(std::uint8_t rights, const Acl& list) const {
     return is_super_user_ || (held & rights) == rights;
 }
 
-/// The identity stays the same across runs, so a later run can finish the work of a killed run.
+/// The ACL names an identity that the copier has again after a restart: its first login, or its IP
+/// address. A restarted copy can therefore finish the znodes of a copy that was killed.
 Acl Target::working_list() {
     if (identities_.empty()) return {};
     const std::string& own = identities_.front();
@@ -297,8 +300,9 @@ void Target::remove(std::string_view path, std::uint32_t version, Callback callb
     change(Operation::remove, removal(sides_.to.body_for(path), version), std::move(callback));
 }
 
-/// Only the last write carries the data. If a run is interrupted before that write, the target's
-/// version is still behind, so the next run continues from there.
+/// Only the last write carries the data; the earlier ones merely raise the version. If the copy is
+/// interrupted before the last write, the target's version is still behind, so a restarted copy
+/// continues from there.
 void Target::set_data(std::string_view path, const Data& data, std::uint32_t version,
                       std::uint32_t steps, const Callback& callback) {
     const std::string named = sides_.to.body_for(path);

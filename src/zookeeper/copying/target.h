@@ -43,8 +43,8 @@ public:
     /// Returns a source ACL with its identities mapped according to CopyOptions::identities.
     Acl translated(const Acl& list) const;
 
-    // The next four functions may wait for the servers. They modify nothing, so dry runs use them
-    // too.
+    // find_objection(), fits_create(), fits_set() and denies() may wait for the servers. They
+    // modify nothing, so dry runs use them too.
     /// Returns the reason why the target cannot store a znode with this path and ACL, or nullopt if
     /// it can.
     std::optional<std::string> find_objection(std::string_view path, const Acl& list);
