@@ -13,7 +13,8 @@ namespace quorate::ensemble {
 
 /// The result of one operation of a write request.
 struct DoneOperation {
-    /// The operation's error, if any. It is rolled_back if another operation in the multi failed.
+    /// The operation's error, if any. It is rolled_back if an earlier operation in the multi
+    /// failed.
     std::optional<ErrorCode> error = {};
     std::string path = {};     ///< The path of the created znode.
     registry::Stat stat = {};  ///< The znode's Stat, or all zeros if the response has none.

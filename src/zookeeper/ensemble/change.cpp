@@ -62,7 +62,8 @@ std::string message_for(ErrorCode code) {
 std::optional<Error> find_problem_in_part(const registry::Part& part) {
     const auto* create = std::get_if<registry::Create>(&part);
     const std::string& path = path_of_part(part);
-    // Validate a sequential path with its suffix: in "/queue/", the suffix is the entire name.
+    // Append a sequence suffix before validating a sequential path. Without it, a path such as
+    // "/queue/" would be rejected for its empty name.
     const bool numbered = create != nullptr && create->numbered;
     if (auto wrong = registry::find_problem_in_path(numbered ? path + "0000000000" : path)) {
         return wrong;

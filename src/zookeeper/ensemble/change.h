@@ -43,9 +43,10 @@ public:
     /// Returns the operations to send next, given the znodes known to exist. A container or TTL
     /// znode cannot be created in a multi, so its missing parents are returned first, on their own.
     std::vector<Operation> operations(const registry::Tree& tree) const;
-    /// Returns true if `answer` is final. Returns false if the caller must send operations() again,
-    /// because parents were created or deleted concurrently or because only parents were sent so
-    /// far.
+    /// Returns true if `answer` is final. Returns false if the caller must call operations() again
+    /// and send the result. That happens if only missing parents were sent so far, or if another
+    /// client created or deleted a parent concurrently. After 20 such conflicts the failure is
+    /// final.
     bool is_decided(std::span<const Operation> operations, const Answer& answer);
     /// Builds the request's outcome. `tree` should already reflect the write, because it supplies
     /// the versions and zxids that the response omits.
@@ -60,8 +61,9 @@ private:
 
     RequestId request_;
     std::vector<registry::Part> parts_;
-    std::set<std::string> there_;  ///< Parents that responses showed to exist, overriding the tree.
-    /// Parents that responses showed to be missing, overriding the tree.
+    /// Parents that responses showed to exist, whatever the local tree shows.
+    std::set<std::string> there_;
+    /// Parents that responses showed to be missing, whatever the local tree shows.
     std::set<std::string> missing_;
     std::size_t tries_ = 0;
 };

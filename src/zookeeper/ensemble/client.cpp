@@ -152,7 +152,8 @@ void Client::hear(Connection::State state) {
 void Client::make_root() {
     root_at_ = io::read_monotonic() + pause_between_tries;
     connection_->make_root([this](const Answer& answer) {
-        // The connection broke. Clear `begun_` so that the next connection repeats this step.
+        // If the connection broke, clear `begun_` so that the next connection calls make_root()
+        // again.
         if (answer.error == ErrorCode::unknown_outcome) begun_ = false;
         if (begun_) rounds_.begin(*connection_);
     });

@@ -7,8 +7,8 @@
 //
 // The client confirms its session with a sync request. The leader answers a sync, so a response
 // proves that the ensemble heard from the client after the request was sent. The session then
-// counts as confirmed for half the session timeout from that send time. The other half is a margin
-// for the delay, half a tick, with which a server reports client activity to the leader.
+// counts as confirmed for half the session timeout from that send time. The other half is a safety
+// margin, because a server reports client activity to the leader up to half a tick late.
 #pragma once
 
 #include <functional>
@@ -72,7 +72,8 @@ private:
     Requests requests_;
     std::unique_ptr<Connection> connection_;
     bool connected_ = false;
-    /// True once the session's first connection has started the initial read.
+    /// True once this session has started to create the chroot znode and read the whole tree. A
+    /// reconnect then only resumes reading.
     bool begun_ = false;
     bool open_ = false;  ///< True if the connection has completed a sync and accepts requests.
     bool over_ = false;  ///< True if the session is lost and end_session() has yet to run.

@@ -13,8 +13,9 @@ namespace quorate::ensemble {
 
 namespace {
 
-/// The number of threads to test for: the C library's two, plus one in case the kernel has not yet
-/// released a thread from the test itself.
+/// The number of trial threads to start before initializing the C library. The library needs two.
+/// The third is a spare, because the kernel may not yet have released a trial thread when the
+/// library starts its own.
 constexpr std::size_t library_threads = 3;
 
 /// Converts a return code of the C library to an ErrorCode. Returns nullopt for success.
@@ -101,7 +102,8 @@ Connection::Connection(Address address, base::Nanos timeout, Inbox& inbox, const
     : address_(std::move(address)), inbox_(inbox), own_(own), heard_(std::move(heard)) {
     const auto timeout_ms =
         static_cast<int>(std::chrono::duration_cast<std::chrono::milliseconds>(timeout).count());
-    // The C library asserts that its threads start. Without a handle the client retries later.
+    // The C library aborts if it cannot start its threads, so check first. On failure ready()
+    // returns false, and the Client retries later.
     if (!io::try_threads(library_threads, "the ZooKeeper client")) return;
     io::hold_standard_descriptors();
     handle_ = zookeeper_init2(address_.servers.c_str(), &Connection::watch, timeout_ms, nullptr,
@@ -251,7 +253,8 @@ void Connection::make_root(Then then) {
     const std::string& path = address_.below;
     if (path.empty()) return then({});
     const AccessVector anyone({}, own_);
-    // Errors for ancestors are ignored, because an ancestor may already exist or be read-only.
+    // Create each ancestor, then the chroot znode. Errors for ancestors are ignored, because an
+    // ancestor may already exist or be read-only.
     const auto make = [&](const std::string& node, Then on_done) {
         Call& call = begin(std::move(on_done));
         begun(call, zoo_acreate(

@@ -45,8 +45,8 @@ public:
     ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
-    /// Returns false if initialization failed, because no server name could be resolved or no
-    /// thread could be started.
+    /// Returns true if the C library was initialized. That fails, for example, if no server name
+    /// can be resolved or the library's threads cannot be started.
     bool ready() const { return handle_ != nullptr; }
 
     /// Sends a read request. Every kind of read except an ACL read also sets a watch.
@@ -86,7 +86,8 @@ private:
     /// Connection is destroyed.
     const std::shared_ptr<const bool> lives_ = std::make_shared<const bool>(true);
     io::Mutex mutex_;
-    std::map<std::uint64_t, std::shared_ptr<Call>> calls_;  ///< guarded by mutex_
+    /// The requests in flight, by Call::number. Guarded by `mutex_`.
+    std::map<std::uint64_t, std::shared_ptr<Call>> calls_;
     std::uint64_t last_call_ = 0;
     _zhandle* handle_ = nullptr;
 };

@@ -23,13 +23,13 @@ namespace quorate {
 
 namespace {
 
-/// The time after which an unfinished request is completed, with an error if its outcome is
-/// unknown.
+/// The request timeout. When it expires, the request completes with its outcome if that is known,
+/// and with an error otherwise.
 constexpr base::Nanos longest_request = std::chrono::seconds(5);
-/// The delay before the component is woken for a recheck that it has requested.
+/// The delay before the component is woken after it has called Published::look_later().
 constexpr base::Nanos soon = std::chrono::milliseconds(50);
-/// ZooKeeper's default request limit (jute.maxbuffer). Each operation of a transaction counts
-/// toward it with an overhead of `bytes_beside_a_part`.
+/// ZooKeeper's default request limit (jute.maxbuffer). A transaction's size is estimated as the
+/// size of its operations plus `bytes_beside_a_part` for each.
 constexpr std::size_t most_bytes = 0xfffff;
 constexpr std::size_t bytes_beside_a_part = 128;
 
@@ -93,7 +93,7 @@ private:
     group::WakeFlag events_wait_;
 
     io::Mutex mutex_;
-    // guarded by mutex_:
+    // The next four fields are guarded by `mutex_`:
     RequestId last_request_ = 0;
     std::map<RequestId, Completion> outstanding_;
     std::deque<RequestDone> arrived_;
@@ -216,8 +216,8 @@ void OpenedRegistry::Impl::collect() {
     arrived_.clear();
 }
 
-/// Makes the descriptor readable if events remain undispatched, and schedules any requested
-/// recheck.
+/// Makes the descriptor readable if events remain undispatched. Also schedules a delayed wake-up if
+/// the registry has requested one with Published::look_later().
 void OpenedRegistry::Impl::show_pending() {
     if (published_.take_look_later()) client_->wake_in(soon);
     if (!pending_.empty() || published_.has_news()) events_wait_.raise();

@@ -29,8 +29,8 @@ void Requests::send_all() {
     }
 }
 
-/// Adds the identities that the session does not have yet. A session keeps its identities until it
-/// ends.
+/// Authenticates with each of `identities` that the session does not have yet, and then retries the
+/// reads that were denied. A session keeps its identities until it ends.
 void Requests::identify(const std::vector<std::string>& identities) {
     bool is_more = false;
     for (const std::string& each : identities) {

@@ -1,5 +1,6 @@
 // Queues the component's requests and sends them in order while the session is connected. It
-// reports each outcome once the local copy of the tree reflects it.
+// reports an outcome from the ensemble once the local copy of the tree reflects it, or earlier if
+// the request's deadline passes or the session ends.
 //
 //   requests.ask({.request = 7, .change = Change(7, parts)});
 //   requests.begin(connection);          // connected: send the queued requests
@@ -45,8 +46,8 @@ public:
     void ask(QueuedRequest asked);
     void begin(Connection& connection);
     void pause() { connection_ = nullptr; }
-    /// Completes the requests that were sent in a session that has ended. Those without a response
-    /// fail with unknown_outcome.
+    /// Completes the writes that were sent in the session that has just ended. Those without a
+    /// response fail with unknown_outcome. Queued requests wait for the next session.
     void forget_session();
     /// Completes all queued and in-flight requests. Those without a known outcome fail with `why`.
     void end(const Error& why);
@@ -77,8 +78,8 @@ private:
     Connection* connection_ = nullptr;
     std::map<RequestId, Open> open_;  ///< Requests whose outcome is not yet reported.
     std::deque<QueuedRequest> waiting_;
-    /// The request that blocks the queue because it may have to be sent again, or 0 if there is
-    /// none.
+    /// The write that holds up the queue, or 0 if there is none. A write that creates missing
+    /// parents may have to be resent, and later requests must not overtake it.
     RequestId first_ = 0;
     std::set<std::string> known_;  ///< The identities already added to this session.
 };

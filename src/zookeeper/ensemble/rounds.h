@@ -39,8 +39,9 @@ public:
     /// Schedules a read of the znode's ACL. ZooKeeper sends no watch event when an ACL changes.
     void read_access_of(const std::string& path) { copy_.schedule_read(Read::What::access, path); }
     void read_refused() { copy_.retry_denied_reads(); }
-    /// Once no reads are in flight, publishes the copy if that is due, and starts a new round for
-    /// all events received so far.
+    /// Publishes the copy if the last round left it consistent, or if too many rounds went
+    /// unpublished. Then starts a new round if any reads are scheduled. Does nothing while
+    /// disconnected or while reads are in flight.
     void go_on();
     void when_shown(std::function<void()> task);
 

@@ -71,9 +71,10 @@ void TreeCopy::read_all_of(const std::string& path) {
     }
 }
 
-/// Handles a watch event. A deleted znode is only marked here, since it may have been created
-/// again. The deletion also fires the parent's child watch, and the znode leaves the copy with the
-/// parent's new child list, together with any siblings that were deleted at the same time.
+/// Handles a watch event by scheduling a read. A deleted znode other than the root is only added to
+/// `removed_`, since it may have been recreated. The deletion also fires the parent's child watch.
+/// The parent's new child list then removes the znode from the copy, together with any siblings
+/// that were deleted at the same time.
 void TreeCopy::hear(Event event, const std::string& path) {
     if (event == Event::removed && path != "/") {
         removed_.insert(path);
@@ -90,7 +91,7 @@ void TreeCopy::retry_denied_reads() {
 
 void TreeCopy::take(const Read& read, const Answer& answer) {
     if (answer.error == ErrorCode::unknown_outcome) {
-        next_round_.insert(read);  // the connection broke
+        next_round_.insert(read);  // the connection broke, so repeat the read
         return;
     }
     if (answer.error == ErrorCode::no_node) return forget(read.path);
@@ -158,15 +159,15 @@ void TreeCopy::take_children(const std::string& path, const Answer& answer) {
     tree_.change(path, [&](registry::Node& node) {
         node.children = registry::Children().with_last(all);
         node.children_at = answer.stat.children_at;
-        // cversion counts creations plus deletions, and the child count is creations minus
-        // deletions.
+        // cversion counts child creations plus deletions, and the child count is creations minus
+        // deletions. Half their sum is therefore the number of creations.
         node.children_ever =
             (std::uint64_t{answer.stat.children_version} + answer.stat.children) / 2;
     });
 }
 
-/// Erases the `removed_` entries at or below those children of `path` that are not in `names`.
-/// Those subtrees will not be read again.
+/// Erases the `removed_` entries in the subtrees of deleted children of `path`, because those
+/// subtrees will not be read again. `names` is the sorted list of the children that still exist.
 void TreeCopy::forget_marks_below(const std::string& path, const std::vector<std::string>& names) {
     const std::string first = below(path, "");
     for (auto mark = removed_.lower_bound(first);

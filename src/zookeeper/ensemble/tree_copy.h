@@ -74,8 +74,8 @@ private:
     std::vector<Read> reads_;
     std::set<Read> next_round_;
     std::set<Read> refused_;
-    /// Paths reported as deleted. The parent's next child list shows whether they were created
-    /// again.
+    /// Paths that a watch event reported as deleted. If the parent's next child list still contains
+    /// such a znode, it was recreated and must be read from scratch.
     std::set<std::string> removed_;
     bool lacks_root_ = false;
 };
