@@ -30,7 +30,8 @@ void Server::process_pending(Client& client, base::Nanos now) {
     touch(client);
 }
 
-/// Responds to `request`. Returns false if the response has to wait for a later turn.
+/// Responds to `request` and returns true. Returns false if the response has to wait for a later
+/// turn(), because a write is not yet visible or a getEphemerals scan is unfinished.
 bool Server::answer(Client& client, Request& request, base::Nanos now) {
     if (request.changed.at > store_.changed_at()) {
         // Delay the response until the write is visible to reads.
@@ -43,8 +44,8 @@ bool Server::answer(Client& client, Request& request, base::Nanos now) {
         return false;
     }
     if (is_read) {
-        // ask_store() has already added this read to `waiting_reads`: every earlier request has
-        // completed, so none of them can have blocked it.
+        // The read is certain to be in `waiting_reads`. ask_store() adds reads up to the first
+        // blocked write, and no write precedes this read any more.
         client.waiting_reads.remove(request.operation, request.body);
         answer_read(client, request, request.body);
     } else {
@@ -104,7 +105,8 @@ void Server::answer_read(Client& client, const Request& request, std::string_vie
     RecordReader reader(body);
     const Reads reads{store_.tree(), seen_, watches_, client.id, client.rights, notify_missed_};
     Code code = Code::ok;
-    // Events for missed changes must precede the response.
+    // Restore watches before starting the response, because the events for changes that the client
+    // missed must precede it.
     const bool restores_watches = Reads::restores_watches(request.operation);
     if (restores_watches) code = reads.set_watches(request.operation, reader);
     AnswerWriter answer(client.out, request.xid, store_.changed_at());

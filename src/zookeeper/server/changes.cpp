@@ -59,8 +59,8 @@ std::int64_t read_version(RecordReader& reader) {
 /// Reads an ACL. Returns nullopt if it is invalid or exceeds the registry's limits.
 std::optional<std::vector<registry::Access>> read_access(RecordReader& reader,
                                                          const ClientRights& rights) {
-    // Removing duplicates takes quadratic time, so a request full of entries would stall the
-    // server. Skip over such an ACL and reject it.
+    // Skip over and reject an ACL with too many entries. Removing its duplicates would take
+    // quadratic time and stall the server.
     constexpr std::int32_t most_with_repeats = 1024;
     if (RecordReader(reader).number() > most_with_repeats) {
         for (std::int32_t left = reader.number(); left > 0 && !reader.broken(); --left) {
@@ -144,8 +144,8 @@ PartRead read_part(Operation operation, RecordReader& reader, const ClientRights
             std::string path(reader.string());
             std::int64_t version = read_version(reader);
             if (seen.is_fixed(path)) {
-                // A built-in znode is treated as unmodified, and the registry may not store it, so
-                // check the version here.
+                // The registry may not store this built-in znode, so check the version here, taking
+                // it to be 0. Then submit a check that always succeeds in its place.
                 if (version > 0) read.refused = Code::bad_version;
                 path = "/";
                 version = registry::any_version;
@@ -200,7 +200,8 @@ Changes read_several(RecordReader& reader, const ClientRights& rights, const Vis
         changes.parts.push_back(read.refused == Code::ok ? std::move(read.part)
                                                          : registry::impossible_part());
     }
-    // The response needs a result for every operation, so collect the remaining opcodes too.
+    // If an operation was rejected, collect the opcodes of those that follow it, because the
+    // response needs a result for every operation.
     while (changes.refused != Code::ok && !changes.operations.empty()) {
         const auto operation = static_cast<Operation>(reader.number());
         const bool is_last = reader.flag();

@@ -19,9 +19,9 @@ struct Changes {
     Operation operation = Operation::create;
     std::vector<Operation> operations;  ///< The opcode of each operation in the request.
     std::vector<registry::Part> parts;  ///< The transaction to submit to the store.
-    /// The error, if the request is bound to fail regardless of the tree's contents. It applies to
-    /// the last entry of `parts`, because no parts are added after a rejected operation, or to the
-    /// whole request if `parts` is empty.
+    /// The error that was found while parsing the request, or `ok`. If `parts` is empty, it applies
+    /// to the whole request. Otherwise it applies to the last entry of `parts`, which is a
+    /// placeholder that always fails and stands for the rejected operation of a multi.
     Code refused = Code::ok;
 
     bool is_several() const { return operation == Operation::several; }

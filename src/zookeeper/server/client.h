@@ -65,7 +65,8 @@ struct Client {
     /// client an older tree.
     std::uint64_t seen = 0;
     Session session;
-    /// True if the connect request had the read-only flag, so the response must have it too.
+    /// True if the connect request included the optional readOnly field, whatever its value. The
+    /// response must then include that field too.
     bool knows_read_only = false;
     bool accepts_read_only = false;  ///< True if the client accepts a read-only server.
     /// True if the client is served in read-only mode, without a session in the group.
@@ -79,13 +80,13 @@ struct Client {
     std::string out;  ///< Output bytes. Those from offset `sent` on are not yet sent.
     std::size_t sent = 0;
     std::deque<Request> under_way;
-    /// The number of requests that have left `under_way`, which is also the sequence number of its
-    /// first request.
+    /// The number of requests that have left `under_way`. Requests are numbered from 0, so this is
+    /// also the sequence number of `under_way.front()`.
     std::uint64_t answered = 0;
     std::size_t bytes_under_way = 0;
     WaitingReads waiting_reads;  ///< The reads in `under_way` that later writes may conflict with.
-    /// The sequence number of the first request that Server::ask_store() has not yet handled. It
-    /// may be one past the last request.
+    /// The sequence number of the first request that Server::ask_store() has not yet handled. If it
+    /// has handled all of `under_way`, this is the number that the next request will get.
     std::uint64_t unasked_from = 0;
 
     bool is_touched = false;  ///< True while the client is listed in `Server::touched_`.

@@ -17,7 +17,8 @@ constexpr std::string_view by_address = "ip:";
 constexpr std::string_view by_digest = "digest:";
 constexpr std::string_view by_certificate = "x509:";
 constexpr std::size_t least_entry_bytes = 12;  ///< The minimum encoded size of an ACL entry.
-/// The maximum number of identities per client. Each of the client's writes carries all of them.
+/// The maximum number of identities per client. It is small because every write by the client
+/// carries all of its identities.
 constexpr std::size_t most_identities = 10;
 
 struct Network {

@@ -39,7 +39,8 @@ public:
     /// Returns true if the client has an identity of this scheme.
     bool has(std::string_view scheme) const;
     /// Returns true if the ACL `list` grants the client at least one of the permissions in
-    /// `rights`. A null or empty ACL grants all permissions.
+    /// `rights`. A null or empty ACL grants all permissions. Always returns true for the super
+    /// user, and after allow_all().
     bool may(std::uint8_t rights, const registry::Shared<registry::AccessList>& list) const;
     bool may(std::uint8_t rights, const std::vector<registry::Access>& list) const;
 

@@ -10,7 +10,8 @@ void EphemeralCount::follow(std::span<const registry::Recorded> changes,
     for (const registry::Recorded& change : changes) {
         if (change.what == registry::Recorded::What::removed) paths_->erase(change.path);
         if (change.what != registry::Recorded::What::created) continue;
-        // The tree may hold a newer znode at this path. If so, later changes correct the entry.
+        // The znode may have been deleted and recreated since this change, so that `tree` shows its
+        // successor. The later records in `changes` then correct `paths_`.
         const registry::Node* node = tree.find(change.path);
         if (node != nullptr && node->session != 0) paths_->insert(change.path);
     }

@@ -50,8 +50,9 @@ bool FourLetterCommands::is_command(std::string_view text) {
 }
 
 std::string FourLetterCommands::answer(std::string_view word) const {
-    // "ruok" only reports that the process is alive, even without a quorum. Health checks restart a
-    // server that fails it, and may not start a second server until the first has passed.
+    // Answer "ruok" even without a quorum, since it only reports that the process is alive. An
+    // orchestrator restarts a server that fails this check, and may not start a second server until
+    // the first has passed it.
     if (word == "ruok") return "imok";
     const auto& allowed = server_.settings_.words;
     const bool may_be_asked =

@@ -18,8 +18,9 @@ struct Reconfig {
     std::int64_t from_version = -1;
 };
 
-/// Returns true if the server's ports are unchanged. A server listens on the ports in its own
-/// configuration file, so `reconfig` cannot change them.
+/// Returns true if the server's peer port and client port are unchanged. A client port that either
+/// side omits counts as unchanged. A server listens on the ports in its own configuration file, so
+/// `reconfig` cannot change them.
 bool listens_alike(const EnsembleServer& before, const EnsembleServer& after) {
     const bool names_both = before.client_port != 0 && after.client_port != 0;
     return before.port == after.port && (!names_both || before.client_port == after.client_port);
@@ -46,8 +47,8 @@ std::optional<EnsembleConfig> ensemble_after(const EnsembleConfig& before, Recon
         }
         after.servers.insert_or_assign(id, server);
     }
-    // An ensemble cannot shrink below two participants: the last one alone would lack the quorum to
-    // remove the other's seat.
+    // An ensemble cannot shrink below two participants. Once one of two has left, the remaining
+    // server lacks the quorum to remove the departed server's seat.
     if (after.participants() < std::min(before.participants(), 2U)) return std::nullopt;
     return after;
 }
@@ -58,8 +59,9 @@ bool is_majority_of(const EnsembleConfig& ensemble, const std::set<std::uint64_t
     return static_cast<std::uint32_t>(participants) > ensemble.participants() / 2;
 }
 
-/// Returns the transaction that stores `text` in /zookeeper/config. The first write must create the
-/// znode, because until then each server reports the server list from its own configuration file.
+/// Returns the transaction that stores `text` in /zookeeper/config. `shown` is that znode as
+/// clients see it. Before the first write it is only a built-in znode that the registry does not
+/// store, so the transaction then creates it.
 std::vector<registry::Part> parts_that_write(std::string text, const registry::Node& shown,
                                              const registry::Tree& tree) {
     const std::string path(VisibleTree::config_path);
@@ -92,8 +94,9 @@ Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const Vi
         return refused(Code::bad_version);
     }
     if (!rights.may(registry::may_write, node.access)) return refused(Code::no_access);
-    // Return Unimplemented because some clients do not know the ReconfigDisabled code. A standalone
-    // server cannot be reconfigured, since it has no port for other servers to connect to.
+    // Reject the request if `reconfig` is disabled, or if this server is standalone and so has no
+    // port for other servers. Return Unimplemented, because some clients do not know the
+    // ReconfigDisabled code.
     if (!settings.reconfigurable || before.servers.empty()) return refused(Code::unknown_operation);
     if (settings.connected_servers && !is_majority_of(*after, settings.connected_servers())) {
         return refused(Code::new_config_no_quorum);

@@ -31,7 +31,8 @@ public:
 
 private:
     Write write_;
-    /// One minute after the first message in `logged_` was logged.
+    /// The end of the current rate-limit period, one minute after its first message was logged. It
+    /// is `base::never` while `logged_` is empty.
     base::Nanos minute_ends_ = base::never;
     std::vector<std::string> logged_;
     std::uint64_t left_out_ = 0;

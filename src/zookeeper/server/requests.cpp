@@ -146,7 +146,8 @@ void Server::put_under_way(Client& client, Request request) {
     client.under_way.push_back(std::move(request));
 }
 
-/// Writes are submitted in order. Each write waits until no earlier pending read could observe it.
+/// Requests are submitted in order. A write waits while an earlier pending read could observe it,
+/// and a closeSession waits while any earlier read is pending.
 void Server::ask_store(Client& client) {
     std::uint64_t& number = client.unasked_from;
     for (; number < client.answered + client.under_way.size(); ++number) {
@@ -193,7 +194,8 @@ void Server::ask_for_changes(Client& client, const Request& request, std::uint64
         const registry::Node* parent = store_.tree().find(registry::parent_of(path));
         if (parent != nullptr) client.rights.add_networks(parent->access, asker.identities);
     }
-    // Other servers may enforce ACLs, so the write itself must carry the super user's identity.
+    // ACLs are checked when the write is applied, also on servers that do not skip ACL checks. So
+    // to skip them, submit the write as the super user.
     if (settings_.skips_access_lists) asker.identities = {std::string(registry::super_user)};
     store_.change(std::move(asker), request.changes.parts,
                   [this, id = client.id, number](Changed changed) {

@@ -112,8 +112,8 @@ base::Nanos Server::due() const {
 void Server::fire_watches() {
     changes_.clear();
     if (!store_.follow(changes_)) {
-        // Some changes are unknown, so disconnect every client that has watches. The clients
-        // restore their watches when they reconnect.
+        // The store could not list all changes, so watch events may have been missed. Disconnect
+        // every client that has watches. The clients restore their watches when they reconnect.
         for (const ConnectionId id : watches_.watching()) end(*find(id));
         ephemerals_.forget();
         return;
@@ -125,8 +125,9 @@ void Server::fire_watches() {
             const Client* client = find(connection);
             const registry::Node* node =
                 event == Event::children_changed ? seen_.find(store_.tree(), path) : nullptr;
-            // A watch event requires the READ permission. If the parent znode no longer exists,
-            // send the child event anyway; the parent's deletion event follows.
+            // A client receives an event only if it may read the znode. A children_changed event is
+            // checked against the parent's current ACL. If the parent no longer exists, send that
+            // event anyway; the parent's deletion event follows.
             const bool may_know =
                 event != Event::children_changed
                     ? client->rights.may(registry::may_read, change.access)

@@ -61,9 +61,9 @@ public:
         std::string_view bytes;
         bool ends = false;  ///< True if the connection must be closed after `bytes` are sent.
     };
-    /// Returns the bytes that can be sent now. Returns no bytes while the group has not recently
-    /// confirmed the client's session, because a response would make the client believe that a
-    /// possibly expiring session is alive.
+    /// Returns the bytes that can be sent now. Withholds all bytes if the group has not confirmed
+    /// the client's session within the last third of the session timeout. The session may then be
+    /// expiring, and a response would make the client believe that it is alive.
     Output output(ConnectionId id, base::Nanos now);
     void sent(ConnectionId id, std::size_t bytes, base::Nanos now);
 
@@ -142,7 +142,7 @@ private:
     bool serves_ = false;       ///< True if the store could serve clients when it was last checked.
     bool is_scanning_ = false;  ///< True if a getEphemerals scan must continue in the next turn().
     std::vector<ConnectionId> held_;  ///< Connections whose output awaits a session confirmation.
-    /// The earliest deadline of the connections in `held_`.
+    /// The time by which check_held_output() must next check the connections in `held_`.
     base::Nanos held_until_ = base::never;
     /// New connections, each with its deadline for establishing a session, in deadline order.
     std::deque<std::pair<base::Nanos, ConnectionId>> connect_deadlines_;

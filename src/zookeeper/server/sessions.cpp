@@ -44,8 +44,8 @@ void Server::handle_connect(Client& client, std::string_view frame) {
         std::copy(password.begin(), password.end(), client.wanted.password.begin());
     }
     ++counts_.greetings;
-    // Refresh `serves_` first. Clients wait for a session only while it is true, so notice_mode()
-    // is certain to release them if the quorum is lost.
+    // Refresh `serves_` first. A client may wait for a session only while `serves_` is true. A loss
+    // of quorum then shows up as a change in notice_mode(), which ends the wait.
     notice_mode();
     if (!serves_) return serve_read_only(client);
     client.state = Client::State::opens;
@@ -53,12 +53,14 @@ void Server::handle_connect(Client& client, std::string_view frame) {
 }
 
 /// Serves the client in read-only mode from possibly stale local data, without involving the group.
-/// Disconnects the client, so that it tries another server, if it does not accept read-only mode or
-/// if the local tree is empty or older than the client's last zxid.
+/// That requires a client that accepts read-only mode, and a local tree that is neither empty nor
+/// older than the client's last zxid. Otherwise this disconnects the client, so that it tries
+/// another server.
 void Server::serve_read_only(Client& client) {
     const bool has_read_all = client.seen <= store_.changed_at() && store_.changed_at() > 0;
     if (!client.accepts_read_only || !has_read_all) return end(client);
-    // The group never assigns session ids this large, so other servers will reject this id.
+    // A new read-only client gets a session id with this bit set. The group never assigns ids this
+    // large, so the id cannot be resumed as a real session.
     constexpr SessionId made_up = SessionId{1} << 55;
     client.only_reads = true;
     client.session = client.wanted;
@@ -69,10 +71,10 @@ void Server::serve_read_only(Client& client) {
     touch(client);
 }
 
-/// Handles a transition between serving and not serving. When service resumes, read-only clients
-/// are disconnected so that they reconnect with a real session. When it stops, clients that accept
-/// read-only mode are disconnected so that they can reconnect here or elsewhere, and clients still
-/// waiting for a session are treated like new arrivals.
+/// Updates `serves_`, and handles a transition between serving and not serving.
+/// - When service resumes, read-only clients are disconnected so that they get a real session.
+/// - When it stops, clients that accept read-only mode are disconnected so that they can reconnect
+/// here or elsewhere. Clients still waiting for a session go to serve_read_only().
 void Server::notice_mode() {
     const bool serves = store_.mode().has_value();
     if (std::exchange(serves_, serves) == serves) return;
@@ -104,8 +106,8 @@ void Server::open(Client& client, bool synced) {
 void Server::opened(ConnectionId id, bool is_new, const std::optional<Session>& session) {
     Client* client = find(id);
     if (client == nullptr || client->state != Client::State::opens) {
-        // The client is no longer waiting and never learned the new session's id, so close the
-        // session.
+        // The client is no longer waiting. If the session is new, the client never learned its id
+        // and cannot resume it, so close it.
         if (is_new && session && session->id != 0) store_.close(session->id, [](Changed) {});
         return;
     }
@@ -137,8 +139,9 @@ bool Server::is_confirmed(const Client& client, base::Nanos now) const {
 
 /// Releases withheld output once its session is confirmed, and closes connections that have waited
 /// too long. A client abandons a server after two thirds of its session timeout without a response,
-/// so the connection is closed that long after the last confirmation. A client that was itself idle
-/// until now still gets a third of the timeout for its response.
+/// so the connection is closed that long after the last confirmation. That confirmation may be old
+/// merely because the client was idle, so the connection is never closed before its output has
+/// waited for a third of the timeout.
 void Server::check_held_output(base::Nanos now) {
     held_until_ = base::never;
     std::erase_if(held_, [&](ConnectionId id) {

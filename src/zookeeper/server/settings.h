@@ -23,7 +23,8 @@ struct Settings {
     std::vector<std::string> words = {"srvr"};
     /// The super user's USER:DIGEST, or empty if there is no super user.
     std::string super_digest;
-    /// The initial data of /zookeeper/config. Curator connects to the addresses that it lists.
+    /// The initial data of /zookeeper/config: the ensemble's server.N lines. The Curator client
+    /// library connects to the client addresses in them.
     std::string ensemble;
     /// Extra name-value pairs for the `conf` command (`shown`) and host-specific pairs for the
     /// `envi` command (`environment`).
@@ -43,7 +44,8 @@ struct Settings {
     /// Receives all metrics once per second.
     std::function<void(std::vector<ServerMetric>)> on_metrics;
     /// Returns the ids of the servers that are running and connected to this one, including its
-    /// own. If it is empty, `reconfig` does not check for a quorum.
+    /// own. If this callback is not set, `reconfig` does not check that a majority of the new
+    /// participants is connected.
     std::function<std::set<std::uint64_t>()> connected_servers;
 
     // Limits per connection, unless noted otherwise. Requests and responses are never split, so a

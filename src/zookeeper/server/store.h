@@ -86,8 +86,8 @@ public:
     virtual void close(SessionId session, std::function<void(Changed)> done) = 0;
     /// Reports the sessions whose clients were active since the last call, which keeps them alive.
     virtual void heard(std::span<const SessionId> sessions) = 0;
-    /// Returns when the group last confirmed that the session is alive. The server must not respond
-    /// to the client more than a third of the session timeout after that time, or the client could
+    /// Returns when the group last confirmed that the session is alive. From a third of the session
+    /// timeout after that time, the server must withhold its responses. Otherwise the client could
     /// rely on a session that is expiring.
     virtual base::Nanos confirmed_at(SessionId session) const = 0;
     /// Returns the sessions that have ended or moved to another server since the last call. The

@@ -134,7 +134,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const ServeTls& setti
     const bool needed = settings.certificates == Certificates::needed;
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | (needed ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
                        nullptr);
-    // OpenSSL needs this id to resume TLS sessions
+    // OpenSSL needs a session id context to resume TLS sessions with client certificates.
     constexpr std::string_view sessions = "quorate";
     SSL_CTX_set_session_id_context(context, reinterpret_cast<const unsigned char*>(sessions.data()),
                                    static_cast<unsigned>(sessions.size()));
@@ -150,7 +150,7 @@ TlsStream::TlsStream(const TlsContext& context) : stream_(SSL_new(context.contex
 bool TlsStream::take(std::string_view received, std::string& plain) {
     if (!stream_) return false;
     BIO_write(SSL_get_rbio(stream_.get()), received.data(), static_cast<int>(received.size()));
-    std::array<char, 16 << 10> piece;  // the maximum size of a TLS record
+    std::array<char, 16 << 10> piece;  // holds the largest possible TLS record
     while (true) {
         ERR_clear_error();
         const int got = SSL_read(stream_.get(), piece.data(), static_cast<int>(piece.size()));

@@ -1,8 +1,6 @@
-// Tracks a client's reads that are queued behind its unfinished writes. A write that the client
-// sent after such a read must wait: otherwise the read could observe the write, or the watch that
-// the read sets could miss it.
-//
-// A later write that affects none of the queued reads does not have to wait.
+// Tracks a client's reads that are queued behind its unfinished writes. If the client then sends a
+// write that affects a queued read, that write must wait. Otherwise the read could observe the
+// later write, or the watch that the read sets could miss it. Other writes need not wait.
 #pragma once
 
 #include <cstddef>
