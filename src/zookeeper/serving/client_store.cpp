@@ -34,8 +34,8 @@ std::optional<consensus::Turn> ClientStore::take_turn(zookeeper::SessionId sessi
 void ClientStore::change(Asker asker, std::vector<registry::Part> parts, Done done) {
     const auto turn = take_turn(asker.session, done);
     if (!turn) return;
-    // A network identity appears once per operation whose ACL lists it. Remove duplicates so that
-    // they do not push other identities over the limit.
+    // An ip:ADDRESS/BITS identity appears once for each affected ACL that lists it. Remove
+    // duplicates, because only the first `max_identities` identities are sent.
     std::vector<std::string> identities;
     for (std::string& each : asker.identities) {
         if (identities.size() == consensus::max_identities) break;
@@ -93,8 +93,8 @@ base::Nanos ClientStore::confirmed_at(zookeeper::SessionId session) const {
 // ---- results ----
 
 bool ClientStore::follow(std::vector<registry::Recorded>& changes) {
-    // Read the sync result before advancing the tree. The result arrives after the tree that it
-    // covers, so the feed below is certain to include that tree.
+    // Take the sync result before advancing the tree. The result arrives only after the feed has
+    // all changes that the sync covers, so the tree below is certain to include them.
     const std::optional<bool> synced = std::exchange(synced_, std::nullopt);
     bool lists_all = true;
     backend_.feed.follow(backend_.collect, [&](const io::ClientNews& news) {
@@ -136,8 +136,8 @@ void ClientStore::take(const consensus::ClientOpened& opened) {
     link.index = opened.link;
     link.timeout = timeout;
     link.confirmed_at = link.reported_at = asked_at;
-    // Replace any earlier link of this session. Its pending requests will not be applied, and the
-    // server closes its connection.
+    // Replace any earlier link of this session. The pending requests of the earlier link will not
+    // be applied, and the server closes the old connection.
     links_.insert_or_assign(opened.session, std::move(link));
     done(zookeeper::Session{opened.session, opened.client.password, timeout});
 }

@@ -29,7 +29,8 @@ public:
         /// locally, or false if that cannot be confirmed.
         std::function<void(std::function<void(bool)>)> sync;
         std::function<std::optional<Mode>()> mode;
-        /// Returns Moment::elapsed, the clock that the server also uses.
+        /// Returns the current time from group::read_elapsed(), the clock that the server also
+        /// uses.
         std::function<base::Nanos()> now;
         std::function<zookeeper::Password()> generate_password;
     };
@@ -60,7 +61,9 @@ private:
     using Done = std::function<void(zookeeper::Changed)>;
     /// The state of a session that is attached to this server.
     struct Link {
-        std::uint64_t index = 0;   ///< The value of consensus::Client::link for this attachment.
+        /// The log index of the OpenClient entry that attached the session here
+        /// (consensus::Client::link).
+        std::uint64_t index = 0;
         std::uint64_t asked = 0;   ///< The number of writes and close requests submitted.
         std::deque<Done> waiting;  ///< The callbacks of the unfinished requests, oldest first.
         base::Nanos timeout{};
@@ -92,7 +95,7 @@ private:
     /// Callbacks that wait for the next sync to start.
     std::vector<std::function<void(bool)>> syncs_;
     std::vector<std::function<void(bool)>> under_way_;  ///< Callbacks of the sync in progress.
-    std::optional<bool> synced_;  ///< The result of that sync, once it has arrived.
+    std::optional<bool> synced_;  ///< The result of the sync in progress, once it has arrived.
 };
 
 }  // namespace quorate::serving

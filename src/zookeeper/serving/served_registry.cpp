@@ -29,7 +29,8 @@ zookeeper::Password generate_password() {
 
 std::optional<Error> find_problem_in_serving(const ServeOptions& options) {
     constexpr std::size_t least_bytes = 64;  // enough for a connect request
-    // Clients expect a znode to hold any data that fits into a request.
+    // A request may be no larger than a znode's maximum data, because clients expect a znode to
+    // hold any data that fits into a request.
     constexpr std::size_t most_bytes = registry::max_data_bytes;
     if (options.most_request_bytes < least_bytes || options.most_request_bytes > most_bytes) {
         return Error{ErrorCode::bad_argument, "ServeOptions::most_request_bytes must be from " +
@@ -83,8 +84,8 @@ zookeeper::Settings ServedRegistry::settings_of(const ServeOptions& options) {
     settings.needed_schemes = options.needed_schemes;
     settings.skips_access_lists = options.skips_access_lists;
     settings.reconfigurable = options.reconfigurable;
-    // The quorum check for `reconfig` needs member names of the form "server-N". Other names cannot
-    // be matched to the ensemble's server.N lines.
+    // Enable the quorum check of `reconfig` only if this member is named "server-N". Other names
+    // cannot be matched to the ensemble's server.N lines.
     if (const auto own_id = server_id_of({.id = {}, .name = component_})) {
         settings.connected_servers = [this, id = *own_id] { return connected_servers(id); };
     }
@@ -113,13 +114,14 @@ void ServedRegistry::sync(const std::function<void(bool)>& done) {
 
 std::optional<ServingMode::Mode> ServedRegistry::mode() {
     const auto mode = mode_.of(*group_.published.status());
-    // No event signals that a delayed leader is reachable again, so schedule another check.
+    // While not serving, schedule another check. If the leader was merely late, the quorum returns
+    // without an event that would wake this thread.
     if (!mode) group_.published.look_later();
     return mode;
 }
 
-/// Returns the ids of the live servers. A new server that is still waiting to join is included,
-/// because only the reconfiguration creates a seat for it.
+/// Returns the ids of the live servers, including `own_id`. A new server that is still waiting to
+/// join counts too, because it cannot join until the reconfiguration has enlarged the group.
 std::set<std::uint64_t> ServedRegistry::connected_servers(std::uint64_t own_id) const {
     std::vector<MemberInfo> members = group_.published.status()->members;
     GroupMetrics metrics = group_.published.metrics();

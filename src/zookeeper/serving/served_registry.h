@@ -28,7 +28,7 @@ public:
                    const ServeOptions& options);
 
     /// Opens the listening sockets. Returns the plaintext port, or the TLS port if only TLS is
-    /// served.
+    /// served. Returns an error if a port cannot be bound or the TLS files cannot be loaded.
     Result<std::uint16_t> listen(const ServeOptions& options);
     int descriptor() const override { return sockets_.descriptor(); }
     void turn() override;

@@ -3,10 +3,10 @@
 //   ServingMode mode(sync);
 //   if (const auto now = mode.of(*status)) …
 //
-// A member that rejoins starts with stale state, and learns only later what the others committed in
-// its absence, which may include its own eviction. It therefore serves no clients until it has
-// found a leader and completed a sync. It keeps serving during a leader change, because that is
-// brief.
+// A member that rejoins or regains its quorum has stale state. It learns only later what the group
+// committed in its absence, which may include its own eviction. It therefore serves no clients
+// until it has found a leader and completed a sync. It keeps serving during a leader change,
+// because that is brief.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,8 @@ namespace quorate::serving {
 class ServingMode {
 public:
     using Mode = zookeeper::Store::Mode;
-    /// The same kind of function as `ClientStore::Backend::sync`.
+    /// Starts a sync. `done` receives true once all earlier commits are visible locally, or false
+    /// if that cannot be confirmed.
     using Sync = std::function<void(const std::function<void(bool)>& done)>;
 
     explicit ServingMode(Sync sync) : sync_(std::move(sync)) {}
