@@ -69,7 +69,7 @@ private:
     std::vector<std::uint64_t> logs_;
     std::size_t first_to_read_ = 0;  ///< position in logs_ of the first segment to read
     std::size_t reached_ = 0;        ///< position in logs_ of the last segment attempted
-    /// True if entries are kept even when a local snapshot covers them
+    /// True if entries are kept even when a local snapshot covers them.
     bool keeps_covered_ = false;
     std::vector<std::uint64_t> states_;
     std::optional<Replay> replay_;
