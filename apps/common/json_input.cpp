@@ -73,8 +73,8 @@ private:
         if (comma != text_.npos && text_[comma] == ',' && (closes || is_last)) {
             return "trailing comma at byte " + std::to_string(comma + 1) + ": remove it";
         }
-        // nlohmann::json's message begins with its own position and may end with megabytes of
-        // input.
+        // Keep only the explanation from nlohmann::json's message. That message begins with a
+        // position, and may end with megabytes of quoted input.
         const std::size_t dash = reason.find(" - ");
         if (dash != reason.npos) reason.remove_prefix(dash + 3);
         constexpr std::size_t max_bytes = 120;

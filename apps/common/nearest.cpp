@@ -48,8 +48,8 @@ std::string did_you_mean(const std::string& typed, const std::vector<std::string
     std::size_t least = std::max<std::size_t>(1, sought.size() / 3) + 1;
     for (const std::string& word : known) {
         const std::string letters = plain(word);
-        // A prefix of at least three characters counts as one edit. On a tie, the earlier word
-        // wins.
+        // If the typed text has at least three characters and is a prefix of `word`, the distance
+        // counts as one edit. On a tie, the earlier word in `known` wins.
         const bool begun = sought.size() >= 3 && letters.starts_with(sought);
         const std::size_t steps = begun ? 1 : edit_distance(sought, letters);
         if (steps >= least) continue;

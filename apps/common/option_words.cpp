@@ -10,7 +10,8 @@ struct Name {
     std::string_view in_library;
     std::string_view here;
 };
-/// Replacements are applied in this order, so a name must come before any name that is its prefix.
+/// Maps each C++ option name to the name that the user knows. Replacements are applied in this
+/// order, so a name must come before any name that is its prefix.
 constexpr Name names[] = {
     {"CoordinatorOptions::component", "--name"},
     {"GroupSpec::kind", "--kind"},

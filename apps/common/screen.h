@@ -15,13 +15,14 @@ struct Screen {
     std::size_t columns = 100;
     bool has_colour = false;
 
-    /// Returns the current properties of `fd`. A terminal gets colour unless NO_COLOR is set or
-    /// TERM is `dumb`.
+    /// Returns the current width and colour support of `fd`, or the defaults if it is not a
+    /// terminal. A terminal gets colour unless NO_COLOR is non-empty or TERM is `dumb`.
     static Screen of(int fd);
 
     std::string paint(Colour colour, std::string_view text) const;
-    /// Wraps the ASCII `text` between words, but never between a number and its unit. The first
-    /// line is assumed to start at column `margin`, and later lines are indented to that column.
+    /// Wraps the ASCII `text` between words, but never between a number and its unit (ms or s). The
+    /// first line is assumed to start at column `margin`, and later lines are indented to that
+    /// column. The result ends with a newline.
     std::string wrap(std::string_view text, std::size_t margin = 0) const;
 };
 

@@ -56,8 +56,9 @@ private:
     std::string_view text_;
 };
 
-/// Returns the decoded bytes if `text` is exactly {"base64": "…"}, the form in which events print
-/// binary data. Returns nullopt if that base64 is invalid. Any other text is returned unchanged.
+/// Returns the decoded bytes if `text` has the form {"base64": "…"}, in which events print binary
+/// data. Returns nullopt if the value of "base64" is not a valid base64 string. Any other text is
+/// returned unchanged.
 std::optional<std::string> decode_argument(const std::string& text);
 /// Decodes the rest of the line as a TEXT or TOPIC argument, using decode_argument(). Returns
 /// nullopt if the argument is missing, empty or invalid.
