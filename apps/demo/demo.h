@@ -124,7 +124,9 @@ public:
     /// errno value of a failed write, or 0.
     int finish();
 
-    /// Waits until `seen` returns true for every member of `targets`. Throws StepFailed after 15 s.
+    /// Waits until `seen` returns true for every member of `targets`. Throws StepFailed after 15 s,
+    /// if a member exits unexpectedly, or if a signal or an output error aborts the demo.
+    /// `expected` describes the condition for the timeout message.
     void await(const MemberList& targets, const std::string& expected,
                const std::function<bool(DemoMember&)>& seen);
     /// Waits until every member of `targets` has printed an event that matches `fields`, and
@@ -132,8 +134,9 @@ public:
     std::vector<Json> await_event(const MemberList& targets, const Json& fields);
     /// Sends `command` to every member of `targets`, and waits until it has succeeded on all.
     void run_on_each(const MemberList& targets, const std::string& command);
-    /// Waits until each member's last command has succeeded. Retries a command that failed with
-    /// no_leader or no_quorum, because such a command had no effect.
+    /// Waits until the last command of each member of `targets` has succeeded. Retries a command
+    /// that failed with no_leader or no_quorum, because such a command had no effect. Throws
+    /// StepFailed on any other error.
     void await_replies(const MemberList& targets);
 
 private:

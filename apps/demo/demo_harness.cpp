@@ -23,8 +23,8 @@ constexpr Duration until_played_anyway = std::chrono::seconds(30);
 /// The poll() timeout. An awaited condition may depend on the time as well as on events.
 constexpr int longest_wait_ms = 25;
 
-/// Returns an unused UDP port below the default ephemeral range (ip_local_port_range). The kernel
-/// could assign an ephemeral port to another process before the members bind it.
+/// Returns an unused UDP port below the default ephemeral range (ip_local_port_range). A port
+/// within that range could be assigned to another process before the members bind it.
 std::string unused_port() {
     const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     sockaddr_in address{};

@@ -29,7 +29,8 @@ DemoMember::DemoMember(const std::string& name, const std::vector<std::string>& 
     }
     pid_ = fork();
     if (pid_ == 0) {
-        // If the parent died before this call, the member sees end of input and leaves the group.
+        // Have the kernel kill this member when the demo dies. If the demo has already died, the
+        // member sees end of input instead, and leaves the group.
         prctl(PR_SET_PDEATHSIG, SIGKILL);
         dup2(input[0], STDIN_FILENO);
         dup2(output[1], STDOUT_FILENO);
@@ -85,8 +86,8 @@ const Json* DemoMember::reported(const Json& fields) const {
 void DemoMember::command(const std::string& line) {
     command_ = line;
     ++commands_;
-    // A write this short to a pipe is atomic. It fails if the process has exited, which read()
-    // detects.
+    // The result can be ignored. A write this short to a pipe is atomic, and it fails only if the
+    // process has exited, which read() detects.
     const std::string text = line + '\n';
     (void)!write(input_, text.data(), text.size());
 }

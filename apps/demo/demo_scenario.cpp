@@ -184,8 +184,9 @@ void keep_data(DemoHarness& demo) {
                  "member adds an ephemeral node, which exists while that member is in the group.");
 }
 
-/// Sends `request` to the first member, then has the members in `no` and in `yes` vote, in that
-/// order. Waits until all members report the outcome yes, and returns narration text about it.
+/// Sends `request`, a command that opens a poll, to the first member. Then the members in `no` vote
+/// no, and after them the members in `yes` vote yes. Waits until all members report the outcome
+/// yes, and returns narration text about it.
 std::string decide(DemoHarness& demo, const std::string& request, const MemberList& no,
                    const MemberList& yes) {
     const MemberList members = demo.members();
@@ -203,8 +204,8 @@ std::string decide(DemoHarness& demo, const std::string& request, const MemberLi
            milliseconds(took_ns) + " after the vote opened.";
 }
 
-/// Returns the smallest majority of `members`. More voters would fail, because a vote cast after
-/// the outcome is rejected.
+/// Returns the smallest majority of `members`. Only these members vote yes: their votes decide the
+/// poll, and a `vote` command after that would fail.
 MemberList majority_of(const MemberList& members) {
     return {members.begin(), members.begin() + members.size() / 2 + 1};
 }
