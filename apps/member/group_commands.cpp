@@ -29,7 +29,7 @@ void GroupSession::execute(const CommandName& name, const command::SendToMember&
     const auto to = find_member(*command.to, group_.members());
     if (!to) return fail(name, to.error());
     // The library treats the all-zero id as "the sender of the last direct message". A user who
-    // typed that id did not mean this, so it is rejected.
+    // types the all-zero id does not intend that meaning, so the id is rejected.
     if (!*to) {
         return fail(name,
                     {ErrorCode::unknown_member, "member " + (*to).hex() + " is not in the group"});

@@ -6,7 +6,8 @@ namespace quorate::apps {
 
 namespace {
 
-/// A safety timeout for leaving the group. The library itself stops trying after 2 s.
+/// How long the session waits for the Left event. This is only a safeguard, because the library
+/// stops trying to leave after 2 s.
 constexpr std::int64_t leave_bound_ms = 4000;
 /// The delay before retrying a vote that failed with would_block.
 constexpr std::int64_t vote_again_ms = 10;
@@ -14,7 +15,7 @@ constexpr std::int64_t vote_again_ms = 10;
 constexpr std::int64_t room_bound_ms = 3000;
 
 /// Returns a notice that explains why a new member prints nothing until its peers appear. Returns
-/// an empty string if the member does not need any peer to start.
+/// an empty string if the group is not coordinated, or if this member can found it alone.
 std::string waiting_notice(const GroupOptions& options) {
     const GroupSpec& spec = options.spec;
     const bool observes = options.member.role == Role::observer;
@@ -86,8 +87,8 @@ void GroupSession::vote() {
     }
 }
 
-/// A user who pipes in a file of commands cannot wait for replies, so input is held back instead,
-/// as long as requests keep completing.
+/// A user who pipes in a file of commands cannot wait for replies. So while too many requests are
+/// outstanding, input is held back instead of failing, for up to `room_bound_ms` at a time.
 bool GroupSession::has_capacity() {
     const std::size_t most = options_.member.mailbox_commands;
     // An eighth of the mailbox is reserved for requests that are not counted here, such as

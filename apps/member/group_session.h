@@ -38,8 +38,9 @@ public:
     /// Returns true once the `started` event has been printed. It must precede all replies.
     bool started() const { return started_; }
 
-    /// Returns true if the next command may be executed: either the group has capacity for another
-    /// request, or it has been full for so long that the command should be allowed to fail.
+    /// Returns true if the next command may be executed. Returns false while too many requests are
+    /// outstanding, but only for 3 s, after which commands are executed and may fail. Always
+    /// returns true while the member is leaving.
     bool has_capacity();
     /// Returns true while input is held back because too many requests are outstanding.
     bool lines_wait() const { return !is_past(room_deadline_ms_) && room_deadline_ms_ != never_ms; }
@@ -52,7 +53,8 @@ public:
     /// Sends the pending automatic votes (--vote). A vote that fails with would_block is retried by
     /// a later call.
     void vote();
-    /// Replies to the registry commands whose timeout has expired.
+    /// Fails the `announce`, `withdraw` and `unlock` commands that have timed out. A `get` command
+    /// that has timed out is answered from the registry's current state.
     void answer_overdue();
     /// Returns the time at which the event loop must wake up for this session even without an
     /// event, or never_ms.

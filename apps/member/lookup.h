@@ -41,8 +41,9 @@ private:
 class KnownQuestions {
 public:
     void asked(QuestionId question);
-    /// Returns the question with the id or id prefix `written`. Fails with too_late if no question
-    /// matches the prefix, and with bad_argument if several do.
+    /// Returns the question with the id or id prefix `written`. A complete id is accepted even if
+    /// the question is not known. Fails with too_late if no question matches the prefix, and with
+    /// bad_argument if several do.
     Result<QuestionId> find(const std::string& written) const;
 
 private:

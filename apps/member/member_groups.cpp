@@ -63,7 +63,9 @@ void MemberGroups::change_to(const MemberCommandOptions& wanted) {
     failure_ = exit_ok;
     for (const auto& session : sessions_) {
         const bool stays = std::ranges::any_of(wanted.groups, [&](const GroupOptions& group) {
-            // A file that was only updated to match an earlier `retime` command causes no restart.
+            // The session keeps running if the file's timing is either the timing that it joined
+            // with or the group's current timing. So updating the file to match a `retime` command
+            // causes no restart.
             const Timing& timing = group.spec.timing;
             return group.says_the_same(session->options()) &&
                    (timing == session->options().spec.timing ||
@@ -119,7 +121,8 @@ bool MemberGroups::started() const {
 }
 
 bool MemberGroups::has_capacity() const {
-    // No short-circuit: has_capacity() also updates each session's own timeout.
+    // Call has_capacity() on every session, even after one has returned false, because the call
+    // also starts or clears that session's timeout for holding input back.
     bool room = true;
     for (const auto& session : sessions_) room &= session->has_capacity();
     return room;

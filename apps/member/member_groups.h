@@ -16,8 +16,8 @@ class MemberGroups {
 public:
     MemberGroups(MemberCommandOptions options, Coordinator& coordinator, MemberOutput& output);
 
-    /// Joins all configured groups and starts the metrics server. Returns the first error, or
-    /// nullopt.
+    /// Joins all configured groups, and starts the metrics server if one is configured. Returns the
+    /// first error, or nullopt.
     std::optional<Error> join_all();
     /// Applies a reloaded configuration. Stops the sessions whose group was removed or whose
     /// options changed, and joins the new and changed groups. Other sessions are not disturbed.
@@ -56,7 +56,8 @@ private:
     LogSink log_;  ///< opened when the first group enables logging
     std::vector<std::unique_ptr<GroupSession>> sessions_;
     std::vector<GroupOptions> waiting_;  ///< groups to join once their old session has ended
-    int failure_ = exit_ok;              ///< exit status of a failed join after a reload
+    /// The exit status of the latest failed join since the last reload, or exit_ok
+    int failure_ = exit_ok;
     std::unique_ptr<MetricsServer> metrics_;
 };
 

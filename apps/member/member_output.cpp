@@ -36,8 +36,8 @@ void MemberOutput::report(const std::string& lines) {
     events_.add(lines);
 }
 
-/// Resumes output with an `events_lost` line, which marks the gap and gives the number of lost
-/// lines.
+/// Tries to resume standard output after a failure. The first line written is `events_lost`, which
+/// marks the gap and gives the number of lost lines.
 void MemberOutput::try_again() {
     const std::uint64_t dropped = events_.dropped();
     const std::uint64_t lost = dropped - accounted_;
@@ -45,8 +45,9 @@ void MemberOutput::try_again() {
     events_.add(format_line(style_, group_, {{"event", "events_lost"}, {"count", lost}}));
     events_.flush();
     if (events_.failure() != 0) {
-        // If the `events_lost` line was dropped, it does not count as a lost line. If it was partly
-        // written, it will be completed later, so the loss counts as reported.
+        // The retry failed. If the `events_lost` line was itself dropped, exclude it from the next
+        // count of lost lines. If it was partly written, it will be completed later, so the `lost`
+        // lines count as reported.
         accounted_ += events_.dropped() > dropped ? 1 : lost;
         return notice_failure();
     }

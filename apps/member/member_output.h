@@ -23,13 +23,14 @@ public:
                const std::vector<MemberInfo>& members = {});
     /// Queues human-readable text for standard output, verbatim.
     void write_text(const std::string& lines) { report(lines); }
-    /// Writes "quorate SUBCOMMAND: MESSAGE" to standard error.
+    /// Writes "quorate SUBCOMMAND: MESSAGE" to standard error without blocking. Drops the message
+    /// if the queue for standard error is full.
     void complain(const std::string& message);
 
     /// Writes as much queued output as possible without blocking.
     void flush();
-    /// Drops the queued lines and counts them as lost if the reader is far behind. Intended for
-    /// callers that cannot postpone their events.
+    /// If 2 MiB or more are queued for standard output, drops the queued lines and counts them as
+    /// lost. Intended for callers that cannot postpone their events.
     void drop_backlog();
     /// Writes the remaining output at shutdown. Stops waiting once standard output has accepted
     /// nothing for one second, or after 30 s in total.
@@ -51,8 +52,10 @@ private:
     const std::string subcommand_;
     LineWriter events_;
     LineWriter errors_;
-    std::uint64_t accounted_ = 0;  ///< dropped lines that need no further report
-    bool failing_ = false;         ///< standard output has failed, and that was reported
+    /// How many of the lines that `events_` has dropped need no further `events_lost` report
+    std::uint64_t accounted_ = 0;
+    /// True from the report of a failure of standard output until writing succeeds again
+    bool failing_ = false;
     Clock::time_point again_at_;
 };
 

@@ -1,5 +1,6 @@
-// Gives `get` commands read-your-writes consistency. A read waits until all registry changes that
-// precede it in the input have completed. No other command waits. Performs no I/O.
+// Gives `get` commands read-your-writes consistency. A read waits until all registry changes and
+// `sync` commands that precede it in the input have completed, or until it times out. No other
+// command waits. Performs no I/O.
 //
 //   reads.begin(3);               // command 3 changes the registry
 //   reads.add({name, path}, now); // command 4 is a read
@@ -41,7 +42,8 @@ public:
         return waiting_.empty() ? never_ms : waiting_.front().deadline_ms;
     }
 
-    /// The timeout of a read. It exceeds the 5 s within which the library completes every request.
+    /// The longest time that a read waits for earlier changes. It exceeds the 5 s within which the
+    /// library completes a change.
     static constexpr std::int64_t longest_wait_ms = 6000;
 
 private:
@@ -49,7 +51,7 @@ private:
         Read read;
         std::int64_t deadline_ms = never_ms;
     };
-    std::set<std::uint64_t> changes_;  ///< sequence numbers of the pending changes
+    std::set<std::uint64_t> changes_;  ///< the command sequence numbers of the pending changes
     std::deque<Waiting> waiting_;      ///< the queued reads, in input order
 };
 

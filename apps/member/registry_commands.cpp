@@ -53,7 +53,8 @@ Error invalid_part(std::string message) {
     return {ErrorCode::bad_argument, std::move(message)};
 }
 
-/// A field that does not apply to the operation is accepted only with its default value, so that no
+/// Validates `part`, the JSON object for one operation, and appends that operation to `parts`. A
+/// field that does not apply to the operation is accepted only with its default value, so that no
 /// condition or data is silently dropped.
 Result<> add_part(const Json& part, quorate::Transaction& parts) {
     auto known = check_json_keys(

@@ -63,8 +63,8 @@ Result<> RegistryHandler::view(const std::string& path, bool only_changes) {
     if (views_.contains(path)) {
         return Error{ErrorCode::bad_argument, path + " is already being viewed"};
     }
-    // A `node` event does not include the children's data, so a change to only that data is
-    // skipped.
+    // The watch also fires when only a child's data changes. A `node` event does not include that
+    // data, so the callback prints nothing for such a change.
     const auto report = [this, only_changes,
                          seen = std::optional<std::uint64_t>()](const Change& now) mutable {
         complete_removals();  // a command's reply precedes the event for its change
@@ -97,8 +97,9 @@ void RegistryHandler::announce(const command::Announce& command, OnDone on_done)
         [this, path, known = std::weak_ptr(announced)](const PartDone& done) {
             const auto pending = known.lock();
             if (!pending) return;
-            // node_exists is temporary while this member's previous node at the path is being
-            // removed.
+            // If an earlier `withdraw` is still removing this member's previous node at the path,
+            // node_exists is temporary. The library retries after the removal, so do not report the
+            // error.
             const bool passing = done.error && done.error->code == ErrorCode::node_exists;
             if (passing && is_leaving(path)) return;
             report(*pending, done.error ? Result<>(*done.error) : Result<>(Done{}));
@@ -198,7 +199,8 @@ void RegistryHandler::unlock(const std::string& path, const OnDone& on_done) {
     locks_.erase(known);
     const auto granted = tokens_.extract(path);
     if (!granted) return on_done(Done{});
-    // The lock's token is the sequence number of the change that created the holder's node.
+    // Reply once this member's node has left the lock's queue. That node is the child whose
+    // created_at() equals the lock's token.
     complete_when_gone(
         path,
         [token = granted.mapped()](const Node& queue) {

@@ -46,19 +46,20 @@ public:
     Result<> view(const std::string& path, bool only_changes);
     Result<> unview(const std::string& path);
 
-    /// Receives the result of a command. It is called exactly once, within 5 s like any request's
-    /// result.
+    /// A callback that receives the result of a command. It is called exactly once, within 5 s.
     using OnDone = std::function<void(const Result<>&)>;
-    /// Keeps an ephemeral node at `command.path`. Succeeds once the node exists. After a
-    /// temporary error, the node is still created as soon as possible.
+    /// Keeps an ephemeral node at `command.path`. `on_done` reports success once the node exists,
+    /// or else the first error or a timeout. After a temporary error or a timeout, the member keeps
+    /// trying to create the node.
     void announce(const command::Announce& command, OnDone on_done);
     /// Removes the node that announce() created. Succeeds once the node is gone.
     void withdraw(const std::string& path, const OnDone& on_done);
     /// Queues for the lock at `path`, under `name`, which other members can read. The events
     /// `lock_granted` and `lock_lost` report the outcome.
     Result<> lock(const std::string& path, const std::string& name);
-    /// Releases the lock and succeeds once other members can take it. If the lock was never
-    /// granted, leaves its queue and succeeds at once.
+    /// Releases the lock. `on_done` reports success once other members can take it. If the lock was
+    /// never granted, leaves its queue and reports success at once. Fails with bad_argument if
+    /// lock() was not called for `path`.
     void unlock(const std::string& path, const OnDone& on_done);
 
     /// Fails the commands whose timeout has expired, with no_quorum.
@@ -73,12 +74,14 @@ private:
         OnDone on_done;  ///< empty once it has been called
         std::int64_t deadline_ms = never_ms;
         Presence presence = {};
-        std::function<void()> then = {};  ///< runs a `withdraw` that had to wait
+        /// A `withdraw` to run once this announcement has completed; may be empty
+        std::function<void()> then = {};
     };
     /// A `withdraw` or `unlock` command that waits for its node to be removed.
     struct PendingRemoval {
         std::string path;
-        std::function<bool(const Node&)> is_gone;  ///< called with the node at `path`
+        /// Given the node at `path`, returns true once the removal is complete
+        std::function<bool(const Node&)> is_gone;
         OnDone on_done;
         std::int64_t deadline_ms = never_ms;
         View view = {};
@@ -96,8 +99,8 @@ private:
     const std::function<void(const Json&)> write_event_;
     std::map<std::string, View> views_;
     std::map<std::string, std::shared_ptr<Announced>> presences_;
-    /// Announcements that have not completed yet, oldest first, including withdrawn ones. They are
-    /// not necessarily in `presences_`.
+    /// The announcements that have not completed yet, oldest first. An announcement that is
+    /// withdrawn before it completes stays here, although it is no longer in `presences_`.
     std::vector<std::shared_ptr<Announced>> pending_announcements_;
     std::list<PendingRemoval> pending_removals_;
     std::map<std::string, Lock> locks_;

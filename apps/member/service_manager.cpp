@@ -37,8 +37,8 @@ bool is_any_of(const Event& event) {
     return (std::holds_alternative<Kinds>(event) || ...);
 }
 
-/// Truncates `status` to fit a 4096-byte datagram, because systemd ignores longer ones. Cuts at a
-/// character boundary, because systemd also ignores invalid UTF-8.
+/// Truncates `status` so that its STATUS= line fits in 4096 bytes, because systemd ignores longer
+/// datagrams. Cuts at a character boundary, because systemd also ignores invalid UTF-8.
 std::string cut(std::string status) {
     constexpr std::size_t longest = 4096 - std::string_view("STATUS=\n").size();
     if (status.size() <= longest) return status;
@@ -68,8 +68,9 @@ std::string status_line(const Group& group) {
 ServiceManager::ServiceManager() {
     const std::string address = variable("NOTIFY_SOCKET");
     if (address.empty()) return;
-    // Without WATCHDOG_PID, any process may assume that the watchdog is meant for it. A coprocess
-    // must send nothing: even its READY=1 would be attributed to the program that drives it.
+    // Without WATCHDOG_PID, any process that inherits WATCHDOG_USEC may assume that the watchdog is
+    // meant for it. But if an ancestor in the same service drives this member through standard
+    // input, the member must send nothing: even its READY=1 would be attributed to that ancestor.
     const bool unassigned = !variable("WATCHDOG_USEC").empty() && variable("WATCHDOG_PID").empty();
     if (unassigned && is_coprocess_within("NOTIFY_SOCKET=" + address)) return;
     if (unassigned) keep_alive_ += std::string(member_keep_alive_tag) + '\n';
@@ -169,8 +170,8 @@ void ServiceManager::report_alive(const std::vector<const Group*>& groups) {
     (void)!::read(timer_, &expirations, sizeof expirations);
     bool all_live = true;
     for (const Group* group : groups) {
-        // Timers wake a group's thread at least once per heartbeat, so a count that has not changed
-        // means that the thread is stuck.
+        // `turns` counts how often the group's worker thread has woken up for a timer. That happens
+        // at least once per heartbeat, so an unchanged count means that the thread is stuck.
         const std::uint64_t turns = group->metrics().loop_lateness.count();
         all_live &= std::exchange(turns_[group], turns) != turns;
     }
@@ -179,7 +180,8 @@ void ServiceManager::report_alive(const std::vector<const Group*>& groups) {
 
 bool ServiceManager::send(const std::string& state) const {
     const ssize_t sent = ::send(socket_, state.data(), state.size(), MSG_NOSIGNAL);
-    // Only temporary errors are worth a retry. Any other error means that the manager is gone.
+    // Return false only for a temporary error, which is worth a retry. Any other error means that
+    // the service manager is gone, so the notification counts as sent.
     return sent >= 0 || (errno != EAGAIN && errno != EINTR && errno != ENOBUFS);
 }
 

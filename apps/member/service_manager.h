@@ -1,8 +1,8 @@
 // Reports a member's state to the service manager (such as systemd) with sd_notify(3) datagrams to
 // $NOTIFY_SOCKET. Sends nothing if that variable is not set.
 //
-// No method blocks. If the socket is full, the caller polls waits_for() for writability and reports
-// again.
+// No method blocks. If the socket is full, the caller polls waits_for() for writability, and then
+// calls report() or report_ready() to retry.
 #pragma once
 
 #include <array>
@@ -18,8 +18,10 @@
 
 namespace quorate::apps {
 
-/// Sent along with WATCHDOG=1 if WATCHDOG_PID is not set. `quorate run` then ignores this member's
-/// keep-alives if the supervised program sends its own. Other service managers ignore the line.
+/// A line that this member adds to each keep-alive (WATCHDOG=1) if WATCHDOG_PID is not set. It
+/// matters if the member is part of a program that `quorate run` supervises. If that program sends
+/// its own keep-alives, `quorate run` ignores the tagged ones, which could hide a hang of the
+/// program. Other service managers ignore the line.
 inline constexpr std::string_view member_keep_alive_tag = "X_QUORATE_MEMBER=1";
 
 class ServiceManager {
@@ -36,14 +38,16 @@ public:
 
     using Groups = std::vector<std::unique_ptr<GroupSession>>;
 
-    /// Records whether `event` changes the leader or the membership, so that the next update
-    /// includes a new status line.
+    /// Records that `group` has been joined if `event` is Joined. If `event` can change the leader
+    /// or the membership, makes the next report() rebuild the status line.
     void notice(const Group& group, const Event& event);
-    /// Sends whatever has changed: the status line, READY=1 once the member has joined all its
-    /// groups, or STOPPING=1 if `leaving`.
+    /// Sends the status line if it has changed, and READY=1 once the member has joined all groups
+    /// that it is not leaving. If `leaving` is true, sends STOPPING=1 instead of READY=1 and keeps
+    /// the previous status line.
     void report(const Groups& groups, bool leaving);
-    /// Sends READY=1 (STOPPING=1 if `leaving`) and `status`, for a service that composes its own
-    /// status line.
+    /// Like report(), but for a service that is already ready and composes its own status line.
+    /// Sends READY=1 (STOPPING=1 if `leaving`) and a non-empty `status`, unless they were already
+    /// sent.
     void report_ready(const std::string& status, bool leaving);
 
     /// Returns the socket to poll for writability while a notification is unsent, and -1 otherwise.
@@ -51,9 +55,11 @@ public:
     /// Returns a timer descriptor that is readable when a keep-alive is due, or -1 if there is no
     /// watchdog.
     int watchdog() const { return timer_; }
-    /// Sends a keep-alive (WATCHDOG=1), but only if every group's thread has run since the previous
-    /// call.
+    /// Clears the watchdog() timer and sends a keep-alive (WATCHDOG=1), unless a group's worker
+    /// thread is stuck. Groups that the member is leaving are not checked.
     void report_alive(const Groups& groups);
+    /// Clears the watchdog() timer. Sends a keep-alive only if the worker thread of each of
+    /// `groups` has woken up for a timer since the previous call.
     void report_alive(const std::vector<const Group*>& groups);
 
 private:
@@ -68,13 +74,14 @@ private:
     std::string keep_alive_ = "WATCHDOG=1\n";
     bool ready_ = false;
     std::set<const Group*> joined_;
-    bool changed_ = false;  ///< the status line is out of date
+    bool changed_ = false;  ///< true if the status line must be rebuilt
     std::string status_;
     /// The notifications to send, each in its own datagram: READY=1 or STOPPING=1, and the status
     /// line.
     std::array<std::string, 2> wanted_;
     std::array<std::string, 2> sent_;  ///< the entries of `wanted_` as they were last sent
-    /// Each group thread's count of loop wake-ups at the last watchdog check.
+    /// For each group, how often its worker thread had woken up for a timer as of the last
+    /// report_alive().
     std::map<const Group*, std::uint64_t> turns_;
 };
 

@@ -18,7 +18,7 @@ namespace quorate::apps {
 inline constexpr unsigned long wanted_descriptors = 16'384;
 
 /// Sets up signals and the descriptor limit, creates a session with `make(coordinator, signals)`,
-/// and runs it. Returns the exit status.
+/// joins the session's groups, and runs the session. Returns the exit status.
 template <class Make>
 int run_session(const std::string& subcommand, const std::string& name, const Make& make) {
     const Descriptor signals(take_over_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1}));
