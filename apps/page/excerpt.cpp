@@ -16,8 +16,8 @@ constexpr std::size_t most_nodes = 500;
 constexpr std::size_t most_children = 50;
 constexpr int most_questions = 40;
 constexpr std::size_t shown_data = 120;
-/// An `enough_bytes` of 1 makes Inspector::registry() stop after the first response, which holds up
-/// to 256 KiB or a single larger node.
+/// Passed as `enough_bytes`, this makes Inspector::registry() stop after the first response. A
+/// response holds up to 1024 nodes and about 256 KiB, or a single larger node.
 constexpr std::uint64_t one_answer = 1;
 
 /// Returns a sort key for depth-first order: a node's descendants come before its next sibling.

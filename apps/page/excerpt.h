@@ -11,8 +11,9 @@
 namespace quorate::apps::page {
 
 struct Excerpt {
-    Json nodes;                    ///< in depth-first order, with siblings sorted by name
-    std::uint64_t changed_at = 0;  ///< the registry's last change when the read began
+    Json nodes;  ///< in depth-first order, with siblings sorted by name
+    /// The registry's change counter (InspectedRegistry::changed_at) when the read began
+    std::uint64_t changed_at = 0;
 };
 
 /// Reads the excerpt with at most a few dozen requests. Stops early if `goes_on` returns false.

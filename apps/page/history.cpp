@@ -130,7 +130,8 @@ void History::take(const InspectedPolls& response, bool is_latest) {
     }
     if (is_latest) {
         if (std::exchange(agreed_, agreed) != agreed) ++actions_version_;
-        // A pending poll that the group no longer knows was lost with the members that knew it.
+        // `response` is from the member with the most recent state. A pending poll that it does not
+        // list was lost with the members that knew it, so mark that poll as lost.
         for (auto& [id, known] : polls_) {
             if (std::ranges::count(response.polls, id, &PollRecord::poll) > 0) continue;
             if (!known.record.outcome) known.record.outcome = Outcome::lost;

@@ -20,10 +20,12 @@ public:
     /// Merges one member's polls. `is_latest` is true if that member has the most recent state.
     void take(const InspectedPolls& response, bool is_latest);
 
-    /// Returns a counter that increases when an action is agreed on or becomes due. Every member
-    /// then has new data to report.
+    /// Returns a counter that increases whenever the list of agreed timed actions or the state of
+    /// one of them changes. Every member may then have new data to report.
     std::uint64_t actions_version() const { return actions_version_; }
-    /// Returns true if other members have reported how an action ended, but `member` has not yet.
+    /// Returns true if `member` should be queried again about a timed action. Either it last
+    /// reported the vote as open although the action is now agreed, or it was still waiting for an
+    /// action that has ended on another member.
     bool awaits(MemberId member) const;
     /// Returns a counter that increases whenever the result of describe() may have changed.
     std::uint64_t version() const { return version_; }
@@ -37,7 +39,9 @@ public:
 private:
     struct Election {
         ElectionRecord record;
-        int worth = 0;  ///< ranks the members' records of one election; the highest is kept
+        /// How informative `record` is; of all members' records of one election, the highest-ranked
+        /// is kept
+        int worth = 0;
     };
     /// One member's result for a timed action.
     struct Part {
@@ -57,8 +61,8 @@ private:
     std::vector<const Poll*> polls_about(Subject subject) const;
     std::vector<const ElectionRecord*> elections() const;
 
-    /// Keyed by the winner (or the previous leader if there is no winner), the term and the
-    /// outcome.
+    /// The best record of each election. The key is the winner (or the previous leader if there is
+    /// no winner), the term and the outcome.
     std::map<std::tuple<MemberId, std::uint64_t, ElectionOutcome>, Election> elections_;
     std::map<PollId, Poll> polls_;
     /// The agreed actions, as reported by the member with the most recent state.

@@ -32,7 +32,8 @@ Result<> serve_page(const InspectCommandOptions& options) {
     const auto server = page::Server::start(options.page_address, board);
     if (!server) return server.error();
     const page::Watch watch(options.inspector, board);
-    if (!(std::cout << (*server)->url() << '\n' << std::flush)) return Done{};  // main() reports it
+    // If the URL cannot be printed, return success here: main() reports the write error.
+    if (!(std::cout << (*server)->url() << '\n' << std::flush)) return Done{};
     while (poll(&signals, 1, -1) <= 0) {
     }
     // Skip the destructors: there is no state to save, and the threads may block for a long time on

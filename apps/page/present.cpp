@@ -10,8 +10,8 @@ namespace quorate::apps::page {
 
 namespace {
 
-/// A lease is short, so a leader's response that is older than this does not show whether the
-/// leader still holds it.
+/// The maximum age of a leader's response for the page to show its lease state. A lease is short,
+/// so an older response does not show whether the leader still holds it.
 constexpr Duration lease_is_known = std::chrono::milliseconds(500);
 constexpr std::size_t max_message_length = 400;
 

@@ -30,8 +30,9 @@ const StatusSample* best_of(const std::vector<StatusSample>& samples, bool with_
 
 class Present {
 public:
-    /// Returns the fields of /data, except those of the history and the registry. `samples`
-    /// begins with the endpoint that the user specified. `warnings` holds additional warnings.
+    /// Returns the fields of the JSON object at /data, except those of the history and the
+    /// registry. The first element of `samples` is for the endpoint that the user specified.
+    /// `warnings` is appended to the problems that are found, unless no member responds.
     Json describe(const std::string& group, const std::vector<StatusSample>& samples,
                   const std::vector<std::string>& warnings, std::int64_t now_ms);
 

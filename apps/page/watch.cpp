@@ -21,7 +21,7 @@ constexpr Duration fast_interval = 100ms;
 constexpr Duration slow_interval = 1s;
 constexpr Duration compose_interval = 40ms;
 constexpr Duration history_interval = 200ms;
-/// A response is discarded once the next response is overdue by this much.
+/// A member's last response is ignored once it is older than the polling interval plus this margin.
 constexpr Duration overdue = 1s;
 /// The most members that are polled directly. Further members are shown as the group reports them.
 constexpr std::size_t max_pollers = 128;
@@ -241,7 +241,8 @@ Result<> Watch::read_registry(const std::stop_token& stop, const Poller& poller,
     auto excerpt = read_excerpt(*inspector, [&stop] { return !stop.stop_requested(); });
     if (!excerpt) return excerpt.error();
     lock.lock();
-    // Discard the result: another member is now the source, and may have supplied a newer version.
+    // If another member has become the source during the read, discard the result, because that
+    // member may already have supplied a newer version.
     if (!poller.is_source) return Done{};
     found.state.second = excerpt->changed_at;
     shown_registry_ = found;
@@ -275,7 +276,8 @@ void Watch::assign_pollers(const std::vector<StatusSample>& all) {
     if (best == nullptr) return;
     if (const char* why = find_why_no_registry(source)) show_no_registry(why);
     const GroupStatus& status = best->response->status;
-    // The user's endpoint may differ from the endpoint that the member advertises, so match by id.
+    // The first poller queries the endpoint that the user gave, which may differ from the one that
+    // the member advertises. So identify that member by its id, to avoid polling it twice.
     const MemberId at_first = all.front().response ? all.front().response->status.id : MemberId{};
     std::vector<MemberInfo> wanted = status.members;
     std::erase_if(wanted, [at_first](const MemberInfo& member) {
@@ -294,8 +296,9 @@ void Watch::assign_pollers(const std::vector<StatusSample>& all) {
         const bool is_wanted = member != wanted.end();
         poller.is_polled_often =
             is_first || &its == best || &its == source || (is_wanted && member->voter);
-        // Keep polling a member that is outside the group but still responds, so that the page can
-        // warn about it.
+        // Keep polling a former member while it responds, so that the page can warn about it,
+        // unless the first poller covers it. Keep polling an unresponsive endpoint while no
+        // responding member is in the group.
         const bool is_of_interest =
             its.response ? its.response->status.id != at_first : status.state == State::outside;
         if (!is_first && !is_wanted && !is_of_interest) {

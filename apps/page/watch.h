@@ -5,8 +5,9 @@
 //   const page::Watch watch({.endpoint = "tcp://10.0.0.7:5600"}, board);
 //
 // Each member is polled by its own thread, so that an unresponsive member delays no other query. A
-// further thread reads the leader's registry, and another combines the results. The polling rate
-// does not depend on how many browsers read the Board.
+// further thread reads the registry from the member with the most recent state (normally the
+// leader), and another combines the results. The polling rate does not depend on how many browsers
+// read the Board.
 #pragma once
 
 #include <chrono>
@@ -25,7 +26,8 @@ namespace quorate::apps::page {
 class Watch {
 public:
     /// Starts polling. `first` specifies an endpoint to query, or a group to discover. `board` must
-    /// outlive this object, and has all of its fields when the constructor returns.
+    /// outlive this object. The constructor fills `board` with initial values, so it can be served
+    /// at once.
     Watch(InspectorOptions first, Board& board);
     /// Stops the threads, and waits for pending queries.
     ~Watch();
@@ -38,7 +40,8 @@ private:
 
     /// The threads and state for polling one endpoint. Guarded by mutex_.
     struct Poller {
-        std::string endpoint;  ///< constant; if empty, a member is found by discovery
+        /// The endpoint to poll, which never changes; if empty, a member is found by discovery
+        std::string endpoint;
         StatusSample last;
         Clock::time_point heard_at;
         bool is_polled_often = true;  ///< true if polled at the short interval
@@ -50,8 +53,8 @@ private:
         std::jthread thread;
         std::jthread reader;  ///< reads the registry; started when `is_source` is first set
     };
-    /// The member's state at a polling thread's last history queries, used to skip redundant
-    /// queries.
+    /// A member's state at the time when its elections and polls were last queried. The polling
+    /// thread uses it to skip redundant queries.
     struct Asked {
         MemberId member;
         MemberId leader;
@@ -63,7 +66,8 @@ private:
     };
 
     struct ShownRegistry {
-        std::pair<IncarnationId, std::uint64_t> state;  ///< the incarnation and `changed_at`
+        /// The version shown: the incarnation and the registry's `changed_at`
+        std::pair<IncarnationId, std::uint64_t> state;
         /// The member that last confirmed this version, and its commit index at that time.
         std::pair<MemberId, std::uint64_t> seen_at;
     };
@@ -94,9 +98,10 @@ private:
     std::mutex mutex_;   ///< Guards the fields below. Never held during a query to a member.
     std::string group_;  ///< the group's name; if not given, set by the first response
     History history_;
-    /// Empty while the page shows a message instead of the registry.
+    /// The registry version that the page shows, or nullopt while it shows a message instead.
     std::optional<ShownRegistry> shown_registry_;
-    /// The first element polls the target of `first_`, and is never removed.
+    /// One poller per endpoint. The first element polls the target of `first_`, and is never
+    /// removed.
     std::list<Poller> pollers_;
     std::jthread composer_;
 };
