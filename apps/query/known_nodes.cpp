@@ -25,7 +25,8 @@ Json describe(const InspectedNode& node, bool exists) {
 
 std::vector<Json> KnownNodes::poll(Inspector& inspector, std::uint64_t commit_index) {
     if (known_at_ == commit_index) return {};
-    // Check the root first, so that the whole tree is fetched only if something has changed.
+    // Fetch only the root first. The response includes the registry's change counter, so the whole
+    // tree is fetched only if something has changed.
     const auto root = inspector.registry("/");
     const bool same = root && has_polled_ && root->changed_at == changed_at_;
     if (same || (!root && has_none(root.error()))) known_at_ = commit_index;

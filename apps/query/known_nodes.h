@@ -16,8 +16,9 @@ namespace quorate::apps {
 class KnownNodes {
 public:
     /// Returns a `node` event for each node that was created, removed or modified since the
-    /// previous call. Returns no events on the first call, if the member does not respond, or if
-    /// `commit_index` has not changed since the last successful poll.
+    /// registry was last read. The first successful read only records the nodes. Also returns no
+    /// events if a query fails, or if `commit_index` has not changed since the last successful
+    /// poll.
     std::vector<Json> poll(Inspector& inspector, std::uint64_t commit_index);
 
 private:

@@ -36,7 +36,8 @@ int with_inspect_options(const std::string& name, Manual (*manual)(), const Argu
     return run(*options);
 }
 
-/// Like with_inspect_options(), but opens an Inspector and calls `run(inspector, options)`.
+/// Like with_inspect_options(), but opens an Inspector and calls `run(inspector, options)`. For
+/// `registry copy`, which contacts no member, calls run_copy() instead.
 template <class Run>
 int inspect(const std::string& name, Manual (*manual)(), const Arguments& arguments, Run&& run) {
     return with_inspect_options(name, manual, arguments, [&](const InspectCommandOptions& options) {
