@@ -18,7 +18,8 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// A request copies a message or topic of up to this size into memory that join_group() reserved.
+/// The maximum size of a message or topic that a request copies into memory reserved by
+/// join_group(). Longer data needs an allocation.
 inline constexpr std::size_t preallocated_message_bytes = 4096;
 
 namespace detail {
@@ -50,8 +51,8 @@ std::string_view view_of(const T& bytes) {
     }
 }
 
-/// Returns a payload for one request. Up to preallocated_message_bytes, the payload only refers to
-/// `bytes`, and the request makes the copy. Longer data is copied here.
+/// Returns a payload for one request. If `bytes` has at most preallocated_message_bytes, the
+/// payload only refers to it, and the request makes the copy. Longer data is copied here.
 template <ByteView T>
 Payload for_request(const T& bytes) {
     const std::string_view view = view_of(bytes);

@@ -54,18 +54,18 @@ struct KeptData {
 /// damaged directory and while a member is running.
 Result<KeptData> inspect_data(const std::string& path);
 
-/// Moves the member's files to a subdirectory of `path`. The member then starts as a new member and
-/// receives all data from the others. It can only join an existing group: repaired members do not
-/// found a group among themselves. Returns the location of the old files: one subdirectory, or
-/// `path/set-aside-*` if there are several, including earlier ones. Returns an empty string if
-/// there were no files.
+/// Moves the member's files to a subdirectory of `path`. At its next start, the member is a new
+/// member and receives all data from the rest of its group. It can only join an existing group:
+/// repaired members do not found a group among themselves. Returns the subdirectory that holds the
+/// old files, or the pattern `path/set-aside-*` if there are several such subdirectories, as after
+/// an earlier repair. Returns an empty string if there were no files.
 Result<std::string> repair_data(const std::string& path);
 
-/// Starts a new group from this member's data, for use when a majority of the group is permanently
-/// lost. This member is the only one in the new group until others join. Repair all other members
-/// before starting them. Changes that only the lost members had are gone, and uncommitted entries
-/// in this member's log become committed. Returns the location of the old files, like
-/// repair_data().
+/// Rewrites the directory so that its member starts a new incarnation of the group from the stored
+/// data. Use it when a majority of the group is permanently lost. This member is the only one in
+/// the new incarnation until others join. Call repair_data() for every other member before starting
+/// it. Changes that only the lost members had are gone, and uncommitted entries in this member's
+/// log become committed. Returns the location of the old files, like repair_data().
 Result<std::string> recover_data(const std::string& path);
 
 }  // namespace quorate

@@ -13,7 +13,8 @@
 //
 // The main differences from a group's registry are (docs/how-to/zookeeper.md lists them all):
 //   - If the connection breaks, a request in flight fails with unknown_outcome. Registry::retry()
-//     does not resend it. The retry fails with too_late once the registry reflects the outcome.
+//     does not resend it. Instead, the retry waits until the local copy shows whether the request
+//     was applied, and then fails with too_late.
 //   - Lock::held() relies on the servers' clocks and is not a guarantee. To be safe, change the
 //     registry in a transaction that includes held(lock).
 //   - Identities are users with passwords: identify({"digest:ann:secret"}). Access lists contain

@@ -53,8 +53,9 @@ public:
 
     /// Returns true if this component is certain to hold the lock now. The call takes no mutex.
     bool held() const;
-    /// Returns the fencing token of the current grant, or 0 if the lock is not held. The token is
-    /// greater than those of all earlier holders.
+    /// Returns the fencing token of the current grant, or 0 if the lock is not held. Tokens
+    /// increase in queue order, so the token is greater than that of every holder that queued
+    /// earlier.
     std::uint64_t token() const;
 
     /// Sets the handler that is called when the lock is granted, replacing any previous handler.
@@ -64,9 +65,9 @@ public:
     /// granted again with the same token, which means that no other contender took this holder's
     /// place in between.
     void on_lost(std::function<void()> handler);
-    /// Sets the handler that is called if this component cannot queue for the lock, with
-    /// bad_argument (invalid path), no_access or not_coordinated. The component then stops waiting
-    /// for the lock.
+    /// Sets the handler that is called if this component cannot queue for the lock, with an error
+    /// such as bad_argument (invalid path), no_access or not_coordinated. The component then stops
+    /// waiting for the lock until acquire() is called again.
     void on_refused(std::function<void(const Error&)> handler);
 
 private:

@@ -9,7 +9,7 @@
 // A record is a plain value that holds one member's view of one poll. Records from different
 // members describe the same poll if their `poll` fields are equal. Such records may differ in their
 // times and in the local outcome of an action. If a member missed part of a poll because it lagged
-// or restarted, its record has no `ballots`, and may lack `number` and `requester`.
+// or restarted, its record may lack `ballots`, `number` and `requester`.
 #pragma once
 
 #include <cstdint>
@@ -49,8 +49,8 @@ enum class ActionFate : std::uint8_t {
 
 struct PollRecord {
     PollId poll;               ///< the poll's id, which is the same at all members
-    /// The index of the log entry that opened the poll. It is the same at all members, and
-    /// increases within an epoch.
+    /// The index of the log entry that opened the poll, or 0 if this member does not know it. The
+    /// index is the same at all members, and increases within an epoch.
     std::uint64_t number = 0;
     std::uint64_t epoch = 0;
     MemberId requester;
@@ -60,7 +60,7 @@ struct PollRecord {
     Voting kind = Voting::majority;
     Subject subject = Subject::value;
     std::int64_t opened_ns = 0;  ///< when this member learned of the poll (CLOCK_REALTIME)
-    Duration took{};  ///< the time from opened_ns until this member knew the outcome
+    Duration took{};  ///< the time from opened_ns until this member knew the outcome; 0 while open
     std::optional<Outcome> outcome;  ///< empty while the poll is open
     std::uint32_t yes_votes = 0;
     std::uint32_t no_votes = 0;
@@ -75,8 +75,8 @@ struct PollRecord {
     bool operator==(const PollRecord&) const = default;
 };
 
-/// The number of recent records that a member keeps. Records of open polls and armed actions are
-/// discarded last.
+/// The maximum number of poll records that a member keeps. A new record replaces the oldest one,
+/// but records of open polls and armed actions are replaced last.
 inline constexpr std::size_t kept_polls = 32;
 inline constexpr std::size_t kept_ballots = 64;
 inline constexpr std::size_t kept_topic_bytes = 128;

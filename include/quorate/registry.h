@@ -161,10 +161,10 @@ private:
 };
 
 /// The argument of a view's handler: the current state of the watched node, and the children that
-/// were created (`joined`), removed (`left`) or changed since the previous call. For watch(), the
-/// lists hold child names. For watch_tree(), they hold relative paths such as "db/host", with
-/// parents before their children. A node that was removed and created again appears in both
-/// `joined` and `left`.
+/// were created (`joined`), removed (`left`) or changed since the previous call. In the first call,
+/// all children count as created. For watch(), the lists hold child names. For watch_tree(), they
+/// hold relative paths such as "db/host", with parents before their children. A node that was
+/// removed and created again appears in both `joined` and `left`.
 struct Change {
     std::string_view path;
     Node node;
@@ -199,10 +199,11 @@ public:
     Presence& operator=(Presence&&) noexcept;
     ~Presence();
 
-    /// Returns true if the node currently exists in the state that Registry::find() reads.
+    /// Returns true if this Presence's node is visible to Registry::find(), belongs to the current
+    /// session and is not being removed.
     bool exists() const;
-    /// Returns the node's path, including any sequence number, or an empty string if the node has
-    /// not been created yet.
+    /// Returns the path at which the node was last created, including any sequence number, or an
+    /// empty string if the node has not been created yet.
     const std::string& path() const;
     /// Replaces the node's data asynchronously. If an access list or the size limit rejects the
     /// change, the node keeps its old data, and the handler passed to announce() receives the
@@ -306,10 +307,10 @@ public:
     // Reads and views must be used on the component's thread.
 
     /// Returns the node at `path`, or an absent node if there is none. Never locks, copies or
-    /// blocks. This member's own changes are visible once their outcome has been delivered. Other
-    /// members' changes are visible shortly after those members receive the outcome, or after
-    /// Group::sync(). Inside a view's handler, find() reads the state that the handler was called
-    /// for, even after Group::await().
+    /// blocks. This member's own change is visible once its outcome has been delivered. Another
+    /// member's change is visible shortly after that member receives the outcome; to be sure of
+    /// seeing it, wait for Group::sync(). Inside a view's handler, find() keeps reading the state
+    /// that the handler was called for, even if the handler calls Group::await().
     Node find(std::string_view path) const;
     /// Returns an error if this component holds no registry: bad_argument for a witness, or
     /// not_coordinated in a group of kind `membership`. In that case find() and views see no nodes,
@@ -326,12 +327,13 @@ public:
     /// with nested sections.
     [[nodiscard]] View watch_tree(std::string path, std::function<void(const Change&)> changed);
 
-    /// Keeps an ephemeral node at `path` for as long as the returned Presence exists. The node is
-    /// created again when this member rejoins the group, or when another component's node at that
-    /// path is removed. Missing parents are created without an access list, so anyone may change
-    /// them. `told` is called with the path once the node exists, or with the error that prevents
-    /// its creation, such as node_exists while another component holds the path. After a permanent
-    /// error, creation is not retried until Presence::set() is called.
+    /// Keeps an ephemeral node at `path` for as long as the returned Presence exists. If the node
+    /// disappears, for example because this member dropped out of the group, it is created again.
+    /// If another component's node occupies `path`, creation waits until that node is removed.
+    /// Missing parents are created without an access list, so anyone may change them. `told` is
+    /// called with the path each time the node is created, or with the error that prevents its
+    /// creation, such as node_exists while `path` is occupied. After a permanent error, such as
+    /// no_access, creation is not retried until Presence::set() is called.
     [[nodiscard]] Presence announce(std::string path, std::string data = {}, NodeOptions options = {},
                                     std::function<void(const PartDone&)> told = {});
 

@@ -32,7 +32,7 @@ struct CopyNews {
     enum class Kind : std::uint8_t {
         differs,  ///< the node differs between source and target; `text` gives the reason
         notice,  ///< a general message in `text`, for example about a lost connection
-        caught_up,  ///< follow mode has finished a full pass and the changes made during it
+        caught_up,  ///< follow mode has copied the whole tree and the changes made meanwhile
         would_make,
         would_change,
         would_remove,
@@ -49,20 +49,22 @@ struct CopyOptions {
     std::string path = "/";  ///< the root of the subtree to copy
     /// Rewrites identities in access lists: each key (SCHEME:ID) is replaced by its value.
     std::map<std::string, std::string> identities = {};
-    /// If true, removes nodes that exist only in the target and overwrites nodes that are newer
-    /// there. If false, such nodes are kept and reported. However, if the target has no such nodes
-    /// when the copy starts, any that appear later are treated as stale copies and trimmed.
+    /// If true, the copy removes nodes that exist only in the target and overwrites nodes that are
+    /// newer there. If false, it keeps and reports such nodes, or fails with not_empty in follow
+    /// mode. If the target has no such nodes at the start, the copy behaves as if this were true,
+    /// because it assumes that it wrote any such node itself.
     bool trim = false;
     bool dry_run = false;  ///< if true, reports the planned changes without making them
-    /// If set, the copy keeps replicating changes from the source while this function returns true,
-    /// and then makes a final pass. The function is called at least ten times per second.
+    /// If set, enables follow mode: the copy keeps replicating changes from the source while this
+    /// function returns true, and then makes a final pass. The function is called at least ten
+    /// times per second.
     std::function<bool()> follow_while = {};
     /// How long either ensemble may be unreachable before the copy fails. In follow mode there is
     /// no limit once both ensembles have been reached.
     std::chrono::milliseconds patience = std::chrono::seconds(30);
-    /// The maximum number of steps by which the copy advances a node's version or its next sequence
-    /// number. Apache's server needs one write per version step and two per sequence number step. A
-    /// node that would need more steps is reported as differing.
+    /// The maximum number of steps by which the copy advances a target node's version or next
+    /// sequence number to match the source. Apache's server needs one write per version step and
+    /// two per sequence number step. A node that would need more steps is reported as differing.
     std::uint32_t most_steps = 1'000'000;
     std::function<void(const CopyNews&)> on_news = {};
 };
@@ -75,9 +77,10 @@ struct CopyReport {
     std::uint64_t made = 0;       ///< nodes created in all passes
     std::uint64_t changed = 0;    ///< nodes changed in all passes
     std::uint64_t removed = 0;    ///< nodes removed in all passes
-    bool is_settled = false;  ///< false if the tree kept changing during all of the final passes
+    /// False if no final pass over the tree could confirm that it had stopped changing
+    bool is_settled = false;
 
-    /// Returns true if the two trees are equal.
+    /// Returns true if the last pass confirmed that the two trees are equal.
     bool is_whole() const { return is_settled && differing == 0; }
 };
 
@@ -87,7 +90,7 @@ struct CopyReport {
 ///
 /// Errors: bad_argument; no_answer (an ensemble was unreachable for CopyOptions::patience);
 /// no_access (a login is missing or was rejected); no_node (the path does not exist in the source);
-/// not_empty (the target appears to be the ensemble that is in use).
+/// not_empty (source and target appear to be swapped, or follow mode needs CopyOptions::trim).
 Result<CopyReport> copy_registry(const CopyOptions& options);
 
 }  // namespace quorate

@@ -93,11 +93,11 @@ struct ServeOptions {
     /// `digest`, `x509` or `ip` [enforce.auth.schemes].
     std::vector<std::string> needed_schemes = {};
     bool skips_access_lists = false;  ///< if true, access lists are not checked [skipACL]
-    /// If true, clients with write access to /zookeeper/config may change `ensemble` with
-    /// `reconfig` requests [reconfigEnabled]. The new configuration is stored in that registry
-    /// node. The program is responsible for acting on it, as `quorate serve` does. A member named
-    /// `server-N` rejects the request unless a majority of the new participants is connected; it
-    /// identifies them with server_id_of().
+    /// If true, clients with write access to /zookeeper/config may change the server list
+    /// (`ensemble`) with `reconfig` requests [reconfigEnabled]. The new list is stored in that
+    /// registry node. The program is responsible for acting on it, as `quorate serve` does. If this
+    /// member is named `server-N`, it rejects a request unless a majority of the new list's
+    /// participants is connected. It matches members to the list's entries with server_id_of().
     bool reconfigurable = false;
     /// Options for the server's log, which is written in dispatch(). The server logs its status
     /// (category group, level info) and rejected clients (category net, level warning). Rejections

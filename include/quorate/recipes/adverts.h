@@ -31,10 +31,10 @@ struct Advert {
 };
 
 struct AdvertOptions {
-    /// If true, the request fails immediately with node_exists if this member knows of an advert
-    /// with that name, including its own. The check is local: if two members advertise at the same
-    /// time, both adverts remain. For a unique name, use Registry::announce() in a coordinated
-    /// group.
+    /// If true, advertise() fails immediately with node_exists if this member already knows of an
+    /// advert with the same name, even one of its own. The check is local: if two members advertise
+    /// at the same time, both adverts remain. For a unique name, use Registry::announce() in a
+    /// coordinated group.
     bool fail_if_exists = false;
 };
 

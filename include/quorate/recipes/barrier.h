@@ -33,11 +33,13 @@ public:
     void enter();  ///< Marks this component as having arrived at the barrier.
     void leave();  ///< Marks this component as having finished its task.
     /// Sets the handler that is called once after each enter(), when all participants have been in
-    /// the barrier at the same time. It is called even if this component dispatches only after
-    /// others have left again.
+    /// the barrier at the same time. It is called even if some participants have already left by
+    /// the time this component dispatches.
     void on_all_there(std::function<void()> handler);
-    /// Sets the handler that is called once after each leave(), when all participants of the same
-    /// round have left the barrier or the group.
+    /// Sets the handler that is called once after each leave(), when all participants of this
+    /// component's round have left the barrier or the group. If leave() was called before the
+    /// on_all_there() handler ran, there is no such round, and the handler is called in the next
+    /// dispatch.
     void on_all_gone(std::function<void()> handler);
     /// Sets the handler that is called if this component cannot enter the barrier, like
     /// Lock::on_refused().

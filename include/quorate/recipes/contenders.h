@@ -21,12 +21,12 @@ struct Contender {
     std::string name;  ///< LockOptions::name, or the node data written by a ZooKeeper client
     std::uint64_t token = 0;  ///< the fencing token that the contender has while it holds the lock
     bool shared = false;
-    bool has_turn = false;  ///< true if no earlier contender blocks this contender
+    /// True if the contenders ahead in the queue let this one hold the lock
+    bool has_turn = false;
 };
 
-/// Returns the contenders for the lock at `path` in queue order, so the holders come first.
-/// `holders` must match LockOptions::holders. Does not block. Use it only on the component's
-/// thread.
+/// Returns the contenders for the lock at `path` in queue order, oldest first. `holders` must match
+/// LockOptions::holders. Does not block. Use it only on the component's thread.
 std::vector<Contender> contenders(const Registry& registry, const std::string& path, std::uint32_t holders = 1);
 
 }  // namespace quorate

@@ -48,7 +48,7 @@ public:
     bool is_mine(std::string_view key) const;
 
     /// Sets the handler that is called when keys may have moved: once in the next dispatch, and
-    /// then whenever a component joins or leaves.
+    /// then whenever a component joins or leaves, or the data of one of the ring's nodes changes.
     void on_changed(std::function<void()> handler);
     /// Sets the handler that is called if this component's node cannot be created, with the errors
     /// of Registry::announce().

@@ -7,10 +7,11 @@
 //                            if (lease) clean_up();  // otherwise it is another machine's job
 //                        });
 //
-// Two holders never overlap, even if the wall clocks are changed. The holder measures the lease
-// from the time of its request. The group's leader measures it from the grant, and adds 1% to allow
-// for clock drift. Both use clocks that cannot be set. A new leader restarts the timer. A lease
-// that is not renewed may therefore become free late, by up to its length, but never early.
+// A lease never becomes free before its holder considers it expired, even if the wall clocks are
+// changed. The holder measures the lease from the time of its request. The group's leader measures
+// it from the grant, and adds 1% to allow for clock drift. Both use clocks that cannot be set. A
+// new leader restarts the timer. A lease that is not renewed may therefore become free late, by up
+// to its length for each change of leader, but never early.
 //
 // Leases last only as long as the rest of the registry. If the group's incarnation is abandoned,
 // another holder may get the lease early. To guard against that, pass the token to the protected
@@ -39,11 +40,12 @@ class Lease {
 public:
     Lease() = default;  ///< Creates an expired lease.
 
-    /// Requests a lease without blocking. Each holder has a child node of `path`, which is created
-    /// if it is missing. `told` is called once, with the lease or an error: node_exists if others
-    /// hold the lease, and otherwise the error of the last attempt. After unknown_outcome the lease
-    /// may have been granted; call take() again, which renews it in that case. Use it only on the
-    /// component's thread.
+    /// Requests a lease without blocking. Each holder has a child node of `path`, and `path` is
+    /// created if it is missing. `told` is called once, with the lease or an error: bad_argument if
+    /// `options` is invalid, node_exists if the maximum number of other holders has the lease, and
+    /// otherwise the error of the last attempt. After unknown_outcome the lease may have been
+    /// granted; call take() again, which renews it in that case. Use it only on the component's
+    /// thread.
     static void take(Registry& registry, const std::string& path, const LeaseOptions& options,
                      const std::function<void(const Result<Lease>& lease)>& told);
 

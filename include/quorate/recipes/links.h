@@ -26,8 +26,9 @@ namespace [[gnu::visibility("default")]] quorate {
 std::string resolve(const Registry& registry, const std::string& path);
 
 /// Returns the properties of the node that `path` resolves to, like properties_of(Node), but with
-/// property links replaced by their values. A dangling or circular link is returned unchanged. A
-/// view of this node is not notified when a linked node changes.
+/// property links replaced by their values. A dangling or circular link is returned unchanged.
+/// Registry::watch() does not follow links, so a watch on this node does not report changes to a
+/// linked node.
 std::map<std::string, std::string> properties_of(const Registry& registry,
                                                  const std::string& path);
 

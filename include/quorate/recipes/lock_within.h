@@ -20,17 +20,18 @@ namespace [[gnu::visibility("default")]] quorate {
 /// registry's Coordinator or OpenedRegistry (ensemble.h), whose other handlers also run during the
 /// wait.
 ///
-/// Errors: `timeout` if the lock is not granted within `wait`; the errors of Lock::on_refused();
-/// bad_argument if dispatch() does nothing, which is the case inside a handler and for groups whose
-/// events are pulled (Group::pull_events). After an error, this component is no longer in the
-/// lock's queue.
+/// Errors: `timeout` if the lock is not granted within `wait`, which is capped at 24 hours; the
+/// errors of Lock::on_refused(); bad_argument if dispatch() keeps returning without running a
+/// handler, as it does inside a handler or while events wait to be pulled (Group::pull_events).
+/// After an error, this component is no longer in the lock's queue.
 template <class Dispatcher>
 Result<Lock> lock_within(Dispatcher& dispatcher, Registry& registry, const std::string& path, Duration wait,
                          LockOptions options = {}) {
     const auto deadline = std::chrono::steady_clock::now() + std::min<Duration>(wait, std::chrono::hours(24));
     std::optional<Error> refused;
     Lock lock(registry, path, std::move(options));
-    lock.on_granted([](std::uint64_t) {});  // dispatch() returns when a handler has run
+    // An empty handler, so that a grant makes dispatch() return
+    lock.on_granted([](std::uint64_t) {});
     lock.on_refused([&refused](const Error& why) { refused = why; });
     lock.acquire();
     int in_vain = 0;
@@ -38,8 +39,8 @@ Result<Lock> lock_within(Dispatcher& dispatcher, Registry& registry, const std::
         if (refused) return *refused;
         const Duration left = deadline - std::chrono::steady_clock::now();
         if (left <= Duration::zero()) return Error{ErrorCode::timeout, path + ": timed out waiting for the lock"};
-        // dispatch() returns 0 immediately if it cannot run handlers. A signal has the same effect,
-        // but not a thousand times in a row.
+        // Count the consecutive calls that run no handler. A signal can cause one such call, but a
+        // thousand in a row mean that dispatch() cannot run handlers here.
         in_vain = dispatcher.dispatch(left) == 0 ? in_vain + 1 : 0;
         if (in_vain > 1000) {
             return Error{ErrorCode::bad_argument,

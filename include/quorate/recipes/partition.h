@@ -38,7 +38,8 @@ public:
     bool owns(const std::string& thing) const;
     /// Sets the handler that is called with this component's items whenever they change.
     void on_changed(std::function<void(const std::set<std::string>& mine)> handler);
-    /// Sets the handler that is called if this component cannot take part, like Lock::on_refused().
+    /// Sets the handler that is called if this component cannot join the partition or queue for an
+    /// item's lock. It receives the errors of Registry::announce() and Lock::on_refused().
     void on_refused(std::function<void(const Error&)> handler);
 
 private:

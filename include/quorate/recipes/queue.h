@@ -30,7 +30,7 @@ public:
     /// first.
     struct Priority {
         explicit Priority(std::uint32_t its_number) : number(its_number) {}
-        std::uint32_t number;  ///< 0 to 999; items without a priority have 100
+        std::uint32_t number;  ///< 0 to 999; the default priority is 100
     };
 
     /// An item that stays in the queue while this component processes it. No other consumer

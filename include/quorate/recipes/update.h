@@ -18,10 +18,11 @@ namespace [[gnu::visibility("default")]] quorate {
 /// node is missing, the function receives an empty string, and its result creates the node.
 using Edit = std::function<std::optional<std::string>(std::string data)>;
 
-/// Applies `edit` to the node at `path`, without blocking. `done` is called once, with the error of
-/// the last attempt if that failed. unknown_outcome means that the change may or may not have been
-/// applied, for example because the group had no stable leader for 15 s. Any other error means that
-/// it was not applied. The change is never applied twice. Use it only on the component's thread.
+/// Applies `edit` to the node at `path`, without blocking. `done` is called once with the outcome,
+/// which is success if `edit` leaves the node unchanged. The error unknown_outcome means that the
+/// change may or may not have been applied, for example because the group had no stable leader for
+/// 15 s. Any other error means that it was not applied. The change is never applied twice. Use it
+/// only on the component's thread.
 void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done = {});
 
 /// Atomically adds `amount` to the integer stored at `path`, using update(). A missing node counts
