@@ -23,15 +23,16 @@ struct ImportedNode {
     std::optional<std::string> data;  ///< if absent, an existing node keeps its data
 };
 
-/// The input limit. It leaves room for the export of a full registry, which base64 makes larger
-/// than its data.
+/// The maximum size of the input. It leaves room for the export of a full registry, whose data
+/// grows when it is encoded as base64.
 constexpr std::uint64_t most_bytes_read = std::uint64_t{16} << 30;
-/// The line limit. It exceeds the largest node's data in any JSON encoding.
+/// The maximum length of an input line. It exceeds the size of the largest node's data in any JSON
+/// encoding.
 constexpr std::size_t longest_node_line = std::size_t{100} << 20;
 
-/// Returns true if `line` has exactly the fields that `tree -o json` and `get -o json` print. The
-/// metadata in such a line only describes the source node and can be ignored. In any other line, it
-/// would be a request that import cannot honor.
+/// Returns true if `line` has exactly the fields that `tree -o json` and `get -o json` print.
+/// Import ignores the metadata (such as `version`) in such a line, because it only describes the
+/// source node. In any other line, metadata is rejected, because import cannot set it.
 bool is_node_description(const Json& line) {
     constexpr std::array fields = {"path",       "data",       "version",
                                    "ephemeral",  "children",   "created_at",

@@ -8,9 +8,9 @@
 
 namespace quorate::apps {
 
-/// Removes the subtree at `path`, including nodes that other clients add in the meantime. The root
-/// node `/` is never removed. Returns no_node if `path` does not exist, or the error of a failed
-/// change.
+/// Removes the subtree at `path`. If other clients change the subtree in the meantime, reads it
+/// again and retries, for up to 100 attempts. The root node `/` is never removed. Returns no_node
+/// if `path` does not exist, or the error of a failed read or change.
 Result<> remove_with_all_below(Inspector& inspector, const InspectCommandOptions& options,
                                const std::string& path);
 

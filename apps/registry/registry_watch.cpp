@@ -31,8 +31,8 @@ struct Seen {
         }
         return seen;
     }
-    /// Returns the names of the children that are absent from `other` or have a different creation
-    /// number there.
+    /// Returns the names of this node's children that are absent from `other`, or that have a
+    /// different `created_at` there because they were removed and created again.
     Json beyond(const Seen& other) const {
         Json names = Json::array();
         for (const auto& [name, made] : children) {
