@@ -51,8 +51,9 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
             if (const auto state = weak.lock()) state->recheck();
         });
     }
-    /// Drops this participant's node if the session is lost after the round has started. Otherwise
-    /// the node would be recreated with a new sequence number and count toward the next round.
+    /// Watches the session, and gives up this participant's node if the session is lost after the
+    /// round has started. Otherwise the node would be recreated with a new sequence number and
+    /// count toward the next round.
     void watch_session() {
         session = registry.watch_session([weak = weak_from_this()](Session now) {
             const auto state = weak.lock();
@@ -72,7 +73,8 @@ struct Barrier::State : std::enable_shared_from_this<Barrier::State> {
     }
 
     void recheck() {
-        // The node is looked up twice, because a handler in between may await() and invalidate it.
+        // Look the node up for each check, because the first check may run a handler that calls
+        // await(), which invalidates the Node.
         if (waits == Waits::for_all) check_all_entered(registry.find(path));
         if (waits == Waits::for_all_to_leave) check_all_left(registry.find(path));
     }
@@ -148,7 +150,7 @@ void Barrier::enter() {
 void Barrier::leave() {
     state_->waits = State::Waits::for_all_to_leave;
     state_->presence.reset();
-    state_->watch();  // the other participants may have left already
+    state_->watch();  // forces a check, as the other participants may have left already
 }
 void Barrier::on_all_there(std::function<void()> handler) {
     state_->all_there = std::move(handler);

@@ -12,8 +12,8 @@ namespace {
 constexpr std::uint32_t most_weight = 100;
 
 // All members must compute the same owner on any machine and in any version, so hash_of() and
-// spread() must never change. They are FNV-1a and the splitmix64 finalizer, which scatters similar
-// inputs.
+// spread() must never change. hash_of() is FNV-1a. spread() is the splitmix64 finalizer, which
+// scatters similar inputs.
 std::uint64_t hash_of(std::string_view text) {
     std::uint64_t hash = 0xCBF29CE484222325;
     for (const char each : text) {

@@ -26,9 +26,9 @@ Duration length_for_leader(Duration length) {
 
 }  // namespace
 
-// One attempt to take a lease. The transaction also rewrites the parent node, conditional on the
-// version that was read. Of several concurrent attempts only the first succeeds, and the others
-// read the holders again.
+// The state of one Lease::take() call. The transaction that creates the holder's node also rewrites
+// the parent node, on condition that its version is unchanged. So only the first of several
+// concurrent attempts succeeds, and the losers count the holders again.
 class Lease::Taking : public std::enable_shared_from_this<Taking> {
 public:
     Taking(Registry& registry, std::string path, LeaseOptions options,
@@ -48,8 +48,8 @@ public:
             return end(Error{ErrorCode::bad_argument,
                              "invalid lease length: expected a duration above 0"});
         }
-        // The local replica may be stale and still show an expired lease. A check through the log
-        // brings it up to date first.
+        // The local replica may be stale and still show an expired lease. A check transaction goes
+        // through the log, so the replica is up to date once it completes.
         ask(Transaction{}.check(path_), [](Taking& self, const RequestDone& done) {
             const bool is_new = recipes::lost_race(done);  // the parent node does not exist yet
             done.error && !is_new ? self.end(*done.error) : self.recheck();

@@ -45,7 +45,7 @@ std::string resolve_with(const Registry& registry, const std::string& path, int&
 }
 
 /// Returns the property `name` of the node at `path`, following property links. Returns nullopt if
-/// the property is missing or the links form a cycle.
+/// the property is missing, or is not found within `most_links` nodes, as in a cycle.
 std::optional<std::string> find_property(const Registry& registry, std::string path,
                                          std::string name) {
     for (int followed = 0; followed < most_links; ++followed) {

@@ -86,7 +86,8 @@ Partition::Partition(Registry& registry, const std::string& path, std::vector<st
     const auto recheck = [&registry, members, weak = state_->weak_from_this()] {
         if (const auto state = weak.lock()) state->share_out(registry.find(members));
     };
-    // This member's position is known only once its node exists, so reassign the items then.
+    // This member's share depends on its node's sequence number, so reassign the items whenever
+    // that node has been created.
     const auto on_status = [recheck, weak = state_->weak_from_this()](const PartDone& done) {
         if (!done.error) return recheck();
         if (const auto state = weak.lock()) state->refuse(*done.error);

@@ -18,17 +18,18 @@ bool is_outcome_unknown(const RequestDone& done) {
     return done.error && done.error->code == ErrorCode::unknown_outcome;
 }
 
-/// Returns the node name prefix for `priority`. Nodes are sorted by name, and items of the default
-/// priority have only a sequence number. "-" sorts before all digits, and "p" after them.
+/// Returns the node name prefix for `priority`, chosen so that sorting by name sorts by priority.
+/// The default priority has no prefix, so its names start with a digit. Lower numbers start with
+/// "-", which sorts before all digits, and higher numbers with "p", which sorts after them.
 std::string prefix_of(std::uint32_t priority) {
     if (priority == usual_priority) return "";
     const std::string digits = std::to_string(last_priority + 1 + priority).substr(1);
     return (priority < usual_priority ? "-" : "p") + digits + "-";
 }
 
-/// Returns a new path for the marker, an ephemeral child that exists while a consumer holds the
-/// item. The name is random, so a consumer that lost the item cannot release or finish it while
-/// another consumer holds it.
+/// Returns a new path for a marker under the item at `node`. A marker is an ephemeral child that
+/// exists while a consumer holds the item. Its name is random, so a consumer that lost the item
+/// cannot release or finish it while another consumer holds it.
 std::string new_mark_on(const std::string& node) {
     std::random_device random;
     return node + "/held-" + std::to_string(random()) + "-" + std::to_string(random());
@@ -110,7 +111,7 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     View view = {};
     View session = {};
     bool watches = false;
-    bool asks = false;  ///< true while a request for the first waiting taker is in flight
+    bool asks = false;  ///< true while a request to claim an item for waiting.front() is in flight
 
     void add(Taker taker) {
         waiting.push_back(std::move(taker));
@@ -127,8 +128,9 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
         view = registry.watch_tree(path, [recheck](const Change&) { recheck(); });
         session = registry.watch_session([recheck](Session) { recheck(); });
     }
-    /// Reports permanent errors: the path is invalid, or this member holds no registry. A watch
-    /// would just stay silent in those cases, so this sends a check request.
+    /// Sends a check request, and reports an error to `refused` if the path is invalid or this
+    /// member holds no registry. Without that request, take() and hold() would wait forever and
+    /// report nothing.
     void report_permanent_error() {
         recipes::retry_until_known(
             registry,

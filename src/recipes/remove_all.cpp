@@ -35,7 +35,8 @@ public:
         if (node) collect(node, path_ == "/" ? "" : path_, most_, paths);
         Transaction parts;
         for (std::string& each : paths) parts.remove(std::move(each));
-        if (paths.empty()) parts.check(path_);  // fails with no_node if the node is missing
+        // If there is nothing to remove, send a check, which reports no_node for a missing node.
+        if (paths.empty()) parts.check(path_);
         recipes::retry_until_known(
             registry_,
             [&registry = registry_, parts](Completion done) {

@@ -37,8 +37,8 @@ public:
 private:
     void on_outcome(const RequestDone& done) {
         if (done.error && done.error->code == ErrorCode::too_late && open_ != 0 && !unknown_) {
-            // The request was rejected before it could be applied, so there is no record to retry.
-            // Submit it as a new request.
+            // too_late means that the registry no longer has the request to retry. No earlier
+            // attempt can have been applied, so it is safe to submit the change as a new request.
             open_ = 0;
             return ask();
         }
@@ -57,7 +57,8 @@ private:
         if (code == ErrorCode::no_quorum || code == ErrorCode::would_block) {
             return wait_for_session();
         }
-        // Changes are queued until there is a leader, so this check completes after the election.
+        // Changes are queued until there is a leader, so wait for the election by sending a no-op
+        // transaction, and retry when it completes.
         const auto then = [self = shared_from_this()](const RequestDone& led) {
             is_transient(led) ? self->wait(led) : self->ask();
         };
@@ -90,7 +91,8 @@ private:
     const RetryLimit limit_;
     const Completion done_;
     const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
-    RequestId open_ = 0;    ///< the request id to retry; 0 before the first failure
+    /// The request id to pass to Registry::retry(); 0 to submit a new request
+    RequestId open_ = 0;
     bool unknown_ = false;  ///< true if an earlier attempt may have been applied
     View session_;
 };

@@ -16,13 +16,14 @@ namespace quorate::recipes {
 
 /// How long retry_until_known() keeps retrying.
 enum class RetryLimit {
-    brief,    ///< until the quorum is lost, or for 15 s without a stable leader
+    brief,    ///< until a request fails with no_quorum, or for 15 s after the first attempt
     lasting,  ///< for as long as the group exists
 };
 
-/// Submits a request by calling `ask`, and retries it after transient errors. Calls `done` once,
-/// with unknown_outcome if the outcome cannot be determined. If the request is rejected immediately
-/// and is not retried, `done` runs before this function returns.
+/// Submits a request by calling `ask`, and retries it after transient errors until `limit` is
+/// reached. Calls `done` once with the final outcome, which is unknown_outcome if the change may or
+/// may not have been applied. If the request is rejected immediately and is not retried, `done`
+/// runs before this function returns.
 void retry_until_known(Registry& registry, std::function<Request(Completion)> ask, RetryLimit limit,
                        Completion done);
 
