@@ -24,7 +24,8 @@ Duration thread_cpu_time() {
     return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
 }
 
-/// Returns true for a socket of the kill timer, which the guard's child holds until its exec(2).
+/// Returns true if the socket is connected to itself, as the sockets of KillTimer are. The tracker
+/// skips those sockets, which a child of the guard holds between fork(2) and exec(2).
 bool is_connected_to_itself(const inet_diag_sockid& id) {
     return id.idiag_sport == id.idiag_dport && std::ranges::equal(id.idiag_src, id.idiag_dst);
 }
@@ -45,7 +46,7 @@ public:
         bool found = false;
         request(SOCK_DIAG_BY_FAMILY, NLM_F_ACK, socket, [&](const inet_diag_msg& now) {
             const int state = now.idiag_state;
-            // A FIN counts as one byte.
+            // An unacknowledged FIN adds one byte to the write queue, but is not data.
             const bool fin =
                 state == TCP_FIN_WAIT1 || state == TCP_CLOSING || state == TCP_LAST_ACK;
             found = state != TCP_LISTEN && now.idiag_wqueue > (fin ? 1U : 0U);
@@ -69,7 +70,8 @@ private:
         if (send(netlink_.get(), &message, sizeof message, 0) < 0) return errno;
         std::array<char, 8192> reply;
         while (true) {
-            // The kernel has queued the reply by the time send() or the previous recv() returns.
+            // No wait is needed: the kernel has queued the reply by the time send() or the previous
+            // recv() returns.
             const ssize_t size = recv(netlink_.get(), reply.data(), reply.size(), MSG_DONTWAIT);
             if (size < 0) return errno;
             nlmsghdr header{};
@@ -178,8 +180,8 @@ void ConnectionTracker::run() {
     }
 }
 
-/// Returns the open connections of the guard's descendants, and those of `known` that were closed
-/// with unacknowledged data.
+/// Returns the TCP sockets that the guard's descendants have open. The result also keeps each
+/// socket in `known` that has been closed but still holds unacknowledged data.
 ConnectionTracker::Table ConnectionTracker::scan(pid_t guard, Table known) const {
     std::set<ino_t> open;
     finder_.for_each(guard, Duration::max(),
@@ -189,7 +191,8 @@ ConnectionTracker::Table ConnectionTracker::scan(pid_t guard, Table known) const
     std::erase_if(known, [&](const auto& entry) {
         return !open.contains(entry.first) && !kernel.has_unacknowledged_data(entry.second);
     });
-    // Listing walks the kernel's whole socket table, so it is done only if a socket is new.
+    // kernel.list() walks the kernel's whole socket table, so call it only if an open socket is not
+    // yet in `known`.
     for (const std::uint8_t family : {AF_INET, AF_INET6}) {
         if (std::ranges::all_of(open, [&](ino_t inode) { return known.contains(inode); })) break;
         kernel.list(family, [&](const inet_diag_msg& socket) {

@@ -1,7 +1,8 @@
-// Records the program's TCP connections while it is active, so that the member can reset them even
-// after the program has crashed or closed them, or the guard has died. The kernel no longer
-// attributes such a socket to a process. The tracker uses sock_diag(7) and SOCK_DESTROY, which
-// needs CAP_NET_ADMIN. Without that capability, it does nothing.
+// Records the TCP connections of the program that `quorate run` supervises, while that program is
+// active. The kernel does not attribute a closed socket to any process. With this record, the
+// member can still reset a connection after the program has closed it or crashed, or after the
+// guard process has died. The tracker uses sock_diag(7) and SOCK_DESTROY, which needs
+// CAP_NET_ADMIN. Without that capability, it does nothing.
 #pragma once
 
 #include <linux/inet_diag.h>
@@ -15,7 +16,8 @@
 
 namespace quorate::apps {
 
-/// Scans on its own thread, because on a host with many sockets a scan would delay lease renewals.
+/// The tracker scans for connections on its own thread, because on a host with many sockets a scan
+/// would delay lease renewals.
 class ConnectionTracker {
 public:
     /// Returns true if this process may use SOCK_DESTROY.
@@ -28,8 +30,8 @@ public:
 
     /// Forgets all connections, and records those of the guard's descendants from now on.
     void start(pid_t guard);
-    /// Stops recording, and forgets each connection whose data the peer has acknowledged. Returns
-    /// true if none is left.
+    /// Stops recording, and forgets each connection that holds no unacknowledged data. Returns true
+    /// if no connection is left.
     bool drained();
     /// Stops recording, and resets each connection that holds unacknowledged data.
     void reset();

@@ -66,7 +66,8 @@ void Connections::reset_on_close(Duration deadline) {
         linger former{};
         socklen_t size = sizeof former;
         if (getsockopt(socket, SOL_SOCKET, SO_LINGER, &former, &size) != 0) return;
-        // If several processes share the socket, only the first visit sees the original value.
+        // If several processes share the socket, only the first visit sees the original SO_LINGER
+        // value. emplace() keeps that first value.
         former_linger_.emplace(inode, former);
         const linger reset{1, 0};
         setsockopt(socket, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);

@@ -113,8 +113,8 @@ private:
         stand_by(failed);
     }
 
-    /// Runs the --on-active command, if any. Returns false if the command fails or times out, or if
-    /// the activation ends first.
+    /// Runs the --on-active command. Returns true if it succeeds or there is no such command.
+    /// Returns false if it fails or times out, or if the activation ends first.
     bool prepare() {
         if (plan_.on_active.empty()) return true;
         const Duration limit = start_hook(plan_.on_active);
@@ -135,12 +135,14 @@ private:
     }
 
     /// Sends "standby" to a --warm program. Returns true if the program read the line in time and
-    /// is still running; otherwise the caller must stop it.
+    /// is still running. Returns false at once if the guard is exiting or the program has hung.
+    /// After false, the caller must stop the program.
     bool stands_down() {
         send_to_program("standby");
         if (exits_ || hung_) return false;
-        // The program gets three quarters of the time to read the line. The last quarter is for
-        // finishing its current work or, if it has not read the line, for handling SIGTERM.
+        // The program must read the line within three quarters of the time until `end`. The last
+        // quarter is for finishing its current work or, if it has not read the line, for handling
+        // SIGTERM.
         const Duration end = std::min(kill_at(), boot_time() + plan_.stop_within);
         const Duration read_by = end - (end - boot_time()) / 4;
         while (!program_->status && boot_time() < read_by) wait(read_by);
@@ -154,8 +156,9 @@ private:
         return !program_->status;
     }
 
-    /// Runs the --on-standby command and releases the lease. A slow command delays the release by
-    /// at most grace().
+    /// Starts the --on-standby command, if any. Reports `released` to the member when the command
+    /// has finished, or after grace() at the latest. Then waits until the command finishes or times
+    /// out.
     void stand_by(bool failed) {
         if (!plan_.warm || program_) report(Report::standby);
         if (plan_.on_standby.empty()) return report(Report::released, failed ? 1 : 0);
@@ -174,9 +177,9 @@ private:
         hook_.reset();
     }
 
-    /// Ensures that the program's undelivered TCP data is discarded when it exits. The search for
-    /// sockets gets at most a third of the remaining time, so it never delays SIGKILL beyond
-    /// kill_at().
+    /// Makes the program's TCP sockets discard their undelivered data when they are closed. Does so
+    /// at most once per activation. The search for sockets gets at most a third of the time until
+    /// kill_at(), so that it does not delay SIGKILL.
     void reset_on_close() {
         if (std::exchange(resets_connections_, true)) return;
         const Duration now = boot_time();
@@ -191,8 +194,9 @@ private:
     Duration kill_at() const { return in_charge_ ? until_ - plan_.kill_within : no_deadline; }
     Duration grace() const { return exits_ ? plan_.exit_within : plan_.stop_within; }
 
-    /// Invariant: while the program or --on-active may act, `self_kill_timer_` is set to kill the
-    /// guard before the lease expires. `kill_timer_` has the same deadline and kills the program
+    /// Records whether the program or --on-active may act, and sets the kill timers accordingly.
+    /// While they may act, `self_kill_timer_` is set to kill the guard, and with it the program,
+    /// before the lease expires. `kill_timer_` has the same deadline and kills the program
     /// directly, because a guard that gets no CPU time cannot even exit.
     void set_in_charge(bool in_charge) {
         in_charge_ = in_charge;
@@ -220,8 +224,8 @@ private:
         return all;
     }
 
-    /// Starts a shell command as a hook, and returns its deadline. Kills any process that the
-    /// previous hook left running.
+    /// Starts a hook (the --on-active or --on-standby shell command), and returns the time by which
+    /// it must finish. Kills any process that the previous hook left running.
     Duration start_hook(const std::string& command) {
         hook_.emplace(std::vector<std::string>{"/bin/sh", "-c", command}, variables(in_charge_),
                       plan_.inheritance, kill_timer_);
@@ -244,15 +248,16 @@ private:
         report(Report::standby);
     }
 
-    /// Writes a line to a --warm program. The pipe never fills, because a program that does not
-    /// read it is stopped at the end of its activation.
+    /// Writes a line to a --warm program, and does nothing for other programs. The pipe never
+    /// fills, because a program that does not read it is stopped at the end of its activation.
     void send_to_program(std::string line) {
         line += '\n';
         if (lines_) (void)!write(lines_->write.get(), line.data(), line.size());
     }
 
-    /// Sends SIGTERM to the program, and waits until its process group is empty or the time is up.
-    /// It waits for the whole group because a shell may exit before its children.
+    /// Sends SIGTERM to the program's process group, and waits until that group is empty, because a
+    /// shell may exit before its children. Waits for at most grace(), which the program can extend
+    /// with EXTEND_TIMEOUT_USEC, and never beyond kill_at(). Does not wait for a hung program.
     void stop_program() {
         if (watchdog_) watchdog_->begin_stop();
         program_->signal(SIGTERM);
@@ -272,7 +277,8 @@ private:
         if (program_ && !program_->status) program_->signal(SIGKILL);
         const Duration limit = boot_time() + kill_timeout;
         bool left = descendants_.kill_all();
-        set_in_charge(false);  // killing the guard now would only interrupt the cleanup
+        // Relax the kill timers, because killing the guard now would only interrupt the cleanup.
+        set_in_charge(false);
         while (left && boot_time() < limit) {
             wait(boot_time() + 1ms);
             left = descendants_.kill_all();
@@ -302,9 +308,10 @@ private:
                                    {line_.descriptor(), POLLIN, 0},
                                    {children_.get(), POLLIN, 0},
                                    {watchdog_ ? watchdog_->descriptor() : -1, POLLIN, 0}}};
-        // The timerfd includes time spent in system suspend. The ppoll() timeout is for PREEMPT_RT:
-        // there, a timerfd expires in a kernel thread that the program can starve, but a real-time
-        // thread's timeout does not.
+        // The deadline is set on both the timerfd and ppoll(). The timerfd counts time spent in
+        // system suspend. The ppoll() timeout is for PREEMPT_RT, where a timerfd expires in a
+        // kernel thread that the program can starve. A real-time thread's own timeout does not
+        // depend on that kernel thread.
         const timespec timeout = to_timespec(deadline - now);
         ppoll(all.data(), all.size(), &timeout, nullptr);
         while (const auto order = line_.receive<GuardOrder>()) take(*order);
@@ -377,8 +384,8 @@ private:
     GuardChannel line_;
     ProgramPlan plan_;
     const int priority_;  ///< the guard's real-time priority; 0 if it has none
-    /// A signalfd for SIGCHLD. The guard inherits the member's termination signals blocked, and
-    /// leaves them blocked.
+    /// A signalfd for SIGCHLD. The guard needs none for the termination signals: it inherits them
+    /// blocked from the member, and leaves them blocked.
     Descriptor children_{or_throw(take_over_signals({SIGCHLD}), "cannot create a signalfd")};
     Descriptor timer_{
         or_throw(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC), "cannot create a timer")};
@@ -400,7 +407,8 @@ private:
     bool resets_connections_ = false;  ///< reset_on_close() was called in this activation
     std::optional<Job> hook_;
     std::optional<Job> program_;
-    std::optional<PipeEnds> lines_;     ///< the pipe for the lines to a --warm program
+    /// The pipe that carries the "active" and "standby" lines to a --warm program
+    std::optional<PipeEnds> lines_;
     std::optional<Watchdog> watchdog_;  ///< set while a program with --alive-within runs
     bool hung_ = false;                 ///< the watchdog expired, and SIGKILL was sent
     Duration restart_at_{};

@@ -1,5 +1,6 @@
-// The guard process of `quorate run`. It starts the program on the member's order, and stops it
-// before the last lease that the member reported expires, even if the member has hung or died.
+// The guard process of `quorate run`. It starts the program when the member process orders it to.
+// The member reports each lease renewal, and the guard stops the program before the last reported
+// lease expires, even if the member has hung or died.
 #pragma once
 
 #include "apps/run/guard_channel.h"

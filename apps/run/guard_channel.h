@@ -52,11 +52,13 @@ struct ProgramPlan {
     Duration kill_within{};   ///< how long before the lease expires SIGKILL is sent
     Duration exit_within{};   ///< the time from SIGTERM to SIGKILL when `quorate run` shuts down
     Inheritance inheritance;
-    // The member fills these in for each guard:
+    // The member process fills in the following fields before it starts a guard:
     std::string group;
     std::string member;
     std::string endpoint;
-    bool owes_standby = false;  ///< the previous guard died before --on-standby finished
+    /// True if the previous guard died before --on-standby finished, so this guard must run it
+    /// first
+    bool owes_standby = false;
     /// If true, the guard first runs --on-standby and ignores its exit status, because an earlier
     /// `quorate run` may have died while active.
     bool cleans_up = true;
@@ -81,8 +83,8 @@ struct GuardOrder {
     std::uint64_t epoch = 0;
     std::uint64_t term = 0;
     MemberId member = {};
-    /// Sent with `until`. These two replace the plan's values, because the group's timing can
-    /// change.
+    /// The current values of ProgramPlan::stop_within and ProgramPlan::kill_within. They are sent
+    /// with each `begin` and `renew` order, because the group's timing can change.
     Duration stop_within = {};
     Duration kill_within = {};
     /// The member's current endpoint, sent with `begin` because the host's address can change.
@@ -98,7 +100,7 @@ struct GuardReport {
         ended,     ///< the program exited; `number` is its waitpid(2) status
         stopped,   ///< the program has stopped acting in this activation
         released,  ///< the activation is over; `number` is 1 if it failed
-        ready,     ///< --on-standby has finished, so the next activation can begin
+        ready,     ///< the guard can begin an activation; any --on-standby command has finished
         trouble,   ///< `message` holds text for the member to print
     } kind = Kind::trouble;
     int number = 0;
@@ -136,8 +138,8 @@ public:
     std::optional<Message> receive() {
         Message message;
         ssize_t size = 0;
-        // If the peer exits with unread messages, recv() first fails with ECONNRESET. The messages
-        // that the peer sent can still be read after that.
+        // If the peer exits without reading all of its messages, recv() here first fails with
+        // ECONNRESET. Retry, because the messages that the peer sent can still be read after that.
         do {
             size = recv(socket_.get(), &message, sizeof message, MSG_DONTWAIT);
         } while (size < 0 && errno == ECONNRESET);

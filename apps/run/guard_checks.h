@@ -9,8 +9,9 @@
 
 namespace quorate::apps {
 
-/// Returns the finding `guard`: whether the program is killed in time even if it busy-polls at a
-/// real-time priority. Each priority is a real-time priority, or 0 for none.
+/// Returns the diagnostic finding named `guard`. It reports whether the program is killed before
+/// the lease expires even if it busy-polls at a real-time priority. Both priority arguments are
+/// real-time priorities, or 0 for none.
 Finding examine_deadline(int guard_priority, int program_priority, const KillTimer& timer);
 
 /// Returns the findings `guard` and `tcp_reset` for a `quorate run` that has this process's

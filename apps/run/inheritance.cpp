@@ -79,8 +79,8 @@ Inheritance Inheritance::capture() {
 }
 
 void Inheritance::restore() const {
-    // A seccomp filter may kill the process on any scheduling call except sched_setscheduler(),
-    // which every member needs. So make the other calls only if they change something.
+    // Every member needs sched_setscheduler(), but a seccomp filter may kill the process on other
+    // scheduling calls. So call setpriority() and sched_setattr() only if they are needed.
     if (getpriority(PRIO_PROCESS, 0) != nice) setpriority(PRIO_PROCESS, 0, nice);
     const SchedulingAttributes deadline{
         .policy = policy, .flags = scheduling_flags, .nice = nice, .reservation = reservation};
@@ -90,7 +90,9 @@ void Inheritance::restore() const {
                             ? syscall(SYS_sched_setattr, 0, &deadline, 0)
                             : sched_setscheduler(0, static_cast<int>(policy) | flag, &parameters);
     if (result != 0 && real_time_priority() > priority) {
-        // A child must never keep the guard's priority.
+        // The call above failed, but a child must never keep the guard's real-time priority. Retry
+        // without the scheduling flags, and with SCHED_OTHER if the saved policy has no real-time
+        // priority.
         sched_setscheduler(0, priority > 0 ? static_cast<int>(policy) : SCHED_OTHER, &parameters);
     }
     // Restore the timer slack after the policy, because changing the policy resets the slack.
@@ -118,13 +120,14 @@ void Inheritance::restore() const {
 bool raise_priority_to(int priority) {
     if (real_time_priority() >= priority) return true;
     const sched_param wanted{priority};
-    // An unprivileged thread may not clear this flag.
+    // Keep SCHED_RESET_ON_FORK if it is set, because an unprivileged thread may not clear it.
     const int flag = sched_getscheduler(0) & SCHED_RESET_ON_FORK;
     return sched_setscheduler(0, SCHED_FIFO | flag, &wanted) == 0;
 }
 
 int take_highest_priority() {
-    // Raise the soft limits to the hard limits, because the program could do the same.
+    // Raise the soft limits to the hard limits. The supervised program could do the same, and would
+    // otherwise get a higher priority than the guard.
     for (const auto resource : {RLIMIT_RTPRIO, RLIMIT_NICE}) {
         rlimit limit{};
         getrlimit(resource, &limit);

@@ -31,13 +31,15 @@ struct Inheritance {
     bool socket_activated = false;               ///< true if LISTEN_PID named this process
 };
 
-/// Raises the calling thread to SCHED_FIFO at `priority`, unless it is already as high. Returns
-/// false if the kernel refuses. Children inherit the result: an unprivileged child can always lower
-/// its priority, but could not regain one that was reset at fork.
+/// Raises the calling thread to SCHED_FIFO at `priority`, unless its priority is already that high.
+/// Returns false if the kernel refuses. It does not set SCHED_RESET_ON_FORK, because an
+/// unprivileged child can always lower an inherited priority, but could not regain one that was
+/// reset at fork.
 bool raise_priority_to(int priority);
 
-/// Raises the calling thread to the highest real-time priority that it is allowed, or else to the
-/// lowest nice value. Returns its real-time priority, or 0 if it has none.
+/// Raises the calling thread to the highest real-time priority that it is allowed. If none is
+/// allowed, lowers its nice value as far as possible. Returns the real-time priority, or 0 if it
+/// has none.
 int take_highest_priority();
 
 }  // namespace quorate::apps

@@ -19,12 +19,14 @@ namespace quorate::apps {
 namespace {
 
 constexpr Duration one_second = std::chrono::seconds(1);
-/// The pacing rate in bytes per second. A long delay takes a lower rate, because its padding must
-/// fit into one segment.
+/// The TCP pacing rate in bytes per second. The timer's delay is the time that pacing takes for one
+/// segment of padding. A long delay uses a lower rate, so that the padding fits into that segment.
 constexpr int usual_pacing_rate = 10'000;
 constexpr int longest_padding = 20'000;
-/// TCP's probe timer sends the held byte after the maximum retransmission timeout at the latest. A
-/// sysctl can lower that to 1 s, which TCP_RTO_MAX_MS (Linux 6.15) overrides for one socket.
+/// The socket option TCP_RTO_MAX_MS (Linux 6.15), which sets one socket's maximum retransmission
+/// timeout. After that timeout, TCP's probe timer sends the byte that pacing holds back, so the
+/// kill timer would fire early. A sysctl can lower the timeout to 1 s, so each socket restores the
+/// default.
 constexpr int tcp_rto_max_ms = 44;
 constexpr int default_rto_max_ms = 120'000;
 /// The longest delay of one timer. For a later deadline, the timer is restarted as needed.
@@ -42,7 +44,7 @@ bool set_tcp_option(int socket, int level, int name, int value) {
 }
 
 /// Returns the time at which to stop waiting for loopback traffic. A firewall may drop that
-/// traffic, and the wait must not make the guard miss `deadline`.
+/// traffic, so the wait is kept short enough that the guard does not miss `deadline`.
 Duration loopback_limit(Duration deadline) {
     const Duration now = boot_time();
     return now + std::min<Duration>(std::chrono::milliseconds(5), (deadline - now) / 16);
@@ -62,7 +64,8 @@ bool send_segment(int socket, ssize_t size) {
     return send(socket, timer_padding.data(), size, MSG_NOSIGNAL | MSG_EOR) == size;
 }
 
-/// Reads `size` bytes and acknowledges them at once: a retransmission would extend the delay.
+/// Reads `size` bytes and acknowledges them at once, because a retransmission would lengthen the
+/// timer's delay. Returns false on an error, or if the bytes have not arrived by `limit`.
 bool receive_segments(int socket, ssize_t size, Duration limit) {
     while (size > 0) {
         if (!await_socket(socket, POLLIN, limit)) return false;
@@ -140,8 +143,10 @@ void KillTimer::set_target(pid_t group) {
 }
 
 void KillTimer::set(Duration deadline) {
-    // Restart the timer only once it would expire early by a quarter of the remaining time. This
-    // limits the sockets with a pending byte to 5.
+    // due() returns when the running timer must be restarted. If `deadline` is earlier than the
+    // timer's expiry, that is now. If it is later, the restart waits until the timer covers only
+    // three quarters of the time left until `deadline`. Restarting this rarely limits the sockets
+    // with a pending byte to 5.
     const auto due = [&] {
         const Duration missing = deadline - armed_->expiry;
         if (missing < Duration::zero()) return Duration::zero();
@@ -207,8 +212,10 @@ bool KillTimer::start(Slot& slot, Duration deadline) {
     if (padding <= 0 || !set_pacing_rate(socket, rate) || !send_segment(socket, padding))
         return false;
     if (!receive_segments(socket, 1 + padding, loopback_limit(deadline))) return false;
-    if (!set_pacing_rate(socket, usual_pacing_rate)) return false;  // does not change the delay
-    // If a segment is sent late, pacing compensates for at most half of the delay.
+    // Does not affect the delay that the padding has already set
+    if (!set_pacing_rate(socket, usual_pacing_rate)) return false;
+    // Fail if the setup took more than half of the delay. Pacing compensates for a late segment
+    // only up to that amount, so the timer would fire late.
     if (boot_time() - began > delay / 2) return false;
     // Check that the byte is held back. If pacing does not work, the byte is sent at once, and
     // enabling the signal could kill the program early.

@@ -26,11 +26,13 @@ public:
     static bool can_be_starved();
 
     /// Sets the process group to kill, or none if `group` is 0. A forked child can call this before
-    /// exec(2), so that it cannot starve its parent before the timer targets it.
+    /// exec(2). The timer then targets the new program even if that program starves the parent
+    /// before the parent's own call.
     void set_target(pid_t group);
-    /// Sets the deadline, a boot_time() value. The caller must call set() again by refresh_at(), or
-    /// the timer may expire early by up to a quarter of the remaining time. Blocks for about 0.1 ms
-    /// when it restarts the timer.
+    /// Sets the deadline, a boot_time() value. To limit restarts, the timer may stay set to expire
+    /// early by up to a quarter of the remaining time. The caller must call set() again by
+    /// refresh_at() to correct that. Does not restart the timer if the deadline is less than 2 ms
+    /// away, or for 1 s after a failure. A restart blocks for about 0.1 ms.
     void set(Duration deadline);
     Duration refresh_at() const { return refresh_at_; }
     void cancel();
@@ -45,9 +47,9 @@ private:
     Slot& free_slot(Duration deadline);
     static bool start(Slot& slot, Duration deadline);
 
-    /// A delayed byte cannot be withdrawn, so each restart uses another socket. Invariant: the new
-    /// socket is armed before the old socket is disarmed, since the guard may lose the CPU at any
-    /// point.
+    /// The timer's sockets. A delayed byte cannot be withdrawn, so each restart uses another
+    /// socket. Invariant: the new socket is armed before the old socket is disarmed, since the
+    /// guard may lose the CPU at any point.
     std::array<Slot, 6> slots_;
     Slot* armed_ = nullptr;
     pid_t group_ = 0;

@@ -110,8 +110,9 @@ Job::Job(std::vector<std::string> command, const Variables& variables,
     setpgid(pid_, 0);  // called in both parent and child, because either may run first
     timer.set_target(pid_ != 0 ? pid_ : getpid());
     if (pid_ != 0) return;
-    // When one end of a pipe closes, the kernel signals the owner of the other end. After exec(2)
-    // only the parent holds the pipe, so the parent's death sends SIGKILL to the child's group.
+    // Make the parent's death kill the child's process group. With O_ASYNC, closing one end of a
+    // pipe signals the owner of the other end. After exec(2) only the parent holds the `tether_`
+    // pipe, so its death closes the pipe and sends SIGKILL to the group.
     for (const int end : {tether_.read.get(), tether_.write.get()}) {
         fcntl(end, F_SETOWN, -getpid());
         fcntl(end, F_SETSIG, SIGKILL);

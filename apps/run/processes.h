@@ -1,5 +1,5 @@
-// Starts child processes and kills them together with their descendants. A system call that fails
-// throws std::system_error.
+// Starts child processes and kills them together with their descendants. A failure to create a
+// process, pipe or timer throws std::system_error.
 #pragma once
 
 #include <sys/types.h>
@@ -85,9 +85,11 @@ private:
 struct ProcessStatus {
     std::string name;
     pid_t parent = 0;
-    Duration started_by{};  ///< boot_time(), rounded up to the kernel's clock tick
+    /// When the process started: a boot_time() value, rounded up to the kernel's clock tick
+    Duration started_by{};
 };
-/// Returns the process's status from /proc, or std::nullopt if the process does not exist.
+/// Returns the process's status from /proc, or std::nullopt if the process does not exist or
+/// has_own_proc() is false.
 std::optional<ProcessStatus> status_of(pid_t process);
 std::vector<pid_t> children_of(pid_t parent);
 /// Returns false if /proc belongs to another PID namespace. status_of() and children_of() then find

@@ -26,8 +26,8 @@ OptionGroups run_options() {
 }
 
 /// Returns the shell command given to `option`, or std::nullopt if there is none, and replaces it
-/// by ":" in `arguments`. A shell command may contain %word%, which must not reach Boost (see
-/// command_line.h).
+/// by ":" in `arguments`. This hides the command from Boost.Program_options, which can loop forever
+/// on text that contains a %word% (see apps/common/command_line.h).
 std::optional<std::string> take_command(Arguments& arguments, const std::string& option) {
     for (std::size_t i = 0; i < arguments.size(); ++i) {
         if (arguments[i] == option && i + 1 < arguments.size() &&
@@ -82,8 +82,9 @@ void fit_member(const Values& values, GroupOptions& group) {
     }
     member.keeps_lease = true;
     if (!values.has("priority")) member.priority = priority_of_run;
-    // The member's component is the RunSession. If the session hangs, the guard stops the program,
-    // so another member must take over leadership.
+    // Enable the component timeout by default. If the event loop of `quorate run` hangs, the guard
+    // stops the program. The timeout then makes this member give up leadership, so that another
+    // member can take over.
     if (member.component_timeout == Duration::zero())
         member.component_timeout = group.spec.timing.election_max;
 }

@@ -13,9 +13,10 @@ namespace quorate::apps {
 
 namespace {
 
-/// After its program fails, a member lowers its priority for this long, so that it does not take
-/// the lease from a healthy member. The time doubles with each consecutive failure, because each
-/// retry stops the healthy member's program.
+/// After its program fails, a member lowers its priority to at most `priority_of_run`, so that it
+/// does not take the lease back from a healthy member. The demotion lasts this long at first. It
+/// doubles with each consecutive failure, because each attempt to lead again stops the healthy
+/// member's program.
 constexpr Duration shortest_demotion = std::chrono::seconds(10);
 constexpr Duration longest_demotion = std::chrono::hours(1);
 /// An activation that lasts this long resets the count of consecutive failures.
@@ -66,12 +67,14 @@ void RunSession::wait() {
                                {output_.events().waits_for(), POLLOUT, 0},
                                {output_.errors().waits_for(), POLLOUT, 0},
                                {manager_.waits_for(), POLLOUT, 0}}};
-    // Lease renewals produce no event, so poll the status at short intervals.
+    // Lease renewals produce no event, so keep the timeout short, and let follow_lease() poll the
+    // group's status.
     const GroupOptions& options = session().options();
     Duration pause =
         std::min(timing_.heartbeat / (may_act() ? 5 : 1), options.member.component_timeout / 2);
     if (state_ == LeaseState::granted) {
-        // After a timing change, the guard's deadline may be less than a heartbeat away.
+        // Wake up in time to renew the lease before the guard stops the program. After a timing
+        // change, that may be less than a heartbeat away.
         const Duration until_stopped = granted_.until - granted_.stop_within - boot_time();
         pause =
             std::min(pause, std::max<Duration>(until_stopped / 3, std::chrono::milliseconds(1)));
@@ -128,9 +131,10 @@ void RunSession::supervise_guard() {
     if (exits_) guard_->send_message(GuardOrder{GuardOrder::Kind::exit});
 }
 
-/// Kills the processes that a dead guard left behind. The guard's death killed the program's
-/// process group; processes that had left that group are now children of this process. Returns
-/// false while it is still waiting for some of them to exit.
+/// Cleans up after a guard that has exited, and declines the lease. The guard's death killed the
+/// program's process group. Processes that had left that group are now children of this process,
+/// and are killed here. Returns false while some of them have not exited yet, for up to
+/// `kill_timeout`.
 bool RunSession::clear_up_after_guard() {
     const bool some_are_left = descendants_.kill_all();
     if (may_act()) connections_.reset();
@@ -146,7 +150,8 @@ bool RunSession::clear_up_after_guard() {
     return true;
 }
 
-/// Reaps all children. As PID 1, these include the orphans of health probes and `docker exec`.
+/// Reaps all children that have exited. If this process is PID 1, they include the orphans of
+/// health probes and `docker exec`. Also records which children do not belong to the program.
 void RunSession::reap_orphans() {
     while (waitpid(-1, nullptr, WNOHANG) > 0) {
     }
@@ -163,8 +168,9 @@ void RunSession::reap_orphans() {
 }
 
 /// Handles TCP data that the stopped program sent and its peers have not acknowledged. After a
-/// failure, the data is discarded at once. After a planned stop, the kernel may keep sending it,
-/// unless this host turns out to be partitioned.
+/// planned stop (a leadership transfer, a shutdown or exit status 0), the kernel may keep sending
+/// the data, and finish_draining() decides whether to discard it. After any other stop, the data is
+/// discarded at once.
 void RunSession::begin_draining() {
     if (hands_over_ || exits_ || program_succeeded_) {
         draining_ = granted_.until;
@@ -173,9 +179,10 @@ void RunSession::begin_draining() {
     }
 }
 
-/// Returns true once draining is over: the data is acknowledged, or a planned transfer or two lease
-/// renewals show that this host is connected. If the lease is about to expire first, discards the
-/// data and returns true.
+/// Returns true if the member no longer has to wait for the stopped program's unacknowledged TCP
+/// data. The wait ends when the data is acknowledged, or when a planned leadership transfer or two
+/// lease renewals show that this host is not partitioned. If the lease is about to expire before
+/// either happens, discards the data and returns true.
 bool RunSession::finish_draining() {
     if (!draining_) return true;
     const bool connected = hands_over_ || granted_.until > *draining_ + timing_.heartbeat * 3 / 2;
@@ -243,8 +250,9 @@ void RunSession::follow_lease() {
         granted_.kind = goes_on       ? GuardOrder::Kind::renew
                         : hands_over_ ? GuardOrder::Kind::hand_over
                                       : GuardOrder::Kind::revoke;
-        // After a change to a faster timing, the status may show an earlier expiry. The member
-        // still keeps the lease until the expiry that it reported before.
+        // Never move the deadline back. After a change to a faster timing, the status may show an
+        // earlier expiry, but the member still keeps the lease until the expiry that it reported
+        // before.
         if (goes_on) granted_.until = std::max(granted_.until, now + left);
         guard_->send_message(granted_);
         if (!goes_on) state_ = LeaseState::revoked;
@@ -266,9 +274,9 @@ void RunSession::follow_lease() {
     }
 }
 
-/// Adapts the stop times to a new group timing. For an active program, a longer stop time takes
-/// effect only once the remaining lease covers it plus a late renewal. Otherwise the guard would
-/// stop the program at once.
+/// Adapts the stop times to a new group timing. The guard stops an active program `stop_within`
+/// before the lease expires, so a longer `stop_within` could stop it at once. Such a change is
+/// therefore postponed until `lease_left` covers the new value plus a margin for a late renewal.
 void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
     const StopTimes times = stop_times_by(timing, stop_within_);
     const bool needs_room = state_ == LeaseState::granted && times.stop_within > plan_.stop_within;
@@ -293,8 +301,9 @@ void RunSession::decline() {
 void RunSession::apply_for_lease() {
     state_ = LeaseState::applying;
     if (exits_) return;
-    // This pause replaces the 24 h pause of decline(). Once the request completes, the member keeps
-    // every lease that its status shows.
+    // This call to resign() replaces the 24 h pause that decline() set. Until the request
+    // completes, the status may still show a lease that was given up, so the state becomes `ready`
+    // only then.
     const Duration pause = std::max(rests_until_ - boot_time(), Duration::zero());
     (void)session().group().resign(pause, [this, number = ++applications_](const RequestDone&) {
         if (state_ == LeaseState::applying && number == applications_) state_ = LeaseState::ready;

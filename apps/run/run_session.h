@@ -1,8 +1,8 @@
 // The member process of `quorate run`. It forwards the member's lease to the guard, and returns the
 // lease to the group once the guard has released it. The session is a single-threaded event loop.
 //
-// The member sets MemberOptions::keeps_lease. So no other member gets the lease before an expiry
-// time that was sent to the guard, unless this session resigns.
+// The member sets MemberOptions::keeps_lease. So once an expiry time has been sent to the guard, no
+// other member gets the lease before that time, unless this member resigns or leaves.
 #pragma once
 
 #include "apps/member/member_groups.h"
@@ -28,11 +28,13 @@ public:
     int run();
 
 private:
-    /// The states cycle from `applying` to `released`. Any state changes to `no_guard` if the guard
-    /// dies.
+    /// The states cycle from `applying` to `released` in the order listed, and then back to
+    /// `applying`. `revoked` is skipped if the guard ends the activation itself. Any state changes
+    /// to `no_guard` if the guard dies.
     enum class LeaseState : std::uint8_t {
         no_guard,  ///< no guard is ready yet, so the member declines to lead
-        applying,  ///< the guard is ready, but the status may show a lease that was resigned
+        /// The guard is ready, but the group's status may still show a lease that was given up
+        applying,
         ready,     ///< the next lease starts an activation
         granted,   ///< the program may act, and each renewal is sent to the guard
         revoked,   ///< renewals have stopped, but the program may still be acting
@@ -61,14 +63,15 @@ private:
     const std::optional<Duration> stop_within_;  ///< --stop-within as given by the user
     Timing timing_;                              ///< the timing that `plan_` was computed for
     const int signals_;
-    ConnectionTracker connections_;  ///< Constructed before the member opens its own sockets.
+    /// Declared before `groups_`, so that it is constructed before the member opens any socket.
+    ConnectionTracker connections_;
     MemberOutput output_;
     MemberGroups groups_;
     ServiceManager manager_;
     Descendants descendants_;
 
-    /// The connection to the guard. If it is closed, the guard has exited and its remaining
-    /// descendants are being killed.
+    /// The connection to the guard, or nullopt if there is no guard. A closed connection means that
+    /// the guard has exited and its remaining descendants are being killed.
     std::optional<GuardChannel> guard_;
     pid_t guard_pid_ = 0;
     Duration guard_seen_at_{};
@@ -86,8 +89,9 @@ private:
     bool hands_over_ = false;         ///< this activation ends by a planned leadership transfer
     bool program_succeeded_ = false;  ///< the program exited with status 0 in this activation
 
-    /// The lease expiry at the time of a planned stop. Set until finish_draining() succeeds. The
-    /// guard's reports stay unread in the meantime, so the member keeps the lease.
+    /// The lease expiry at the time of a planned stop of the program. It is set only while the
+    /// member waits for the program's TCP data to be acknowledged (finish_draining()). The guard's
+    /// reports stay unread during that wait, so the member keeps the lease.
     std::optional<Duration> draining_;
 };
 

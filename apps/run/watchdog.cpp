@@ -26,8 +26,8 @@ constexpr std::size_t senders_before_pruning = 256;
 constexpr std::chrono::microseconds longest_timeout = std::chrono::years(100);
 
 /// Returns the sender's process id if it has the guard's user id or is in the guard's session, or
-/// std::nullopt otherwise. Any local process can reach the socket, and the program may have changed
-/// its user id.
+/// std::nullopt otherwise. The check is needed because any local process can reach the socket. The
+/// session test admits a program that has changed its user id.
 std::optional<pid_t> sender_in_program(msghdr& message) {
     const cmsghdr* header = CMSG_FIRSTHDR(&message);
     if (header == nullptr || header->cmsg_type != SCM_CREDENTIALS) return std::nullopt;
@@ -88,8 +88,8 @@ void Watchdog::listen() {
     for (int i = 0; i < datagrams_at_once; ++i) {
         std::array<char, 4096> text{};
         iovec room{text.data(), text.size() - 1};
-        // The buffer has no space for passed descriptors, so the kernel closes them. That is all
-        // that BARRIER=1 requires.
+        // `control` has room only for the credentials, so the kernel closes any passed descriptors.
+        // That is all that a BARRIER=1 message (sd_notify_barrier(3)) requires.
         alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(ucred))> control{};
         msghdr message{};
         message.msg_iov = &room;
@@ -118,8 +118,9 @@ void Watchdog::begin_stop() {
     extended_until_ = {};
 }
 
-/// Sets `sender_` to the process `pid` and its ancestors. A sender that has already exited has no
-/// known ancestors, and so is never a helper.
+/// Records the process `pid` and its ancestors in `sender_`. A message from systemd-notify(1) is
+/// attributed to its parent, unless that parent is the guard. A sender that has already exited has
+/// no known ancestors, so is_helper() never ignores its keep-alives.
 void Watchdog::identify(pid_t pid) {
     if (pid == sender_.sent_by) return;
     sender_ = {pid, pid, boot_time(), {}};
@@ -135,10 +136,15 @@ void Watchdog::identify(pid_t pid) {
     }
 }
 
-/// Returns true if the sender is a helper, whose keep-alives are ignored: an ancestor has sent a
-/// keep-alive since the sender started. A wrapper that sent keep-alives only before it started its
-/// child has thus handed the watchdog over. A Quorate member (`is_member`) is also a helper if any
-/// process other than a member has sent one since, as in `controller | quorate member`.
+/// Returns true if the sender is a helper process, whose keep-alives are ignored because they could
+/// hide a hang of the program.
+///
+/// The sender is a helper if an ancestor has sent a keep-alive since the sender started. So a
+/// wrapper can send keep-alives until it starts its child, and then leave them to that child.
+///
+/// A Quorate member (`is_member`) is also a helper if a non-member process has sent a keep-alive
+/// since the member started, as in `controller | quorate member`. This does not apply if the member
+/// is the guard's own child.
 bool Watchdog::is_helper(bool is_member) const {
     if (is_member && !sender_.ancestors.empty() && own_keep_alive_at_ > sender_.started)
         return true;
@@ -155,8 +161,8 @@ void Watchdog::take(const std::string& message) {
     const auto has = [&](std::string_view line) { return std::ranges::count(lines, line) > 0; };
 
     triggered_ |= has("WATCHDOG=trigger");
-    // Accept MAINPID= even from a helper: a privileged `systemd-notify --pid=N` sends it with the
-    // credentials of process N.
+    // Handle MAINPID= before the is_helper() check. A privileged `systemd-notify --pid=N` sends it
+    // with the credentials of process N, whose messages may so far have been ignored.
     const auto main_process = number_after_key(lines, "MAINPID=");
     if (main_process) hand_over();
     const bool is_member = has(member_keep_alive_tag);
@@ -174,8 +180,8 @@ void Watchdog::take(const std::string& message) {
     }
 }
 
-/// Forgets the keep-alives of the sender and its ancestors, so that their descendants are no longer
-/// treated as helpers.
+/// Forgets the keep-alives of the sender and its ancestors, and clears `own_keep_alive_at_`.
+/// is_helper() then accepts the keep-alives of their descendants.
 void Watchdog::hand_over() {
     keep_alive_at_.erase(sender_.process);
     for (const pid_t ancestor : sender_.ancestors) keep_alive_at_.erase(ancestor);
@@ -188,9 +194,9 @@ void Watchdog::note_keep_alive(bool is_member) {
             return kill(entry.first, 0) != 0 && errno == ESRCH;
         });
     }
-    // Record the earliest time at which the keep-alive can have been sent. If the guard reads a
-    // wrapper's last keep-alive late, a child that started in the meantime must not become a
-    // helper.
+    // Record the earliest time at which the keep-alive can have been sent, not the current time.
+    // The guard may read a wrapper's last keep-alive only after the wrapper has started its child.
+    // With the current time, is_helper() would then ignore that child's keep-alives.
     keep_alive_at_[sender_.process] = empty_at_;
     if (!is_member) own_keep_alive_at_ = empty_at_;
 }

@@ -2,8 +2,9 @@
 // program gets a new Watchdog, so that messages from an earlier run do not count.
 //
 // WATCHDOG_PID is not exported, because the process that sends the keep-alives may be the child of
-// a wrapper. The watchdog instead ignores helpers, which could otherwise hide a hung program: a
-// process is a helper once one of its ancestors has sent WATCHDOG=1 during its lifetime.
+// a wrapper. Instead, the watchdog ignores a process's keep-alives once an ancestor has sent
+// WATCHDOG=1 after that process started. Such a *helper* process could otherwise hide a hang of the
+// program.
 #pragma once
 
 #include <string_view>
@@ -21,12 +22,14 @@ public:
     int descriptor() const { return socket_.get(); }
     /// Processes a batch of pending messages without blocking.
     void listen();
-    /// Returns the boot_time() from which the program counts as hung.
+    /// Returns the boot_time() from which the program counts as hung, or Duration::max() if the
+    /// watchdog is disabled or begin_stop() was called.
     Duration deadline() const;
 
     /// Ends the supervision, because the program is being stopped.
     void begin_stop();
-    /// Returns the time that EXTEND_TIMEOUT_USEC= has requested since begin_stop(), or zero.
+    /// Returns the boot_time() until which the program has asked to keep running, with
+    /// EXTEND_TIMEOUT_USEC= after begin_stop(). Returns zero if it has not asked.
     Duration stop_extended_until() const { return extended_until_; }
 
 private:
@@ -54,9 +57,10 @@ private:
     bool triggered_ = false;
     bool stopping_ = false;
 
-    Sender sender_;                            ///< the sender of the latest message
-    std::map<pid_t, Duration> keep_alive_at_;  ///< when each process last sent WATCHDOG=1
-    /// The latest keep-alive from any process other than a Quorate member.
+    Sender sender_;  ///< the sender of the latest message
+    /// The time of each process's last accepted WATCHDOG=1
+    std::map<pid_t, Duration> keep_alive_at_;
+    /// The time of the last accepted WATCHDOG=1 from any process other than a Quorate member.
     Duration own_keep_alive_at_{};
 };
 
