@@ -46,7 +46,8 @@ private:
     CoordinatorOptions options_;
     group::Shared shared_;
     std::vector<std::unique_ptr<Group>> groups_;  ///< only grows, so references stay valid
-    std::size_t first_group_ = 0;  ///< the group that the next bounded dispatch starts at
+    /// The index in groups_ at which the next dispatch with an event limit starts
+    std::size_t first_group_ = 0;
     std::map<const Group*, std::unique_ptr<group::Served>> served_;
     group::WakeSet watch_;
     std::atomic<bool> dispatching_{false};

@@ -12,16 +12,18 @@ namespace quorate::group {
 
 /// Checks that the clock used for timed actions has a known error bound.
 Finding examine_clock(const MemberOptions& member, const KernelClock& kernel);
-/// Checks that the clocks count time spent in suspend, as Moment::elapsed requires. `sys` is /sys
-/// or a directory with the same layout. `slept` is the suspend time that the clocks have counted
-/// since boot.
+/// Checks that the kernel counts the time that the machine spends suspended, because leases must
+/// expire during a suspend (Moment::elapsed). `sys` is /sys or a directory with the same layout.
+/// `slept` is the suspend time that the kernel has counted since boot.
 Finding examine_suspension(const std::filesystem::path& sys, base::Nanos slept);
-/// Checks the limit on file descriptors, which each link to another member consumes.
+/// Checks the hard limit on file descriptors, of which a member needs two for each peer.
 Finding examine_descriptors();
-/// Checks that threads can be started with the scheduling in `wanted`. If no scheduling is
-/// requested, reports whether real-time scheduling would be permitted.
+/// Checks that a member's threads, including libzmq's, can be started with the scheduling in
+/// `wanted`. If `wanted` requests no scheduling, also reports whether real-time scheduling would be
+/// permitted.
 Finding examine_scheduling(const RealTime& wanted);
-/// Checks whether the process may lock its memory. Fails only if `wanted` requires that.
+/// Checks whether the process may lock all of its memory. If it may not, the check fails only if
+/// `wanted.lock_memory` is set.
 Finding examine_memory(const RealTime& wanted);
 
 }  // namespace quorate::group

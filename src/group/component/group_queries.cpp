@@ -14,7 +14,8 @@ group::StatusSummary Group::Impl::summary() const {
 
 std::optional<FencingToken> Group::Impl::fencing_token() const {
     const group::StatusSummary now = summary();
-    // The clock is read after the lease, so a caller that is preempted in between finds it expired.
+    // Read the clock after `lease_until`. In the opposite order, a thread preempted between the two
+    // reads could take an expired lease for a valid one.
     if (group::read_elapsed() >= now.lease_until) return std::nullopt;
     return FencingToken{now.epoch, now.term};
 }
@@ -28,7 +29,8 @@ GroupStatus Group::Impl::status() const {
     const auto [published, until] = published_.status_and_lease();
     GroupStatus status = *published;
     status.commit_index = std::max(status.commit_index, published_.commit_index());
-    // In this order, a preemption between the two readings can only shorten the reported lease.
+    // Read steady_clock first, so that a preemption between the two clock readings can only shorten
+    // the reported lease.
     const auto now = std::chrono::steady_clock::now();
     const base::Nanos elapsed = group::read_elapsed();
     status.lease = elapsed < until && status.state == State::leader;
@@ -58,7 +60,8 @@ GroupSpec Group::Impl::spec() const {
     return spec;
 }
 
-// The lock-free queries bypass impl(), which allocates at its first call in a forked child.
+// The lock-free queries use impl_ directly, because impl() allocates when it is first called in a
+// forked child.
 std::optional<FencingToken> Group::fencing_token() const {
     return impl_->fencing_token();
 }

@@ -19,7 +19,8 @@ namespace quorate {
 
 namespace {
 
-// Node name markers. The first two match kazoo's lock recipes, which ignore nodes with other names.
+// Substrings of a contender's node name that mark it as exclusive or shared. The first two match
+// kazoo's lock recipes, which ignore nodes with other names.
 constexpr std::string_view exclusive_mark = "__lock__";
 constexpr std::string_view shared_mark = "__rlock__";
 constexpr std::string_view shared_mark_of_curator = "__READ__";
@@ -95,7 +96,8 @@ public:
         node_->drop();
     }
     std::size_t recheck() override;
-    /// Returns the path that this contender waits on. Its own node is watched by `node_`.
+    /// Returns the path that this contender waits on, or an empty string if it is not blocked. Its
+    /// own node is watched by `node_`.
     std::string_view watched() const override { return waits_for_; }
 
     bool held() const {
@@ -119,9 +121,10 @@ private:
     bool is_confirmed(std::uint64_t session) const {
         const group::PublishedSession& shown = backend_->session();
         const base::Nanos until = shown.until(session);
-        // Read the clock after the lease, so that a thread preempted in between finds the lease
-        // expired. Then read the lease again, because it may just have been renewed
-        // (inproc_mailbox.cpp).
+        // Read the clock after the session's lease, so that a preemption in between cannot make an
+        // expired lease look valid. If the lease looks expired, read it again: the worker may just
+        // have renewed it, and does not wake the component for a timely renewal
+        // (InprocMailbox::publish_session()).
         const base::Nanos now = backend_->elapsed();
         return now < until || now < shown.until(session);
     }
@@ -142,8 +145,10 @@ private:
     const std::shared_ptr<group::PersistentNode> node_;
     bool wanted_ = false;
     std::string blocker_;  ///< the name of the nearest conflicting node ahead, as of the last check
-    std::string waits_for_;  ///< the path of the blocker or of the queue; empty if not waiting
-    /// The node's session while it is first in line, else 0
+    /// The path that watched() returns: the blocker's or the queue's; empty if not blocked
+    std::string waits_for_;
+    /// The id of the session that owns this contender's node, or 0 unless it is this contender's
+    /// turn to hold the lock.
     std::atomic<std::uint64_t> session_{0};
     std::uint64_t token_ = 0;
     /// The token last reported to `granted`; 0 after a loss or release.
@@ -152,7 +157,8 @@ private:
 
 bool Lock::Impl::is_first(const registry::Node& own) {
     const registry::Node* queue = backend_->tree().find(queue_);
-    // Fast path: if the known blocker is still there, the rest of the queue need not be scanned.
+    // Fast path: if one conflicting contender is enough to block this one, and the last known
+    // blocker still exists, the queue need not be scanned.
     const registry::ChildEntry* blocker =
         blocker_.empty() ? nullptr : queue->children.entry(blocker_);
     if (blocker != nullptr && has_one_blocker() && is_blocking(*blocker, own, options_.shared)) {
@@ -179,7 +185,8 @@ std::size_t Lock::Impl::recheck() {
     token_ = first ? own->created_at : 0;
     session_.store(first ? own->session : 0);
     const std::uint64_t now = token();
-    // This contender is first, but its session is not confirmed. Check again shortly.
+    // It is this contender's turn, but the lock is not held until the leader has confirmed the
+    // session. Check again shortly.
     if (first && now == 0) {
         backend_->look_later(weak_from_this(), backend_->monotonic() + until_confirmed);
     }

@@ -14,8 +14,8 @@ namespace {
 constexpr std::size_t short_copy_bytes = 320;
 constexpr std::size_t entry_bytes = (sizeof(OutstandingRequests::Entry) + 63) / 64 * 64;
 
-/// Returns the number of requests to reserve memory for. The extra one is for the leave request,
-/// which may exceed the limit.
+/// Returns the number of requests to reserve memory for: `capacity`, capped at the default mailbox
+/// size, plus one for the leave request, which is accepted even when `capacity` is reached.
 std::size_t reserved_for(std::size_t capacity) {
     return std::min(capacity, MemberOptions{}.mailbox_commands) + 1;
 }

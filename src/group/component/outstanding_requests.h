@@ -17,7 +17,8 @@ public:
     struct Entry {
         RequestId request = 0;
         Completion completion;
-        /// If set, the entry stays after the outcome, until the vote's result is dispatched.
+        /// The callback for the result of a vote. If it is set, the entry outlives the request's
+        /// outcome and stays until that result is dispatched.
         VoteCallback on_result;
         bool answered = false;  ///< true once the outcome was dispatched or awaited
         PollId poll;            ///< the poll id from the outcome; set once `answered`
@@ -32,7 +33,7 @@ public:
         char* block_ = nullptr;  ///< holds `topic` and `data`, unless both are empty
     };
 
-    /// The longest topic of publish().
+    /// The maximum length of a topic passed to Group::publish().
     static constexpr std::size_t max_news_topic_bytes = 1024;
     static constexpr std::size_t max_copied_bytes =
         preallocated_message_bytes + max_news_topic_bytes;
@@ -72,7 +73,8 @@ private:
     std::size_t size_ = 0;
     std::size_t answered_ = 0;
     base::BlockPool entries_;
-    // Copies use two block sizes, so that short messages share memory pages.
+    // The blocks for copies of topics and messages. Short copies get smaller blocks, so that
+    // several of them share a memory page.
     base::BlockPool short_copies_;
     base::BlockPool long_copies_;
 };

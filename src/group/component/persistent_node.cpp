@@ -21,7 +21,8 @@ bool is_transient(ErrorCode code) {
            code == ErrorCode::would_block || code == ErrorCode::unknown_outcome;
 }
 
-/// Returns true if the error clears by itself, or when this member starts its next session.
+/// Returns true if a later request may succeed without the user's intervention, for example in this
+/// member's next session.
 bool is_recoverable(ErrorCode code) {
     return is_transient(code) || code == ErrorCode::too_late || code == ErrorCode::left ||
            code == ErrorCode::lost || code == ErrorCode::session_lost ||
@@ -46,8 +47,9 @@ void PersistentNode::set(std::string data) {
     restart();
 }
 
-/// Clears a permanent error, so that the node is tried again and a new failure is reported. The
-/// attempt is deferred to the next dispatch, because user handlers may only run there.
+/// Clears any permanent error, so that creation is tried again and a new failure is reported. Then
+/// schedules follow() for the next dispatch instead of calling it, because it may call user
+/// handlers, which may only run in a dispatch.
 void PersistentNode::restart() {
     if (std::exchange(failed_permanently_, false)) reason_.reset();
     if (backend_->usable()) backend_->recheck(weak_from_this());
@@ -74,8 +76,9 @@ void PersistentNode::reconcile() {
         const registry::Node* node = backend_->tree().find(path_);
         const bool own = node->session == backend_->session().session();
         // A lock's node outlives its session for a while, and its former owner may remove it early.
-        // Any other node of an old session must not be removed: the path may already belong to
-        // another component in a tree that has not been published yet.
+        // Any other node of an old session must not be removed: the group may have deleted it
+        // already, and another component may have created a node at that path that this member
+        // cannot see yet.
         const bool may_remove = own || how_.lifetime == registry::Lifetime::lock;
         if (may_remove && (!wanted_ || removal_requested_ || !own)) return remove();
         if (own && to_write_) write();
@@ -104,8 +107,9 @@ bool PersistentNode::can_be_made() {
     return !taken;
 }
 
-/// Looks for a node that an earlier request with an unknown outcome created. Such a node has this
-/// session and this object's unique name. Takes it over and returns true if it exists.
+/// Searches for a node that an earlier, unconfirmed request may have created: one that belongs to
+/// the current session and has this object's name, apart from any sequence number. If it exists,
+/// records it as this object's node and returns true.
 bool PersistentNode::adopt() {
     may_be_there_ = false;
     const registry::Node* parent = backend_->tree().find(registry::parent_of(how_.path));
@@ -128,8 +132,8 @@ void PersistentNode::make() {
     stage_ = Stage::being_made;
     to_write_ = false;
     std::vector<registry::Part> parts{how_};
-    // The parents are persistent and shared with other components, so they are created separately,
-    // without this node's access list.
+    // The parents are persistent and shared with other components, so they must not get this node's
+    // access list. Create them with a separate operation in the same transaction.
     const std::string_view parent = registry::parent_of(how_.path);
     if (how_.make_parents && !how_.access.empty() && backend_->tree().find(parent) == nullptr) {
         parts.insert(parts.begin(),
@@ -209,15 +213,15 @@ void PersistentNode::write_failed(const Error& why) {
         to_write_ = true;
         return try_later();
     }
-    backend_->recheck(weak_from_this());  // the node may have been dropped in the meantime
+    backend_->recheck(weak_from_this());  // drop() may have been called during the write
     // no_node is not reported, because a missing node is recreated with the new data.
     if (wanted_ && why.code != ErrorCode::no_node) report_error(why);
 }
 
 bool PersistentNode::is_open(const RequestDone& done) {
     in_flight_ = false;
-    // no_leader is not final either: the member that refused the request may have been sent a
-    // second copy, and may be the leader when that copy arrives.
+    // Treat no_leader as an unknown outcome too. The request may have been sent twice, and the
+    // member that rejected the first copy may be the leader when the second arrives.
     const bool unknown = done.error && (done.error->code == ErrorCode::unknown_outcome ||
                                         done.error->code == ErrorCode::no_leader);
     if (unknown && open_ == 0) open_ = done.request;
@@ -243,8 +247,8 @@ void PersistentNode::try_later() {
     backend_->look_later(weak_from_this(), again_at_);
 }
 
-/// Records a failure to create the node. Reports permanent errors and node_exists, but never the
-/// same code twice in a row.
+/// Records a failure to create the node. If the node is still wanted, passes a permanent error or
+/// node_exists to the callback, unless the previous failure had the same code.
 void PersistentNode::refuse(const Error& why) {
     failed_permanently_ = !is_recoverable(why.code);
     if (!wanted_ || reason_ == why.code) return;

@@ -8,10 +8,10 @@
 //   if (const registry::Node* own = node->find()) …
 //   node->drop();
 //
-// If a request's outcome is unknown, the request is retried with the same id until the outcome is
-// known, and no other request is sent meanwhile. So a duplicate node is never created, and a node
-// that is being removed is never mistaken for a live one. The class is used only on the component's
-// thread.
+// If the outcome of a creation or removal is unknown, the request is retried with the same id until
+// the outcome is known, and no other request is sent meanwhile. So a duplicate node is never
+// created, and a node that is being removed is never mistaken for a live one. The class is used
+// only on the component's thread.
 #pragma once
 
 #include <cstdint>
@@ -53,14 +53,15 @@ public:
     /// session.
     const registry::Node* find() const;
     const std::string& path() const { return path_; }
-    /// Returns the path whose changes matter: this node's own, even while another component holds
-    /// it.
+    /// Returns the node's path, which is watched even while another component's node occupies it.
+    /// For a sequential node, the path is empty until the first creation.
     std::string_view watched() const override { return how_.numbered ? path_ : how_.path; }
     std::size_t recheck() override {
         follow();
         return 0;
     }
-    /// Registers a dependent listener, such as a Lock, to be run once the node exists.
+    /// Sets the listener, such as a Lock, whose recheck() is scheduled each time the node is
+    /// created.
     void set_dependent(std::weak_ptr<TreeListener> listener) { dependent_ = std::move(listener); }
     /// Returns true if no work remains: the node is not wanted and certainly does not exist.
     bool is_over() const {
@@ -84,7 +85,8 @@ private:
     void refuse(const Error& why);
     void report_error(const Error& why) const;
     void retry_request();
-    /// Returns true, and schedules a retry, if `done` leaves the request's outcome undetermined.
+    /// Marks the request in flight as finished. If `done` does not reveal whether the request was
+    /// applied, schedules a retry and returns true.
     bool is_open(const RequestDone& done);
     void try_later();
 
@@ -94,7 +96,8 @@ private:
     Stage stage_ = Stage::absent;
     bool wanted_ = false;
     bool failed_permanently_ = false;  ///< true if creation failed with a permanent error
-    /// True if the node may exist though its creation was not confirmed
+    /// True if a request may have created the node without reporting its path. adopt() then
+    /// searches for it.
     bool may_be_there_ = false;
     bool to_write_ = false;            ///< true if new data has yet to be written to the node
     bool removal_requested_ = false;   ///< true once removal was requested, whatever the outcome

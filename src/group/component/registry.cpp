@@ -39,7 +39,8 @@ bool Node::ephemeral() const {
     return node_ && node_->session != 0;
 }
 std::uint64_t Node::children_version() const {
-    // Creations plus removals, where removals are the children ever created minus those left.
+    // Count creations plus removals. The removals are the children ever created minus the current
+    // children.
     return node_ ? 2 * node_->children_ever - node_->children.size() : 0;
 }
 std::uint64_t Node::children_changed_at() const {
@@ -289,7 +290,8 @@ View Registry::Impl::watch(std::string path, bool whole_tree,
 }
 
 void Registry::Impl::forget_ended() {
-    // Erasing during a notification round would invalidate the index next_.
+    // A nonzero next_ is the position of an unfinished notify_views() in views_, and erasing would
+    // invalidate it.
     if (next_ != 0) return;
     std::erase_if(views_, [](const auto& view) { return view.expired(); });
     prune_threshold_ = std::max<std::size_t>(16, 2 * views_.size());
@@ -301,8 +303,9 @@ void Registry::Impl::request_notifications() {
     backend_->wake();
 }
 
-/// Publishes the watched paths to the worker, which wakes the component only for changes at or
-/// below them. Returns false if the paths are unchanged.
+/// Publishes the watched paths to the worker, so that it wakes the component only for tree changes
+/// at or below them. If nothing is watched, turns the wake-ups off. Returns false if the paths are
+/// unchanged.
 bool Registry::Impl::publish_watched_paths() {
     // The worker compares every watched path after each tree change. Beyond this many paths, it is
     // cheaper to watch "/" and wake the component for every change.
@@ -336,8 +339,9 @@ bool Registry::Impl::publish_watched_paths() {
     return true;
 }
 
-/// Returns true if the session's id or its confirmed state has changed since the last call. Locks
-/// must then be rechecked, because a lock is lost as soon as its session's confirmation expires.
+/// Returns true if, since the last call, the session's id has changed, or the session's lease has
+/// expired or become valid. Locks must then be rechecked, because a lock is held only while that
+/// lease is valid.
 bool Registry::Impl::session_has_changed() {
     const std::uint64_t number = backend_->usable() ? published_.session().session() : 0;
     const std::pair now(number, backend_->elapsed() < published_.session().until(number));
@@ -368,8 +372,10 @@ std::size_t Registry::Impl::dispatch() {
     handled += notify_views();
     const bool others = published_.is_watched() && publish_watched_paths();
     follow();  // a handler may have awaited a request, whose change must now be visible
-    // The worker checked any newer tree against the old set of watched paths, and may not have
-    // woken the component for it. Dispatch again in that case.
+    // If a newer tree arrived during this dispatch, the listeners and views may not have seen it.
+    // The worker compared it with the old watched paths, so it may not wake the component for it.
+    // Dispatch again if the paths have changed, or if this call only resumed an interrupted round
+    // of notifications.
     wake_on_exit.wanted = (others || resumes) && trees_read_ != read;
     return handled;
 }
@@ -420,7 +426,7 @@ std::size_t Registry::Impl::dispatch_due() {
 
 std::size_t Registry::Impl::run_all_listeners() {
     const std::uint64_t read = trees_read_;  // a handler may await() and advance the tree
-    checked_tree_ = not_by_all;              // stays set if a handler throws
+    checked_tree_ = not_by_all;  // if a handler throws, the next dispatch runs all listeners again
     backend_->due.clear();
     backend_->later.clear();
     backend_->later_at = base::never;

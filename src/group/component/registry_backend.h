@@ -43,8 +43,8 @@ struct RegistryBackend {
     std::function<base::Nanos()> elapsed = read_elapsed;
     bool open = true;
 
-    // Listeners that must run even if the tree and the session are unchanged. Tracking them avoids
-    // running all listeners, which may be many.
+    // Listeners that have asked to run even if the tree and the session are unchanged. With these
+    // lists, a dispatch need not run all listeners, of which there may be many.
     using Listeners = std::vector<std::weak_ptr<TreeListener>>;
     mutable Listeners due = {};    ///< listeners to run in the next dispatch
     mutable Listeners later = {};  ///< listeners to run once `later_at` is reached

@@ -28,9 +28,10 @@ namespace quorate {
 struct QUORATE_HIDDEN View::Watching {
     std::string path;
     std::function<void(const Change&)> changed;
-    /// Set only for session watches, which ignore `path`
+    /// The handler of a session watch. It is empty for a watch on `path`.
     std::function<void(Session)> session = {};
-    std::uint64_t notified_round = 0;  ///< the last round that checked this view; 0 if none
+    /// The value of round_ when this view was last checked; 0 if never
+    std::uint64_t notified_round = 0;
     bool whole_tree = false;
     Session notified_session = Session::lost;
 };
@@ -62,8 +63,8 @@ public:
 
     // ---- for locks and presences ----
     std::shared_ptr<const group::RegistryBackend> backend() const { return backend_; }
-    /// Creates a PersistentNode, and keeps it alive until it is no longer in use and its node is
-    /// removed.
+    /// Creates and returns a PersistentNode. The registry keeps a reference to it until all other
+    /// references are gone and its node has been removed.
     std::shared_ptr<group::PersistentNode> keep(registry::Create how,
                                                 group::PersistentNode::StatusCallback callback);
     /// Registers `listener` to run whenever the tree or the session changes.
@@ -120,11 +121,14 @@ private:
     std::vector<std::weak_ptr<View::Watching>> views_;
     std::size_t prune_threshold_ = 16;  ///< the size of views_ at which expired views are erased
     std::uint64_t round_ = 1;           ///< the number of the current round of view notifications
-    std::size_t next_ = 0;  ///< the next view to notify; nonzero between rounds if a handler threw
-    bool fresh_ = false;    ///< true if a view has not had its first notification
+    /// The index in views_ of the next view to notify; 0 unless a round is running or a handler
+    /// threw
+    std::size_t next_ = 0;
+    bool fresh_ = false;  ///< true if a view has not had its first notification
     std::uint64_t trees_read_ = 0;
     std::uint64_t checked_tree_ = 0;  ///< the value of trees_read_ when all listeners last ran
-    /// The session id, and whether the session was confirmed, when all listeners last ran.
+    /// The session id, and whether the session's lease was valid, at the last
+    /// session_has_changed().
     std::pair<std::uint64_t, bool> checked_session_{};
     std::vector<std::string_view> watched_;  ///< a reused buffer for collecting the watched paths
     std::vector<std::string> published_paths_;  ///< the watched paths last published to the worker

@@ -1,5 +1,6 @@
-// Defines the interfaces between a Coordinator and a server that runs inside dispatch(). The server
-// is implemented in src/zookeeper/serving, so that only programs that serve clients link it.
+// Defines the interfaces between a Coordinator and a ZooKeeper-compatible server that runs inside
+// dispatch(). The server is implemented in src/zookeeper/serving, so that only programs that serve
+// clients link it.
 #pragma once
 
 #include <functional>
