@@ -22,8 +22,9 @@ public:
     /// Publishes a new estimate of group time. Only one thread at a time may call it.
     void set(const base::GroupTime& time) {
         if (time.incarnation != incarnation_) {
-            // Switch to a new slot, so that a reader of the old incarnation's time cannot stall the
-            // new clock.
+            // Each incarnation records its highest reading in another slot of shown_. Otherwise a
+            // reader that still uses the old incarnation's time could record a high value and stall
+            // the new clock.
             ++timeline_;
             shown_[timeline_ % kept].store(0, std::memory_order_release);
             incarnation_ = time.incarnation;
@@ -31,9 +32,10 @@ public:
         newest_.store({time, timeline_});
     }
 
-    /// Returns the group time at the raw clock reading `raw`. If the estimate is slightly behind an
-    /// earlier result, that result is returned again. If it is far behind, as when a leader that
-    /// did not know the time restarted the clock, the time jumps back.
+    /// Returns the group time at the raw clock reading `raw`. If the estimate is behind an earlier
+    /// result by at most `longest_standstill`, returns that result, so the clock stands still
+    /// instead of running backwards. A larger step back is not hidden. It can occur when a new
+    /// leader does not know the group time and restarts the clock.
     base::Nanos read(base::Nanos raw) const {
         const Seen seen = newest_.load();
         const std::int64_t now = seen.time.read(raw).count();
@@ -45,9 +47,9 @@ public:
         return base::Nanos(latest);
     }
 
-    /// Returns the error bound of read(), or nullopt if it is unknown. `then` is the accumulated
-    /// clock error (GroupTime::strayed) when an action was agreed. If it is given, the error
-    /// accumulated since then is added.
+    /// Returns the error bound of read(), or nullopt if it is unknown. For an agreed action, pass
+    /// as `then` the value that GroupTime::strayed had at the agreement. The bound then includes
+    /// the error that changes of leader have added to the clock since.
     std::optional<base::Nanos> error(const base::Moment& now,
                                      std::optional<base::Nanos> then = {}) const {
         const Seen seen = newest_.load();
@@ -74,10 +76,11 @@ private:
     std::int64_t timeline_ = 0;  ///< counts incarnations; used only by the writer
 };
 
-/// The inputs of ActionTime other than the machine's clocks.
+/// The inputs that ActionTime needs in addition to the machine's clocks.
 struct ClockSources {
-    std::optional<base::Nanos> stated_error;  ///< a configured bound that overrides the kernel's
-    const SharedGroupTime& group_time;        ///< must outlive all readers
+    /// The configured error bound of the machine's clock; overrides the kernel's
+    std::optional<base::Nanos> stated_error;
+    const SharedGroupTime& group_time;  ///< must outlive all readers
 };
 
 /// Reads the clock that timed actions use. Any thread may use it, and it never blocks.
@@ -93,8 +96,8 @@ public:
         if (clock_ == ActionClock::group) return sources_.group_time.read(read_raw());
         return read_action_clock(clock_);
     }
-    /// Returns the clock's error bound, or nullopt if it is unknown. For an agreed action,
-    /// `strayed` is the group clock's accumulated error at the time of the agreement.
+    /// Returns the clock's error bound, or nullopt if it is unknown. For an agreed action on the
+    /// group clock, `strayed` is the value that GroupTime::strayed had at the agreement.
     std::optional<base::Nanos> error(std::optional<base::Nanos> strayed = {}) const {
         if (clock_ == ActionClock::group) {
             return sources_.group_time.error(SystemClock().now(), strayed);

@@ -23,8 +23,9 @@ namespace quorate::group {
 class ClientsFeed {
 public:
     // ---- the worker ----
-    /// Passes `news` to `send`, and then publishes `tree`. If too many registry changes are in
-    /// flight already, drops the changes from `news` and clears its `lists_all`.
+    /// Passes `news` to `send`, and then publishes `tree`. If the component has a backlog of more
+    /// than a million registry changes, first drops the changes from `news` and marks it as
+    /// incomplete (`lists_all`).
     template <class Send>
     void publish(io::ClientNews news, const registry::Tree& tree, Send&& send) {
         constexpr std::size_t most_changes = 1'000'000;
@@ -67,7 +68,8 @@ private:
     };
     LatestValue<PublishedTree> shown_;
     std::atomic<std::size_t> changes_{0};  ///< registry changes sent but not yet consumed
-    /// Received updates, possibly ahead of tree(); component only
+    /// The updates that the component has received but follow() has not passed on yet. Only the
+    /// component's thread uses them.
     std::deque<io::ClientNews> news_;
 };
 

@@ -8,7 +8,8 @@ namespace quorate::group {
 
 namespace {
 
-/// Replaces the request id of an outcome that was extracted from the middle of a batch.
+/// The request id that marks an outcome as removed by extract_outcome(). Such an event stays in its
+/// batch, and the queue skips it.
 constexpr RequestId extracted_request = std::numeric_limits<RequestId>::max();
 
 bool was_extracted(const Event& event) {

@@ -23,13 +23,16 @@ struct EventBatch {
     static EventBatch* make(base::RecyclingVector<Event> events);
 
     base::RecyclingVector<Event> events;
-    EventBatch* posted_next = nullptr;  ///< written by the worker: see InprocMailbox
+    /// The next batch that the worker posted, or null. It is set only if this batch was still
+    /// waiting in the mailbox then; the link saves the worker a socket message
+    /// (InprocMailbox::post_batch()).
+    EventBatch* posted_next = nullptr;
 
-    // Written by the component's thread.
+    // The remaining fields are written by the component's thread.
     EventBatch* next = nullptr;  ///< the next batch in EventQueue or, later, in ReturnedBatches
     std::size_t position = 0;    ///< the index of the first queued event
-    std::size_t queued = 0;      ///< events that were neither popped nor extracted
-    std::size_t held = 0;        ///< popped events that are still being handled
+    std::size_t queued = 0;      ///< the number of events that were neither popped nor extracted
+    std::size_t held = 0;        ///< the number of popped events that are still being handled
 };
 
 /// A lock-free stack of handled batches for the worker to free. It outlives the worker.
@@ -92,13 +95,15 @@ public:
     bool ends_with_left() const;
 
     /// Removes the outcome of `request` and returns a copy of it, or nullopt if it is not queued.
-    /// `searched` lets repeated calls resume: it is the last batch known not to hold the outcome.
-    /// Pass null at first, and again after any event has been removed.
+    /// The function sets `searched` to the last batch known not to hold the outcome, so that a
+    /// repeated call resumes after it. Set `searched` to null before the first call, and whenever
+    /// an event has been removed.
     std::optional<RequestDone> extract_outcome(RequestId request, EventBatch*& searched);
 
 private:
-    /// Updates the counts after an event was removed from `batch`, and unlinks the batch if it is
-    /// now empty. `previous` is the preceding batch, or null if `batch` is the first.
+    /// Updates the counts after an event was removed from `batch`. If no queued event remains,
+    /// unlinks the batch, and returns it to the worker unless a HeldEvent still refers to it.
+    /// `previous` is the preceding batch, or null if `batch` is the first.
     void removed_from(EventBatch& batch, EventBatch* previous);
 
     ReturnedBatches& returned_;

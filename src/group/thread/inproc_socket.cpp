@@ -19,10 +19,12 @@ namespace {
 /// The socket limit of the context. Each socket uses a descriptor, so a process usually reaches its
 /// descriptor limit first.
 constexpr int most_sockets = 8192;
-/// The descriptors that libzmq opens for a context and its first sockets. libzmq aborts the process
-/// if it cannot open them, so their availability is checked first.
+/// The number of descriptors that libzmq opens for a context and its first sockets. libzmq aborts
+/// the process if it cannot open them, so their availability is checked first.
 constexpr std::size_t own_descriptors = 8;
-constexpr std::size_t own_threads = 2;  // libzmq's, plus one for a thread that is still exiting
+/// The number of threads that must be available: one for libzmq, and a spare for a thread that is
+/// still exiting.
+constexpr std::size_t own_threads = 2;
 
 /// Calls `attempt` and returns its result, retrying if a signal interrupts it (EINTR).
 template <class Try>
@@ -52,8 +54,9 @@ Result<std::unique_ptr<zmq::context_t>> start_libzmq(const std::string& user) {
     }
 }
 
-/// Makes libzmq allocate now what it would allocate in a later send. Its pipe alternates between
-/// two chunks of 256 messages, and allocates the second one when the first is used up.
+/// Passes enough messages from `from` to `to` that later sends need not allocate. libzmq's pipe
+/// alternates between two chunks of 256 messages, and allocates the second one only when the first
+/// is used up.
 void warm_up(InprocSocket& from, InprocSocket& to) {
     constexpr int messages_per_chunk = 256;
     for (int i = 0; i < messages_per_chunk; ++i) {
@@ -103,7 +106,8 @@ InprocContext::~InprocContext() {
 }
 
 Result<InprocEnds> InprocContext::connect(const std::string& user) {
-    const io::BlockedSignals undisturbed;  // EINTR would be reported as a lack of descriptors
+    // Block signals, because the catch below would misreport EINTR as a lack of descriptors.
+    const io::BlockedSignals undisturbed;
     const std::string name = "inproc://" + std::to_string(++connected_);
     io::hold_standard_descriptors();
     try {

@@ -22,13 +22,15 @@ public:
     // ---- the worker ----
     /// Publishes `value` in a slot that the reader is not using.
     void show(const Value& value) {
-        // Load now_ before notified_, because the reader moves a slot from now_ to notified_.
+        // Load now_ before notified_. The reader may copy now_ to notified_ and then change now_,
+        // so the opposite order could miss a slot that is in use.
         unsigned free = 0;
         while (free == newest_.load() || free == now_.load() || free == notified_.load()) ++free;
         values_[free] = value;
         newest_.store(free);
     }
-    /// Returns the last published value. The reference survives one more show(), but not two.
+    /// Returns the last published value. The reference stays valid until the second show() after
+    /// this call.
     const Value& newest() const { return values_[newest_.load()]; }
 
     // ---- the component ----

@@ -7,9 +7,9 @@
 //
 // Time that the worker sleeps anyway counts as a pause, because other threads can run then. (If
 // another real-time worker uses that time, ordinary threads get none of it.) All workers on a
-// machine end their pauses at the same CLOCK_MONOTONIC times, unless a long loop iteration makes a
-// worker miss that time. Otherwise one worker would take the processor that another had just
-// yielded. The class makes no system calls.
+// machine align their pauses to end at multiples of 10 ms on CLOCK_MONOTONIC, because otherwise one
+// worker would take the processor that another had just yielded. A worker that misses the common
+// pause, because of a long loop iteration, pauses on its own. The class makes no system calls.
 #pragma once
 
 #include <algorithm>
@@ -25,7 +25,8 @@ public:
     explicit RealTimeThrottle(base::Nanos now) : counted_(now) {}
 
     /// Returns the end time of the pause that is due now, or nullopt if none is due. `slept` is the
-    /// time slept since the last call, excluding the pause that the call returned.
+    /// time that the worker has slept since the previous call, excluding any pause that the
+    /// previous call returned.
     std::optional<base::Nanos> end(base::Nanos now, base::Nanos slept) {
         awake_ += std::max(now - counted_ - slept, base::Nanos(0));
         ++sleeps_;
@@ -43,9 +44,10 @@ public:
         return counted_;
     }
 
-    /// Measures, once per period, the processor time that a sleep takes for its system call and its
-    /// context switches. If that counted as rest, a worker that an ordinary thread wakes for each
-    /// request would starve that thread. `read_cpu_time` returns the worker's processor time.
+    /// Measures, at most once per period, the average processor time that a sleep spends on its
+    /// system call and context switches. end() counts that time as work. If it counted as a pause,
+    /// a worker that an ordinary thread wakes for each request would starve that thread.
+    /// `read_cpu_time` returns the worker's processor time.
     template <class Read>
     void calibrate(base::Nanos now, Read read_cpu_time) {
         if (now < calibrated_ + period || sleeps_ == 0) return;
@@ -58,8 +60,9 @@ public:
 
 private:
     static constexpr base::Nanos period = std::chrono::milliseconds(10);
-    /// The ratio of work to pause. Ordinary threads need only 5%. The margin is for other real-time
-    /// threads, which may take half of the processor, and so half of each pause.
+    /// The ratio of work time to pause time. To avoid Linux's throttling, ordinary threads need
+    /// only 5% of the processor. The pauses are longer because other real-time threads may use half
+    /// of the processor, and therefore half of each pause.
     static constexpr int work_for_each_rest = 4;
     static constexpr base::Nanos longest = std::chrono::microseconds(2500);
 

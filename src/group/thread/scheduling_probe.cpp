@@ -44,9 +44,10 @@ __attribute__((no_sanitize("address", "thread"))) int make_probed_call(void* arg
 /// Sets the calling thread's current scheduling policy again, falling back to SCHED_OTHER. Returns
 /// 0, or the error number of the last attempt.
 int reapply_scheduling() {
-    // New threads inherit the policy that glibc has cached, which this call replaces with the
-    // kernel's. After SCHED_RESET_ON_FORK the cached one is a real-time policy that this thread
-    // does not have. libzmq's thread would request it, possibly after the host has dropped root.
+    // glibc caches each thread's policy, and new threads inherit the cached value. Under
+    // SCHED_RESET_ON_FORK, that value can be a real-time policy that the kernel did not give this
+    // thread. libzmq's thread would then request that policy, which fails if the process has
+    // dropped root. pthread_setschedparam() replaces the cached policy with the kernel's.
     sched_param parameters{};
     const int policy = sched_getscheduler(0);
     if (policy >= 0 && sched_getparam(0, &parameters) == 0 &&
@@ -61,14 +62,15 @@ int reapply_scheduling() {
 /// process survived or could not be started.
 bool probe_is_killed(ProbedCall& call) {
     std::vector<std::max_align_t> stack(4096);
-    // With SIGSYS blocked, a filter that traps kills the child and does not run the host's handler.
+    // Block all signals. With SIGSYS blocked, a seccomp filter that traps kills the child instead
+    // of running the application's signal handler.
     sigset_t all;
     sigset_t before;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    // These are the flags of vfork(). With them, locked pages stay writable; Valgrind aborts on
-    // other combinations. Without an exit signal the host gets no SIGCHLD, and its wait() does not
-    // see the child.
+    // Use the flags of vfork(): sharing the memory keeps locked pages writable, whereas fork()
+    // would make them copy-on-write, and Valgrind aborts on other flag combinations. No exit signal
+    // is set, so the application gets no SIGCHLD, and its wait() does not see the child.
     const pid_t child = clone_without_interception(make_probed_call, stack.data() + stack.size(),
                                                    CLONE_VM | CLONE_VFORK, &call);
     int status = 0;
@@ -85,7 +87,8 @@ bool is_fatal_system_call(long number) {
     ProbedCall call{number};
     if (!probe_is_killed(call)) return false;
     if (call.reached) return true;
-    call.limits_core_dump = false;  // the filter has killed the probe at prlimit(2)
+    // The filter killed the probe at prlimit(2), so retry without that call
+    call.limits_core_dump = false;
     return probe_is_killed(call);
 }
 

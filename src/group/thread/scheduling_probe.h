@@ -10,10 +10,10 @@
 
 namespace quorate::group {
 
-/// Returns true if a seccomp filter kills or traps at this system call, as systemd's
+/// Returns true if a seccomp filter kills or traps at the system call `number`, as systemd's
 /// SystemCallFilter=~@resources does. Returns false if it does not, or if that cannot be
-/// determined. The call must fail harmlessly when all its arguments are zero. Under a filter it
-/// blocks for about a millisecond.
+/// determined. A child process tries the system call with all arguments zero, which must fail
+/// harmlessly. If the process has a filter, this function blocks for about a millisecond.
 bool is_fatal_system_call(long number);
 
 /// Ensures that threads started by the calling thread can set the scheduling policy that they

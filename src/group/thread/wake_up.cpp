@@ -34,8 +34,9 @@ Sleeper::~Sleeper() {
     sem_destroy(&semaphore_);
 }
 
-// Only the sleeping thread clears asleep_. If wake() cleared it, a worker preempted before its
-// sem_post() would keep the workers of other groups from posting.
+// Only the sleeping thread clears asleep_. If wake() cleared it and were preempted before
+// sem_post(), other callers would find it false and skip their own sem_post(), so the wake-up would
+// be delayed.
 void Sleeper::wake() {
     if (asleep_) sem_post(&semaphore_);
 }
@@ -53,8 +54,9 @@ Woken Sleeper::sleep(base::Nanos deadline) {
 WakeFlag::WakeFlag() : event_([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); }) {}
 
 // Every change of state_ is a read-modify-write. So the thread that lowers the flag either sees the
-// data stored before raise(), or finds the flag raised again. Whichever thread sets the second of
-// the bits `raised` and `polled` writes to the descriptor.
+// data stored before raise(), or finds the flag raised again. The descriptor must become readable
+// once both `raised` and `polled` are set, so raise() or get(), whichever comes second, writes to
+// it.
 void WakeFlag::raise() {
     const unsigned before = state_.fetch_or(raised);
     if ((before & raised) != 0) return;
@@ -73,7 +75,8 @@ void WakeFlag::lower() {
     if ((state & raised) == 0) return;
     if (state == raised && state_.compare_exchange_strong(state, 0)) return;
     eventfd_t count = 0;
-    // If the read fails, another thread is about to write, and the flag must stay raised.
+    // The read fails if raise() or get() has set its bit but not yet written to the descriptor. The
+    // flag then stays raised, so that a later lower() consumes that write.
     if (eventfd_read(event_.get(), &count) == 0) state_.fetch_and(~raised);
 }
 

@@ -53,8 +53,8 @@ private:
 /// A flag that a thread can wait for. Any thread may raise it, but only one thread may lower it.
 /// Neither operation blocks.
 ///
-/// Keeping the flag's descriptor up to date costs a write per raise() and a read per lower(), so
-/// this starts only with the first get().
+/// Keeping the flag's descriptor up to date costs one system call to raise the flag and one to
+/// lower it. The descriptor is therefore updated only after the first get().
 class WakeFlag {
 public:
     WakeFlag();
@@ -67,8 +67,9 @@ public:
     void lower();
     /// Returns a descriptor that is readable while the flag is raised. Any thread may call it.
     int get() const;
-    /// Blocks until the flag is raised, like wait_until() on get(), but without activating the
-    /// descriptor. Only the thread that lowers the flag may call it.
+    /// Blocks until the flag is raised, a signal arrives or `deadline` (CLOCK_MONOTONIC) passes.
+    /// Unlike get(), it does not start the updates of the descriptor. Only the thread that lowers
+    /// the flag may call it.
     Woken wait(base::Nanos deadline);
 
 private:
@@ -76,9 +77,9 @@ private:
     static constexpr unsigned raised = 1;
     static constexpr unsigned polled = 2;  ///< get() has been called
     bool is_raised() const { return (state_ & raised) != 0; }
-    /// Returns true if waiters must use the descriptor. A polled flag cannot be lowered between a
-    /// raise() and that call's write, so a waiter that read only the flag would spin, and could
-    /// starve the writer.
+    /// Returns true if get() has been called, in which case wait() must use the descriptor. Such a
+    /// flag cannot be lowered until raise() has written to the descriptor. A waiter that checked
+    /// only the `raised` bit would spin until then, and could starve the raising thread.
     bool is_polled() const { return (state_ & polled) != 0; }
 
     Descriptor event_;
@@ -88,8 +89,9 @@ private:
 };
 
 /// A set of flags and descriptors that one thread waits for together. Other threads may only call
-/// get(). A forked child inherits the set while it is empty, because a program may construct its
-/// Coordinator before it daemonizes. After the first add(), a child closes it like any Descriptor.
+/// get(). An empty set stays usable in a forked child, because a program may construct its
+/// Coordinator before it daemonizes. After the first add(), a forked child closes the set's epoll
+/// descriptor, like any other Descriptor.
 class WakeSet {
 public:
     WakeSet();
@@ -104,8 +106,9 @@ public:
     /// Returns a descriptor that is readable while a flag is raised or an added descriptor is
     /// readable. Returns -1 if neither the constructor nor add() could open it.
     int get() const;
-    /// Blocks until a flag is raised or a descriptor is readable, like wait_until() on get(). Uses
-    /// no descriptor while the set contains only unpolled flags.
+    /// Blocks until a flag is raised, a descriptor is readable, a signal arrives or `deadline`
+    /// (CLOCK_MONOTONIC) passes. If the set has only flags, and get() was never called on the set
+    /// or on any of them, it waits on a semaphore instead of a descriptor.
     Woken wait(base::Nanos deadline);
 
 private:
@@ -116,7 +119,7 @@ private:
     bool used_ = false;
     bool has_descriptors_ = false;
     const std::shared_ptr<Sleeper> sleeper_ = std::make_shared<Sleeper>();
-    mutable io::Mutex mutex_;                  ///< orders add() and the first get()
+    mutable io::Mutex mutex_;                  ///< serializes add() with the first get()
     mutable std::atomic<bool> polled_{false};  ///< get() has been called
     std::vector<const WakeFlag*> flags_;
 };

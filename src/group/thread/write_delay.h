@@ -20,9 +20,10 @@ namespace quorate::group {
 
 class WriteDelay {
 public:
-    /// Records that the outcomes of `outcomes` logged requests were delivered, and starts a delay
-    /// if it is likely to help. `sync` is the duration of the last disk sync; if that is short,
-    /// batching gains nothing.
+    /// Records that the component was sent the outcomes of `outcomes` requests that went through
+    /// the log, and starts a delay to wait for as many new requests. `sync` is the duration of the
+    /// last disk sync. No delay starts for fewer than two outcomes, after a sync too short to be
+    /// worth batching, or during a backoff.
     void record_outcomes(std::size_t outcomes, base::Nanos now, base::Nanos sync) {
         if (outcomes < 2 || sync < shortest_sync) return;
         if (backoff_left_ > 0) {
@@ -36,12 +37,13 @@ public:
     std::size_t enough() const { return std::max<std::size_t>(enough_, 1); }
     /// Returns the time at which the delay ends, or base::never if there is no delay.
     base::Nanos until() const { return until_; }
-    /// Returns true if the `waiting` commands should be delayed further. Otherwise ends the delay.
+    /// Returns true if a delay is running, has not timed out, and expects more commands than the
+    /// `waiting` ones in the mailbox. Otherwise ends any delay and returns false.
     bool goes_on(std::size_t waiting, base::Nanos now) {
         if (until_ == base::never) return false;
         if (waiting < enough_ && now < until_) return true;
-        // Back off if at most half of the expected commands came. If none came, the delay cost
-        // nothing.
+        // If at most half of the expected commands arrived, the delay held them up for little gain,
+        // so skip the next delays. If none arrived, it held nothing up.
         if (waiting > 0 && 2 * waiting <= enough_) backoff_left_ = backoff_rounds;
         end();
         return false;
