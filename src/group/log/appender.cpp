@@ -43,8 +43,9 @@ bool may_propose(MemberId sender, const consensus::Command& command) {
 /// The size limit of a command. A larger command would not fit into one Append frame.
 constexpr std::size_t max_command_bytes = std::size_t{48} << 20;
 
-/// Returns the entry kind for `command`. Witnesses receive the data of `command` entries, which
-/// describe the group, but not of `application` entries.
+/// Returns the entry kind for `command`. Ordered messages, registry changes and client sessions are
+/// `application` entries, whose data witnesses do not receive. All other commands are replicated to
+/// witnesses in full.
 raft::EntryKind kind_of(const consensus::Command& command) {
     const bool is_of_clients = std::holds_alternative<consensus::OpenClient>(command) ||
                                std::holds_alternative<consensus::CloseClient>(command);
@@ -54,9 +55,10 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 
 }  // namespace
 
-/// Returns whether `command` must wait for the first commit of a durable incarnation. A durable
-/// incarnation is never abandoned once its log holds application data, so such data waits until the
-/// founding is known to have succeeded. Later commands queue behind it to preserve order.
+/// Returns whether `command` must wait for the first commit of a durable incarnation. Once such an
+/// incarnation's log holds a command other than Join or Leave, it is never abandoned. So those
+/// commands wait until a commit shows that the founding has succeeded. To preserve their order,
+/// they also wait while earlier ones are still queued.
 bool Appender::is_too_early(const consensus::Command& command) const {
     return context_.options.spec.durable && (group_.raft->commit_index() == 0 || !early_.empty()) &&
            !consensus::is_of_the_roster(command);
@@ -171,7 +173,8 @@ void Appender::handle_proposal(const wire::Header& from, const wire::Proposal& p
 // ---- Forwarder ----
 
 namespace {
-/// The target size of a Proposals frame. The leader replicates its commands in about two Appends.
+/// The target size of a Proposals frame. One frame's commands fill about two of the leader's
+/// Appends.
 constexpr std::size_t frame_bytes = 64 * 1024;
 }  // namespace
 
@@ -191,7 +194,7 @@ bool Forwarder::send_if_long() {
 
 bool Forwarder::flush() {
     bool all_left = true;
-    // Once one frame is rejected, reject the rest too, so that commands are not reordered.
+    // Once a frame cannot be sent, fail all later frames too, so that commands are not reordered.
     for (wire::Proposals& together : frames_) all_left = send(std::move(together), all_left);
     frames_.clear();
     bytes_ = 0;

@@ -45,8 +45,8 @@ public:
     /// Appends a command as it is, without adding a timestamp. The command may be rejected or lost
     /// without notice.
     void append(const consensus::Command& command);
-    /// Appends the commands that waited for the incarnation's first commit. Call it every loop
-    /// iteration.
+    /// Appends the commands that a durable group's leader held back until the incarnation's first
+    /// commit, once that commit has happened. Call it in every loop iteration.
     void take_early();
 
 private:
@@ -60,7 +60,7 @@ private:
     FrameSender& sender_;
     const ActionClocks& clocks_;
     PollManager& polls_;
-    std::deque<Payload> early_;  ///< Encoded commands that wait for the first commit.
+    std::deque<Payload> early_;  ///< Encoded commands that wait for the incarnation's first commit.
     raft::Term early_in_ = 0;    ///< The term in which `early_` was filled.
 };
 
@@ -69,7 +69,8 @@ private:
 /// use their own frames.
 class Forwarder {
 public:
-    /// Called for each command that was not sent because the link to the leader is full.
+    /// Called for each command that could not be sent, because the link to the leader is full or
+    /// the leader's endpoint is unknown.
     using Stuck = std::function<void(std::uint64_t request)>;
 
     Forwarder(const GroupState& group, FrameSender& sender, Stuck stuck)
@@ -77,9 +78,11 @@ public:
 
     /// Queues `command`. If the leader rejects it, the ProposalReply carries `request`.
     void add(std::uint64_t request, Payload command);
-    /// Sends the queued commands early if they fill a frame. Returns false if the link is full.
+    /// Calls flush() if the queued commands fill at least one frame. Returns false if that flush
+    /// fails.
     bool send_if_long();
-    /// Sends all queued commands. Returns false if the link is full.
+    /// Sends all queued commands. Returns false if some could not be sent; those are dropped and
+    /// reported to the Stuck callback.
     bool flush();
 
 private:

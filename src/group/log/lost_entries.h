@@ -19,8 +19,8 @@ namespace quorate::group {
 
 class LostEntries {
 public:
-    /// Returns whether `message` shows that its sender lost acknowledged entries. The leader must
-    /// call this for every message before passing the message to Raft.
+    /// Returns whether `message` shows that its sender has lost entries that it acknowledged before
+    /// a restart. The leader must call this for every message before passing the message to Raft.
     bool are_shown_by(const wire::Header& from, const raft::Message& message,
                       const raft::Raft& leader) {
         const auto* reply = std::get_if<raft::AppendReply>(&message);
@@ -30,15 +30,16 @@ public:
             acknowledged_in = std::max(acknowledged_in, from.run);
             return false;
         }
-        // Only a rejection from a later run is evidence. Any other rejection may just have been
-        // delayed.
+        // A rejection is evidence only if the follower has restarted since it last acknowledged.
+        // Otherwise the rejection may be an old one that was delayed in the network.
         const bool started_again = acknowledged_in != 0 && from.run > acknowledged_in;
         return started_again && !reply->needs_snapshot &&
                reply->hint_index < leader.match_index(from.sender);
     }
 
 private:
-    std::map<MemberId, std::uint64_t> runs_;  ///< The run in which each follower last acknowledged.
+    /// For each follower, the latest run in which it acknowledged an Append.
+    std::map<MemberId, std::uint64_t> runs_;
 };
 
 }  // namespace quorate::group

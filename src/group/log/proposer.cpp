@@ -88,7 +88,9 @@ void Proposer::change_registry(io::SendTransaction& change) {
     changes_.push_back({std::move(change), deadline});
 }
 
-/// A change that was queued may reach the log after later requests, so it is marked like a retry.
+/// `has_waited` is true for a change that was queued. Such a change may reach the log after
+/// requests with higher numbers, so it is marked like a retry, which the state machine accepts out
+/// of order.
 void Proposer::change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited) {
     const RequestId serial = change.request;
     const Origin origin{serial, serial, false, deadline};
@@ -228,9 +230,10 @@ void Proposer::refused(const wire::ProposalReply& reply) {
                   "leader_elected event");
 }
 
-/// Fails a request whose latest attempt was rejected. A retry stays retryable, because the outcome
-/// of its original attempt is still unknown. A registry change also stays retryable under its
-/// number, so that it is applied only once if a copy still reaches the leader.
+/// Fails a request whose latest attempt was rejected. If that attempt was a retry, the request can
+/// be retried again, because the outcome of the original attempt is still unknown. A registry
+/// change can always be retried under its original number, so that it is applied only once even if
+/// a copy of it still reaches the leader.
 void Proposer::refuse(RequestId serial, const Requests::Pending& request, ErrorCode code,
                       const std::string& why) {
     const auto command = consensus::decode(request.command);

@@ -39,22 +39,25 @@ public:
     /// Detaches from the incarnation. Fails the queued registry changes and discards the requests
     /// that were kept for a retry.
     void left();
-    /// Fails all requests, because this member has left the group for good.
+    /// Fails all pending and queued requests. Call when this member stops for good.
     void finished();
 
     // ---- requests of the component ----
-    /// Proposes `command` for `request`. `deadline` is set if the request was queued, and is capped
-    /// at request_timeout from now.
+    /// Proposes `command` for the component's `request`, or fails the request at once if it cannot
+    /// be proposed. The request times out at `deadline`, or after request_timeout if that is
+    /// earlier.
     void ask(RequestId request, consensus::Command command, base::Nanos deadline = base::never);
     /// Proposes an ordered message. `staged` is null, or a copy of the message's data with
     /// consensus::ordered_head_bytes of header space.
     void send_ordered(io::SendOrdered& message, base::Nanos deadline = base::never,
                       StagedCopy* staged = nullptr);
-    /// Proposes a registry change. Before the first join or during an election, the change is
-    /// queued instead of failed: the wait is short, and most components would only retry.
+    /// Proposes a registry change. If this member is still joining for the first time, or no leader
+    /// accepts commands at the moment, the change is queued instead of failed: the wait is usually
+    /// short, and most components would only retry.
     void change_registry(io::SendTransaction& change);
-    /// Retries a request under its original number. `staged` is null, or a copy of
-    /// message_to_retry() as for send_ordered().
+    /// Proposes an ordered message or registry change again, under its original number. If its
+    /// outcome has become known meanwhile, reports that instead. `staged` is null, or a copy of
+    /// message_to_retry() with header space as for send_ordered().
     void retry(const io::RetryOrdered& again, StagedCopy* staged = nullptr);
     /// Returns the data that a retry of `request` would send; empty if no ordered message is kept.
     Payload message_to_retry(RequestId request) const;
@@ -90,7 +93,8 @@ private:
     struct Origin {
         /// The number under which the command is proposed; 0 if no request waits for it.
         RequestId serial = 0;
-        /// The component's number for the request, which differs for a retry.
+        /// The request number that the component waits on. It differs from `serial` only for a
+        /// retry.
         RequestId component_request = 0;
         bool as_leader = false;  ///< True if the command must fail instead of being forwarded.
         base::Nanos deadline = base::never;
@@ -99,7 +103,9 @@ private:
         io::SendTransaction change;
         base::Nanos deadline{};
     };
-    /// Appends or forwards `command`, or returns an error. `staged` requires an OrderedMessage.
+    /// Appends `command` if this member leads, and otherwise queues it for forwarding to the
+    /// leader. Returns an error if it can do neither. `staged` must be null unless `command` is an
+    /// OrderedMessage.
     std::optional<Error> propose(const Origin& origin, consensus::Command command,
                                  StagedCopy* staged = nullptr);
     void change_registry(io::SendTransaction& change, base::Nanos deadline, bool has_waited);
@@ -121,8 +127,10 @@ private:
         Appender* appender = nullptr;    ///< Null outside an incarnation.
         Forwarder* forwarder = nullptr;  ///< Null outside an incarnation.
         Retries retries;                 ///< Requests that can be retried in this incarnation.
-        raft::Term refused_in = 0;       ///< The term whose leader last rejected a command.
-        /// The time to try that leader again, since it may stay in office.
+        /// The term of the last command that the leader rejected as no_leader.
+        raft::Term refused_in = 0;
+        /// The time until which registry changes are queued while the term is still refused_in. The
+        /// wait is bounded, because that term's leader may stay in office.
         base::Nanos refused_until{};
     } inside_;
 };

@@ -43,7 +43,8 @@ void Replica::process_output() {
         raft::Output output =
             group_.raft->take_output(context_.time, std::move(used_output_), may_apply_);
         const bool idle = output.idle();
-        // While a disk write is pending, Raft expects persisted() for idle outputs too.
+        // While a disk write is pending, Raft expects a persisted() call for every output, so
+        // process even an empty one.
         if (!idle || writes_.under_way()) carry_out(output);
         // Release the contents, but keep the vectors' memory for the next output.
         output.entries.clear();
@@ -105,7 +106,8 @@ void Replica::compact_log(raft::Index applied) {
     const bool writes = context_.options.spec.durable;
     const std::size_t snapshot_threshold =
         writes ? group_.machine->registry().tree().bytes() / 4 : 0;
-    // A larger snapshot takes longer to transfer, so more entries must be kept in the meantime.
+    // The byte limit on the entries kept for lagging followers. It grows with the snapshot, because
+    // more entries accumulate while a larger snapshot is transferred.
     const std::size_t most_needed = std::max(limits.keep_bytes_needed, 2 * snapshot_threshold);
     const bool is_long = applied - log.snapshot()->index >= limits.after_entries;
     if (!is_long && applied_bytes_ < limits.after_bytes) return;

@@ -25,16 +25,17 @@
 namespace quorate::group {
 
 /// Tracks pending disk writes. A message that depends on a write is sent when the write completes,
-/// and only then does the leader's own copy count towards a commit. A volatile member writes
-/// nothing, so nothing waits. Raft decides which messages wait (give_out_messages()); if the disk
-/// is slow, it replies early and acknowledges only the entries on disk. Lives as long as an
-/// incarnation.
+/// and only then does the leader's own copy of an entry count towards a commit. A volatile member
+/// writes nothing, so nothing waits. Raft::give_out_messages() decides which messages must wait. If
+/// the disk is slow, Raft also sends early replies that acknowledge only the entries already on
+/// disk. Lives as long as an incarnation.
 class Writes {
 public:
     using Send = std::function<void(const std::vector<raft::Outgoing>&)>;
 
     /// `store` is null for a volatile member. The write counter `number` continues across
-    /// incarnations, so that a late Written cannot match a new write.
+    /// incarnations, so that the late completion of an old write is not mistaken for that of a new
+    /// one.
     Writes(raft::Raft& raft, io::LogStore* store, std::uint64_t& number, Send send)
         : raft_(raft), store_(store), number_(number), send_(std::move(send)) {}
 
@@ -44,7 +45,8 @@ public:
     void add(base::Moment now, raft::Output& output);
     /// Persists the applied index at shutdown, so that events are not redelivered after a restart.
     void persist_applied(raft::Index applied);
-    /// Persists that the timed action at `moment` has run, so that a restart does not repeat it.
+    /// Persists the applied index and the time `moment` of a timed action, so that actions
+    /// scheduled up to that time do not run after a restart.
     void note_act(base::Nanos moment, raft::Index applied);
     void done(base::Moment now, const io::Written& written);
     /// Passes the store the snapshot that replaces the compacted entries.
@@ -91,7 +93,8 @@ class Replica {
 public:
     struct Steps {
         std::function<void()> before_output;  ///< Called before Raft builds its outgoing messages.
-        /// Called before sending, since a message may let another member become the leader.
+        /// Called before messages are sent, so that the lease can be withdrawn before a message
+        /// lets another member become the leader.
         std::function<void()> before_sending;
         Writes::Send send;
         /// Handles an effect of an applied entry; may move from it.
@@ -112,7 +115,8 @@ public:
         may_send_ = context_.options.sent_a_turn;
     }
     void process_output();
-    /// Returns whether entries remain to be applied or sent in the next loop iteration.
+    /// Returns whether process_output() should run again at once: committed entries remain to be
+    /// applied, or this loop iteration has used up its budget for sending.
     bool has_more() const {
         return may_send_ == 0 || group_.raft->handed_out() < group_.raft->commit_index();
     }
@@ -147,12 +151,13 @@ private:
     std::size_t may_send_ = 0;
     raft::Index applied_index_ = 0;
     raft::Term applied_term_ = 0;
-    /// The term in which this member applied its first entry after the host rebooted. It is the
-    /// largest term until that entry is applied, and 0 if the host has not rebooted.
+    /// The current term at the time when this member applied its first entry after a host reboot.
+    /// Until then it is the maximum Term value. It is 0 if the host has not rebooted.
     raft::Term first_term_ = 0;
     std::size_t applied_bytes_ = 0;  ///< The bytes applied since the last compaction.
-    /// Entries that compaction removed. Freeing 200,000 at once takes longer than a lease of the
-    /// profile `rt`, so process_output() frees a few, and one more for each entry that it applies.
+    /// Entries that compaction has removed from the log but that are not freed yet. Freeing 200,000
+    /// at once takes longer than a lease in the timing profile `rt`. So each process_output() call
+    /// frees 512, plus one for each entry that it applies.
     raft::Entries compacted_;
 };
 

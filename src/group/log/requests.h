@@ -1,9 +1,9 @@
 // Tracks the component's requests that wait for a log entry, so that each completes exactly once.
 //
-// A request ends when its entry is applied here, when its deadline passes, or when an entry of a
-// later term is applied first. In the last case the request is not in the log before that entry,
-// and could be appended later only if a delayed copy reached the new leader. Owned by a single
-// GroupLoop.
+// A request ends when its entry is applied here, when it is rejected, when its deadline passes, or
+// when an entry of a later term is applied first. In the last case the request is not in the log
+// before that entry, and could be appended later only if a delayed copy reached the new leader.
+// Owned by a single GroupLoop.
 #pragma once
 
 #include <algorithm>
@@ -24,7 +24,8 @@ namespace quorate::group {
 class Requests {
 public:
     struct Pending {
-        /// The component's number for the request. For a retry it differs from the proposed number.
+        /// The request number that the component waits on. For a retry this is a new number, while
+        /// the command is proposed under its original number.
         RequestId component_request = 0;
         raft::Term term = 0;  ///< The term in which the request was proposed.
         base::Nanos deadline{};
@@ -69,13 +70,14 @@ private:
 };
 
 /// Keeps ordered messages and registry changes whose outcome is unknown, so that the component can
-/// retry them. A retry reuses the original request number and is applied at most once (Raft thesis,
-/// section 6.3). Every member must keep deduplication records from the lowest such number on, so
-/// this set is bounded in count, bytes and age. The oldest requests are dropped first.
+/// retry them. A retry reuses the original request number (its serial) and is applied at most once
+/// (Raft thesis, section 6.3). Every member must keep deduplication records back to the oldest
+/// serial that may be retried, so this set is bounded in count, bytes and age. The oldest requests
+/// are dropped first.
 class Retries {
 public:
     static constexpr std::size_t most = 1024;
-    /// A single request is kept even if it is larger.
+    /// The limit on the total size of the kept commands. A single command may exceed it.
     static constexpr std::size_t most_bytes = 16 << 20;
     static constexpr base::Nanos max_age = std::chrono::seconds(30);
 
@@ -84,7 +86,8 @@ public:
         RequestId component_request = 0;
         Payload command;  ///< The encoded command, as it was proposed.
         base::Nanos since{};
-        std::optional<RequestDone> outcome;  ///< The outcome, if the entry was applied after all.
+        /// The outcome, if the entry was applied while the request was kept.
+        std::optional<RequestDone> outcome;
         bool as_leader = false;
     };
 
@@ -102,8 +105,8 @@ public:
         const auto found = unknown_.find(serial);
         if (found != unknown_.end()) found->second.outcome = std::move(outcome);
     }
-    /// Returns the serial of a kept request, given its original or its latest request number.
-    /// Returns nullopt if the request is not kept.
+    /// Returns the number under which a kept request was proposed. `request` may be that number or
+    /// the number of its latest retry. Returns nullopt if the request is not kept.
     std::optional<RequestId> find(RequestId request) const {
         if (unknown_.contains(request)) return request;
         for (const auto& [serial, unknown] : unknown_) {
@@ -128,9 +131,10 @@ public:
             if (old) forget(serial);
         }
     }
-    /// Returns the lowest number that may still be retried, at most `next`. First drops requests
-    /// that are more than half a deduplication window behind `next`, since the other members'
-    /// records may not cover them.
+    /// Returns the lowest number of a kept request whose outcome is still unknown, or `next` if
+    /// that is lower or there is none. First drops the requests that are more than half a
+    /// deduplication window behind `next`, because the state machine might not recognise their
+    /// retries as duplicates.
     RequestId lowest(RequestId next) {
         const RequestId reach = consensus::SeenRequests::window / 2;
         while (next > reach && !unknown_.empty() && unknown_.begin()->first < next - reach) {

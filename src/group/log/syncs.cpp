@@ -28,12 +28,13 @@ void Syncs::on_turn() {
     for (Waiting& each : waiting_) {
         if (each.round == 0) each.round = round_;
     }
-    // Repeat the query in case it or its reply is lost, or the leader fails.
+    // Schedule a repeat of the query, in case it or its reply is lost, or the leader fails.
     ask_again_at_ = now + 2 * context_.timing().heartbeat;
     ask_leader_(round_);
 }
 
-/// The commit index for `round` also satisfies every request that arrived before that round.
+/// The leader's reply to query number `round` covers every request that arrived before that query
+/// was sent, including requests whose own query was never answered.
 void Syncs::answered(std::uint64_t round, std::uint64_t index) {
     if (round <= answered_ || round > round_) return;
     answered_ = round;

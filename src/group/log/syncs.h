@@ -30,7 +30,7 @@ public:
     Syncs(Context& context, AskLeader ask_leader)
         : context_(context), ask_leader_(std::move(ask_leader)) {}
 
-    /// Queues a sync request. `deadline` is set if the request has already waited in another queue.
+    /// Queues a sync request. It fails at `deadline`, or after request_timeout if that is earlier.
     void ask(RequestId request, Nanos deadline = base::never);
     void on_turn();
     void answered(std::uint64_t round, std::uint64_t index);
@@ -41,7 +41,8 @@ public:
 private:
     struct Waiting {
         RequestId request = 0;
-        /// The first query round after the request arrived; 0 if none yet.
+        /// The number of the first query that was sent after this request arrived; 0 if none has
+        /// been sent yet.
         std::uint64_t round = 0;
         std::uint64_t index = 0;  ///< The commit index to wait for; 0 if not yet known.
         Nanos deadline{};
@@ -50,8 +51,8 @@ private:
     Context& context_;
     const AskLeader ask_leader_;
     std::vector<Waiting> waiting_;  ///< The pending requests, in order of arrival.
-    std::uint64_t round_ = 0;       ///< The last round that was sent.
-    std::uint64_t answered_ = 0;    ///< The last round that was answered.
+    std::uint64_t round_ = 0;       ///< The number of the last query sent to the leader.
+    std::uint64_t answered_ = 0;    ///< The number of the last query that the leader answered.
     Nanos ask_again_at_ = base::never;
 };
 
@@ -73,7 +74,7 @@ private:
     const GroupState& group_;
     FrameSender& sender_;
     Syncs& own_;  ///< Receives the replies to the leader's own queries.
-    /// The requesting member and its round, by Raft read id.
+    /// For each pending Raft read id, the member that sent the query and the query's number.
     std::map<std::uint64_t, std::pair<MemberId, std::uint64_t>> reads_;
     std::uint64_t last_read_ = 0;
 };
