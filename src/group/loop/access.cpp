@@ -26,8 +26,8 @@ bool is_guessable(const std::string& token) {
            std::set<char>(token.begin(), token.end()).size() < different_ones;
 }
 
-/// Returns whether `token` was the last token checked in this process. A process may use one token
-/// in many groups, and should warn only once.
+/// Returns whether the previous call in this process was for the same `token`. A process may use
+/// one token in many groups, and should warn about it only once.
 bool was_judged_before(const std::string& token) {
     static std::atomic<std::size_t> last{0};
     const std::size_t hash = std::hash<std::string>{}(token);
@@ -56,8 +56,9 @@ void Access::met_other_deployment(const io::FrameArrived& arrived, const wire::F
         for (const auto& [endpoint, greeting] : peers_.greetings()) {
             const bool ours = greeting.nonce == answer->nonce && greeting.sent_at != base::long_ago;
             if (!ours) continue;
-            // Only a seed's mismatch counts as a rejection. Other peers may belong to a separate
-            // deployment that shares the network, and perhaps the keys.
+            // A token mismatch counts as a rejection of this member only if the peer is a
+            // configured seed. Other peers may belong to a separate deployment that shares the
+            // network, and perhaps the keys.
             const std::string message = name + "the member at " + endpoint;
             return greeting.seed ? refused(message) : post_notice(message);
         }

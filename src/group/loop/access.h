@@ -23,15 +23,17 @@ public:
     /// Drops a frame whose sender has an authorized key but a different deployment token. A Hello
     /// is answered with OtherDeployment, so that both sides can report the mismatch.
     void met_other_deployment(const io::FrameArrived& arrived, const wire::Frame& frame);
-    /// Warns the component if the deployment token is easy to guess.
+    /// Warns the component if the deployment token is easy to guess. Groups that use the same token
+    /// one after another in a process produce only one warning.
     void warn_if_token_is_weak();
     /// Records and reports that another member rejected this member's key or token.
     void refused(const std::string& reason);
-    /// Returns the latest reason if this member has been rejected for 5 s and accepted by no peer,
-    /// otherwise nullopt. Call it only while this member is alone: in no incarnation, and with no
-    /// other member in its leaderless group.
+    /// If peers have been rejecting this member's key or token for 5 s and none has accepted it,
+    /// returns the reason for the latest rejection. Otherwise returns nullopt. Call it only while
+    /// this member is alone: in no incarnation, and with no other member in its leaderless group.
     std::optional<std::string> refused_by_all() const;
-    /// Posts a SecurityNotice to the component. The same text is posted at most once a minute.
+    /// Posts a SecurityNotice to the component, unless the same text or 10 other notices were
+    /// posted within the last minute.
     void post_notice(const std::string& message);
 
 private:

@@ -1,5 +1,5 @@
 // Handles the component's requests. Every request completes exactly once: either immediately, or
-// later when its entry is applied, its leader is replaced, or it times out.
+// later, for example when its entry is applied, the leader changes, or it times out.
 #include <algorithm>
 
 #include "consensus/ordered_bytes.h"
@@ -33,9 +33,10 @@ bool needs_a_leader(const io::Command& command) {
            !std::holds_alternative<io::LeaveGroup>(command);
 }
 
-/// Returns whether `command` is queued while this member joins its first group. Registry changes
-/// have their own queue in the Proposer, a retry refers to a request made after joining, and Resign
-/// and SetPriority are local.
+/// Returns whether `command` must be queued while this member joins its first group. That applies
+/// to all commands that need a leader, with these exceptions: registry changes have their own queue
+/// in the Proposer, a retry refers to a request made after joining, and Resign and SetPriority are
+/// local.
 bool waits_for_join(const io::Command& command) {
     return needs_a_leader(command) && !std::holds_alternative<io::SendTransaction>(command) &&
            !std::holds_alternative<io::RetryOrdered>(command) &&
@@ -43,7 +44,8 @@ bool waits_for_join(const io::Command& command) {
            !std::holds_alternative<io::SetPriority>(command);
 }
 
-/// Returns the data of a message that is sent without encoding, or null for any other command.
+/// Returns the data of an unreplicated message, question or answer, which is put into a frame as it
+/// is. Returns null for any other command, including Publish.
 Payload* unencoded_data_of(io::Command& command) {
     if (auto* message = std::get_if<io::SendToGroup>(&command)) return &message->data;
     if (auto* message = std::get_if<io::SendToMember>(&command)) return &message->data;
@@ -57,8 +59,8 @@ Payload* unencoded_data_of(io::Command& command) {
 /// Handles each kind of command. Group has already checked the commands' sizes.
 struct GroupLoop::Impl::Commands {
     Impl& loop;
-    StagedCopy* staged = nullptr;  ///< The copied data of a long command, or null.
-    Nanos deadline = base::never;  ///< The deadline of a command that was queued.
+    StagedCopy* staged = nullptr;  ///< The copy of a large command's data, or null.
+    Nanos deadline = base::never;  ///< The command's deadline if it was queued; otherwise never.
     Context& context = loop.context_;
 
     void operator()(io::SendToGroup& command) const {
@@ -189,8 +191,8 @@ struct GroupLoop::Impl::Commands {
     }
 
     void operator()(io::AskForTiming& command) const {
-        // Reject it here, because a leader of an older version could not decode it and would not
-        // reply.
+        // If the group's protocol level is too low for a change of timing, fail the request here. A
+        // leader of an older version could not decode it and would not reply.
         const auto refusal = context.joined
                                  ? consensus::find_refusal_of_retiming(loop.group_.machine->level())
                                  : std::nullopt;
@@ -267,6 +269,7 @@ struct GroupLoop::Impl::Commands {
 };
 
 /// Handles the backlog and then `commands`, in order, until this iteration's copy budget is spent.
+/// Appends the unhandled commands to the backlog.
 void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
     while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
     for (io::Command& command : commands) {
@@ -296,9 +299,10 @@ bool GroupLoop::Impl::try_command(io::Command& command) {
     return true;
 }
 
-/// Moves the command's data into staged_ if encoding it would exceed one iteration's copy budget,
-/// or if a frame would reference the data. A frame can outlive the request, and the caller may
-/// reuse its buffer once the request completes.
+/// If the command's data is large, sets up staged_ to copy it over one or more loop iterations. For
+/// ordered and published messages, the reason is that encoding the data at once would exceed one
+/// iteration's copy budget. For other messages, the frame would otherwise reference the caller's
+/// buffer, which the caller may reuse before the frame is sent.
 void GroupLoop::Impl::stage_if_long(io::Command& command) {
     if (Payload* const data = unencoded_data_of(command)) {
         if (data->size() <= wire::longest_copied_payload) return;
@@ -348,9 +352,10 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     std::visit(Commands{*this, staged.get()}, command);
 }
 
-/// Returns whether this member is about to join its first group, so that requests should wait. That
-/// is assumed during the startup wait and while any peer replies. A durable member that has
-/// restarted without a quorum does not qualify, because the others may stay down indefinitely.
+/// Returns whether this member is likely to join its first group soon, so that requests should wait
+/// instead of failing. Outside an incarnation, that is assumed while any peer answers Hellos, and
+/// during the wait after startup in which this member supports no leader. Inside an incarnation, it
+/// is assumed only with a quorum, because the peers of a restarted durable member may stay down.
 bool GroupLoop::Impl::is_joining_first_group() const {
     if (came_in_ || context_.leaving) return false;
     if (inside_) return watch_.has_quorum();
@@ -361,8 +366,9 @@ bool GroupLoop::Impl::is_joining_first_group() const {
            });
 }
 
-/// Handles the requests that were queued while joining, in order. If this member is not admitted in
-/// time, each request fails with the error that it would have received at first.
+/// Handles the requests that were queued while this member was joining its first group, in order. A
+/// request leaves the queue when the joining ends or its deadline passes. It is then handled like a
+/// new request, and so fails if this member has not joined.
 void GroupLoop::Impl::go_on_with_requests() {
     if (!came_in_) came_in_ = !proposer_.check_can_commit();
     while (!early_requests_.empty() && !context_.copy_budget.is_spent()) {

@@ -70,8 +70,8 @@ struct GroupLoop::Impl::Effects {
         if (context.joined) {
             context.outbox.post(MemberLeft{member.id, member.name, effect.reason});
         }
-        // The transport still flushes queued frames, such as the leaving member's final commit
-        // index.
+        // Close the link to the departed member. The transport still sends the frames that are
+        // queued on it, such as the one that reports that its Leave has committed.
         loop.sender_.close_unless_reused(member.endpoint);
     }
 
@@ -81,7 +81,8 @@ struct GroupLoop::Impl::Effects {
             loop.proposer_.applied(RequestDone{message.request, {}, effect.index, {}});
         }
         // Deliver the message if this member's Join precedes it in the log. With replay_from, also
-        // deliver the messages that were committed while this member was evicted.
+        // deliver the messages that were committed while this member was evicted. A witness
+        // delivers none.
         const bool wants_all = context.options.member.replay_from.has_value();
         if (!(context.joined || wants_all) || context.options.member.role == Role::witness) return;
         // This entry is the last applied entry, so applied_term() is its term.
@@ -231,7 +232,8 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     const consensus::StateMachine& restored = codec::LoadedImage::in(snapshot).machine();
     consensus::StateMachine& machine = *group_.machine;
     OwnVotes& own_votes = inside_->own_votes;
-    // This is the snapshot that the member entered with.
+    // There is nothing to install if this member has just entered the incarnation with this
+    // snapshot.
     if (restored.applied() == machine.applied()) return;
     const bool was_in = context_.joined;
     poll_recorder_.will_restore(restored);
@@ -245,7 +247,8 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     std::set<PollId> already_asked;
     for (const auto& [id, poll] : machine.open_polls()) {
         already_asked.insert(id);
-        // The poll's result is lost: so many polls have closed since that the snapshot omits it.
+        // If the snapshot has neither the poll nor its result, report the poll as lost: so many
+        // polls have closed since that its result was discarded.
         if (!restored.find_poll(id) && !restored.find_result(id)) own_votes.report_lost(poll);
     }
     std::set<PollId> known_actions;

@@ -58,7 +58,8 @@ std::optional<wire::Frame> FrameGate::read(const Payload& bytes) {
 bool FrameGate::lets_in(const wire::Header& header, const wire::Body& body) {
     if (header.sender == context_.self) return false;
     DropCounters& drops = context_.drops;
-    // Accept only a Farewell from a dead member: it is stronger evidence than a refused connection.
+    // Drop frames from a member that was declared dead, except a Farewell, which is stronger
+    // evidence of its death than a refused connection.
     const bool gone =
         peers_.is_dead(header.sender) && !std::holds_alternative<wire::Farewell>(body);
     if (!header.sender || gone) {

@@ -1,5 +1,7 @@
-// Filters incoming frames. A frame must belong to this group, be addressed to this member, and come
-// from the incarnation that this member is in or is joining. Dropped frames are counted by cause.
+// Filters incoming frames. A frame must belong to this group, and any receiver that it names must
+// be this member. Raft messages, proposals and other frames that are specific to an incarnation
+// must come from the incarnation that this member is in or is joining. Dropped frames are counted
+// by cause.
 //
 //   if (const auto frame = gate.read(bytes); frame && gate.lets_in(frame->header, frame->body)) …
 //

@@ -8,8 +8,8 @@ namespace quorate::group {
 
 namespace {
 
-/// A silence of this length suggests a partition. The transport does not drop a stalled connection
-/// any earlier (net/transport/dead_connection.h).
+/// If a peer was silent for this long, messages to it may have been lost with a connection. The
+/// transport does not drop a stalled connection any earlier (net/transport/dead_connection.h).
 constexpr Nanos partition_silence = std::chrono::milliseconds(1500);
 
 /// Returns whether a commit waits for `outgoing`: an acknowledgement, or the Append that ends a
@@ -47,8 +47,11 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     if (!arrived.same_deployment) return access_.met_other_deployment(arrived, *frame);
     const wire::Header& header = frame->header;
     // Ignore this member's own frames, which arrive if its seed list contains its own endpoint.
+    // Also ignore frames whose key does not match their sender.
     if (header.sender == context_.self || !access_.may_speak_for(arrived, header)) return;
-    // A late message or Farewell must not be attributed to its sender's next run.
+    // Drop frames that were sent before the sender's latest restart. An application message or
+    // Farewell must never be attributed to the restarted process, so these are checked against
+    // addressed_run_of(), which also works if this member has no data directory.
     const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame->body) ||
                                std::holds_alternative<wire::Farewell>(frame->body);
     if (header.run <
@@ -73,43 +76,47 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
         }
         peers_.connected(arrived.connection, header.sender);
     }
-    // Verify the claim with a Hello. Otherwise an outdated leader might never learn why the others
+    // If the header implies that this member runs from an outdated copy of its data directory,
+    // verify that with a Hello. Otherwise an outdated leader might never learn why its followers
     // ignore it.
     if (is_outdated_copy(header)) ask_for_proof(header.sender);
     dispatch_frame(header, frame->body);
 }
 
-/// Handles a HelloReply from an earlier run than the latest known. If the Hello was sent after the
-/// later run became known, the sender was restored from a backup. If that sender leads under a
-/// lease while this member has no leader, the group has continued from backups, and this member
-/// must yield.
+/// Handles a HelloReply whose run number is lower than the sender's latest known run. If the Hello
+/// was sent after the higher run became known, then the reply is not just late: the sender was
+/// restored from a backup. If that sender also holds the leader lease while this member has no
+/// leader, the group has continued from backups, and this member must stop or reset.
 void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
                                             const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
-    // A quorum alone is not enough, because the restored leader's followers also answer pre-votes.
+    // Require a recently heard leader as well as a quorum. The followers of a leader that was
+    // restored from a backup still answer this member's pre-votes, which looks like a quorum.
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = introductions_.asked_at(reply);
     if ((is_led && group_.leader()) || peer == nullptr || asked_at == base::long_ago) return;
     if (!is_led && asked_at > peer->run_known_at && theirs.leader == from.sender && theirs.lease) {
         return give_way_to(from.sender);
     }
-    // A member that has just started must also record the leader's endpoint: the outdated sender is
-    // about to exit, and may be this member's only seed.
+    // Contact the leader that the reply names. The sender is about to exit because its data is
+    // outdated, and it may be this member's only seed.
     if (!theirs.leader_endpoint.empty()) peers_.greet(theirs.leader_endpoint, now());
 }
 
-/// Returns whether the sender claims to know a later run of this member, which means that this
-/// member's data directory is an old copy. The sender need not be in the roster if it has a seat: a
-/// member that was evicted when the copy was made may be the leader by now.
+/// Returns whether the sender claims to know a later run of this member, which would mean that this
+/// member's data directory is an old copy. The sender must be in the roster or in the Raft
+/// configuration. The latter suffices because a voter that was evicted when the copy was made may
+/// be the leader by now.
 bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
     return context_.options.spec.durable && inside_ && group_.counts(from.sender) &&
            from.receiver_run > context_.run;
 }
 
-/// Sends a Hello to `id`, because only a reply with a fresh nonce proves a claim made in its name.
-/// Sends at most one per heartbeat, since each Hello invalidates the previous nonce.
+/// Sends a Hello to `id` to verify a claim made in its name: frames can be forged, but a HelloReply
+/// must echo the Hello's fresh nonce. Sends at most one Hello per heartbeat, since each invalidates
+/// the previous nonce.
 void GroupLoop::Impl::ask_for_proof(MemberId id) {
     const std::string& place = sender_.endpoint_of(id);
     if (place.empty()) return;
@@ -257,7 +264,8 @@ void GroupLoop::Impl::take_sync_reply(const wire::Header& from, const wire::Sync
     inside_->syncs.answered(reply.round, reply.index);
 }
 
-/// Starts probing the peer. A closed connection alone is not evidence that the peer has died.
+/// Marks the connection's peer as suspect, and probes the peer if this member monitors it. A closed
+/// connection alone is not evidence that the peer has died.
 void GroupLoop::Impl::connection_closed(io::ConnectionId connection) {
     const MemberId id = peers_.disconnected(connection);
     if (!id) return;
@@ -321,9 +329,9 @@ void GroupLoop::Impl::send_raft(const std::vector<raft::Outgoing>& messages) {
         }
         sender_.send_bytes(endpoint, shared->append_for(outgoing.to, append->successor_rank, tick));
     }
-    // A durable member does not flush here. It first passes the entries to its disk, which is
-    // slower than sending. One fsync also releases many acknowledgements, which should share one
-    // write.
+    // A durable member does not flush the transport here. It first passes the entries to its disk,
+    // because the disk takes longer than the network. Also, one fsync releases many
+    // acknowledgements, which should share one socket write.
     if (store_ != nullptr) return;
     // Flush now, so that the peers process these frames while this member applies entries.
     const auto is_awaited = [this](const raft::Outgoing& outgoing) {

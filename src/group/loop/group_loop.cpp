@@ -10,7 +10,8 @@ namespace quorate::group {
 namespace {
 /// The longest interval between checks for request timeouts.
 constexpr Nanos request_grain = std::chrono::milliseconds(100);
-/// The number of low bits that count requests within one run. The run occupies the higher bits.
+/// The number of low bits of a request number that count requests. The higher bits hold the
+/// member's run, which makes request numbers unique across restarts.
 constexpr int requests_bits = 40;
 }  // namespace
 
@@ -137,8 +138,8 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         stored_.reset();
     }
     if (finished_) {
-        // The Left event may still wait for mailbox space. Fail new requests so that they precede
-        // it.
+        // This member has stopped, but its Left event may still be waiting for mailbox space. Fail
+        // any new requests, and keep flushing the outbox.
         take_commands(inputs.commands);
         context_.outbox.flush();
         next_deadline_ = find_next_deadline();
@@ -167,7 +168,8 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         take(event);
     }
     if (interrupted && !finished_) {
-        // Requests that exceeded the previous iteration's copy budget precede the new requests.
+        // The previous iteration ran out of copy budget. Handle the requests that it postponed
+        // before any new ones.
         go_on_with_requests();
         proposer_.on_turn();
     }
@@ -177,8 +179,8 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
     read_clock();
     if (!finished_) settle();
     if (finished_) {
-        take_commands({});             // Fails the backlog.
-        context_.outbox.post(Left{});  // Follows the responses to this iteration's commands.
+        take_commands({});             // Fails the requests in the backlog.
+        context_.outbox.post(Left{});  // Posted last, after the responses to all requests.
     }
     last_turn_ = context_.time;
     next_deadline_ = find_next_deadline();
@@ -266,7 +268,8 @@ void GroupLoop::Impl::notice_leader() {
 
 void GroupLoop::Impl::on_other_timing() {
     messages_.on_other_timing();
-    // The members that accepted the proposal made their promises under the previous timing.
+    // Abandon a founding in progress, because the members that accepted it computed their lease
+    // grants from the previous timing.
     if (!group_.raft && founding_.is_under_way()) founding_.abandon("the timing changed");
 }
 
@@ -315,9 +318,9 @@ void GroupLoop::Impl::on_heartbeat() {
     properties_.on_heartbeat();
     peers_.forget_silent(now(), context_.forgets_after(),
                          [&](MemberId id) { return group_.counts(id); });
-    // Only a member that is still alone exits on authentication failures. Any other member keeps
-    // trying: its key may not have reached all peers yet, and QuorumWatch decides when to abandon
-    // an incarnation.
+    // Stop if all peers have been rejecting this member's key or token, but only while this member
+    // is still alone. A member that is already in a group keeps trying, because its key may not
+    // have reached all peers yet. QuorumWatch decides when such a member abandons its incarnation.
     if (!inside_ && group_.members_met.size() <= 1 && !context_.leaving) {
         if (const auto why = access_.refused_by_all()) refuse(*why);
     }
@@ -325,7 +328,8 @@ void GroupLoop::Impl::on_heartbeat() {
     observation_.publish_metrics();
 }
 
-/// Requests readmission if this member was evicted or has lost contact with the leader.
+/// Requests readmission if this member was evicted, has restarted since it was admitted, or has
+/// lost contact with the leader.
 void GroupLoop::Impl::rejoin_if_needed() {
     if (group_.has(context_.self, context_.run) && watch_.is_led()) return;
     if (group_.leads()) {
@@ -344,7 +348,8 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
                            detection_.next_deadline(), joining_.next_deadline(),
                            leaving_.next_deadline(), questions_.next_deadline(),
                            inspections_.next_deadline(), client_proxy_.next_deadline()});
-    // Poll during a replay, because the component does not signal when it frees mailbox space.
+    // While replayed messages (MemberOptions::replay_from) wait for mailbox space, wake up often,
+    // because the component does not signal when it frees space.
     if (context_.outbox.replays()) next = std::min(next, now() + context_.timing().heartbeat / 10);
     if (inside_) {
         if (inside_->replica.has_more() && !disk_.is_full()) return now();

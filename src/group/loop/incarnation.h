@@ -6,11 +6,12 @@
 //   longer-lived parts also read them.
 // - Proposer, QuorumWatch and Sizes survive. Each keeps its per-incarnation state in one struct,
 //   which it resets.
-// - ClientProxy survives, because the server of the clients does. It is reset.
+// - ClientProxy survives, because the server that holds the clients' connections does. It is reset.
 // - ArmedActions survives, so that an action that has already fired is still reported.
 // - The group clock survives, because pending actions depend on it.
 // - Questions survives, because questions do not use the log. Pending questions fail.
-// - Promises survives, because a lease grant binds this member in every incarnation.
+// - Promises, the record of the leases that this member has granted, survives, because a grant
+//   binds this member in every incarnation.
 // - FrameSender, Links, Messages and Detection track peers by id, in and out of incarnations.
 //   They are reset, because this member takes a new id when it abandons an incarnation.
 #pragma once

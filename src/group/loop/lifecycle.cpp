@@ -9,10 +9,11 @@
 namespace quorate::group {
 
 namespace {
-/// The size of an Append. It is large enough to amortize the per-frame cost, and small enough that
-/// a follower processes one Append while the leader writes the next.
+/// The limit on the bytes of entries in one Append. It is large enough to amortize the per-frame
+/// cost, and small enough that a follower processes one Append while the leader writes the next.
 constexpr std::size_t append_bytes = 32 * 1024;
-/// This allows 4 MiB in flight per follower, or 20 MiB/s at a round-trip time of 200 ms.
+/// The limit on unacknowledged Appends per follower. It allows 4 MiB in flight, or 20 MiB/s at a
+/// round-trip time of 200 ms.
 constexpr std::size_t appends_in_flight = 128;
 }  // namespace
 
@@ -35,8 +36,9 @@ raft::Options GroupLoop::Impl::raft_options(Nanos withhold_until) {
     options.snapshot_chunk_bytes = chunk;
     options.max_snapshot_in_flight_bytes = 8 * chunk;
     options.max_snapshot_bytes = context_.options.max_state_bytes;
-    // Treat conflicting entries and unreadable snapshots as bad input, never as a broken invariant.
-    // Even with keys, one faulty member must not be able to stop the others.
+    // Make Raft treat conflicting entries and unreadable snapshots as bad input, never as a broken
+    // invariant. Even if peers are authenticated by keys, one faulty member must not be able to
+    // stop the others.
     options.senders_are_authenticated = false;
     options.read_state = [this] {
         return std::make_shared<ReceivedStateReader>(context_, group_.incarnation());
@@ -69,8 +71,8 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
     armed_actions_.acted_before(base::long_ago);
     if (stored.rebooted) inside_->replica.note_reboot();
     for (const auto& [poll, action] : group_.machine->actions()) persist_if_missed(action);
-    // Peers may have restarted at other endpoints, so a refusal at a stored endpoint proves
-    // nothing.
+    // Peers may have restarted at other endpoints, so a refused connection at a stored endpoint is
+    // no evidence that the peer is dead.
     peers_.forget_endpoints();
     if (member.replay_from) replay(std::move(again));
 }
@@ -133,7 +135,8 @@ void GroupLoop::Impl::enter(std::unique_ptr<Raft> raft,
 
 /// Records the endpoint and run that the roster lists for `member`.
 void GroupLoop::Impl::meet(const MemberRecord& member) {
-    // If the member has restarted since, its own introduction is newer than the roster's record.
+    // Skip an outdated record: the member has restarted since, and has announced its current
+    // endpoint itself.
     if (sender_.has_started_since(member)) return;
     notice_run(member.id, member.run);
     sender_.remember(member);
@@ -159,7 +162,8 @@ void GroupLoop::Impl::report_joined() {
     messages_.admit_waiting();
 }
 
-/// The member takes a new id, but its lease grants remain binding in the next incarnation.
+/// This member takes a new id, but stays bound by the leases that it has granted: it supports no
+/// leader of another incarnation until they have expired.
 void GroupLoop::Impl::give_up(const std::string& why) {
     if (context_.options.probe.gives_up) context_.options.probe.gives_up();
     context_.log_info("resetting the group (abandoning its incarnation): " + why);
@@ -167,7 +171,8 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     promises_.back(previous, promised_until());
     withdraw_leases();
     sizes_.keep_largest_size();
-    // Send Farewell, so that peers need not wait for the old id to time out.
+    // Send Farewell, so that peers need not wait for the old id to time out. Send none while the
+    // component may still rely on its lease, because a Farewell ends the lease early.
     for (const MemberId& id : group_.raft->configuration().everyone()) {
         if (id == context_.self || peers_.is_dead(id) || leadership_.is_kept()) continue;
         sender_.send_to(id, wire::Farewell{group_.term(), group_.inheritance.has_value()});
@@ -215,7 +220,8 @@ void GroupLoop::Impl::reset_identity() {
     links_.reset();
     messages_.reset();
     detection_.forget_all();
-    // The group may continue from backups, whose runs are lower than those seen so far.
+    // A member without a data directory also forgets its peers' run numbers. The peers may have
+    // been restored from backups, and would then be ignored because their run numbers are lower.
     if (context_.run == 0) peers_.forget_runs();
 }
 
@@ -226,9 +232,9 @@ void GroupLoop::Impl::withdraw_leases() {
     if (inside_) inside_->session_lease.withdraw();
 }
 
-/// Returns whether a leader with a quorum has contradicted this member's committed entries for 2 *
-/// election_max. Appends can be forged, so this member repeatedly sends the leader Hellos, and each
-/// reply must confirm that the leader holds its lease.
+/// Returns whether the leader's log has conflicted with this member's committed entries for 2 *
+/// election_max. Appends can be forged, so this member keeps sending Hellos to the leader during
+/// that time, and the replies must confirm that the leader holds its lease.
 bool GroupLoop::Impl::is_overruled() {
     const Nanos election_max = context_.timing().election_max;
     const Nanos since = inside_ ? group_.raft->contradicted_since() : base::never;
@@ -242,9 +248,9 @@ bool GroupLoop::Impl::is_overruled() {
     return now() - std::max(not_overruled_at_, context_.stall_ended_at) >= 2 * election_max;
 }
 
-/// Stops or resets this member because the group continues without entries that this member knows
-/// to be committed. That happens only after a data directory was restored from a backup, and so
-/// only in durable groups.
+/// Handles a group that continues without entries that this member knows to be committed. That
+/// happens only in a durable group, after a data directory was restored from a backup. A member
+/// with a data directory stops, and a member without one abandons its incarnation.
 void GroupLoop::Impl::give_way_to(MemberId leader) {
     if (context_.run == 0) return give_up("the leader's log conflicts with committed entries");
     refuse(
@@ -300,8 +306,8 @@ void GroupLoop::Impl::send_farewell() {
     if (!inside_ || leadership_.is_kept()) return;
     const raft::Configuration& configuration = group_.raft->configuration();
     const wire::Farewell farewell{group_.term(), context_.leaving};
-    // If this member's Leave is committed, the log informs the others. Only voters also need a
-    // Farewell, to avoid a delay in the next election.
+    // If this member's Leave is committed, all members learn of it from the log. Then send Farewell
+    // only to the voters, so that the next election is not delayed.
     const bool leave_committed = !group_.has(context_.self);
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
@@ -309,7 +315,8 @@ void GroupLoop::Impl::send_farewell() {
         sender_.send(member.id, sender_.endpoint_of(member), farewell);
     }
     for (const MemberId& id : configuration.distinct_voters()) {
-        // Skip voters that have been silent: flushing a link to them would only delay the shutdown.
+        // Also notify evicted voters, unless they have been silent: flushing a link to a silent
+        // voter would only delay the shutdown.
         const Peer* peer = peers_.find(id);
         const bool heard = peer && peer->raft_heard_at + context_.timing().peer_timeout > now();
         if (id != context_.self && !group_.has(id) && !peers_.is_dead(id) && heard) {

@@ -8,8 +8,9 @@ bool Links::in_a_crowd() const {
     return group_.raft && group_.roster().size() > context_.options.crowd;
 }
 
-/// Returns whether the link to `id` should stay open. In a large group a follower keeps links only
-/// to the leader, to the other voters if it is a voter, and to recent receivers of its component's
+/// Returns whether the link to `id` should stay open. Links to roster members are closed only by a
+/// follower in a large group that has a leader and a quorum. Such a follower keeps its links to the
+/// leader, to the other voters if it is a voter, and to recent receivers of its component's
 /// messages.
 bool Links::talks_to(MemberId id) const {
     if (!in_a_crowd() || !introductions_.is_settled()) return true;

@@ -33,11 +33,14 @@ public:
     void on_heartbeat();
     /// Returns whether this member should probe `id` when its connection closes.
     bool monitors(MemberId id) const;
-    /// Returns whether to send Raft messages to `id` now. An evicted voter keeps its seat and may
-    /// only be partitioned, so it is retried every peer_timeout / 2. Each retry uses a new link, so
-    /// that frames do not accumulate.
+    /// Returns whether to send Raft messages to `id` now: never if it is declared dead, and always
+    /// if it is in the roster or was heard recently. Any other receiver is an evicted member that
+    /// is still in the Raft configuration. It may only be partitioned, so this returns true once
+    /// every peer_timeout / 2. Each such retry closes the old link first, so that frames do not
+    /// accumulate.
     bool reaches(MemberId id);
-    /// Resets the retry times. Called when this member abandons its incarnation.
+    /// Forgets when each evicted member is to be retried. Called when this member abandons its
+    /// incarnation.
     void reset() { retry_at_.clear(); }
 
 private:
@@ -55,7 +58,8 @@ private:
     Inspections& inspections_;
     Nanos tidied_at_{};
     std::vector<std::string_view> in_use_;  ///< Scratch space for on_heartbeat().
-    std::map<MemberId, Nanos> retry_at_;    ///< The next retry time of each evicted voter.
+    /// For each evicted member, when reaches() next returns true.
+    std::map<MemberId, Nanos> retry_at_;
 };
 
 }  // namespace quorate::group

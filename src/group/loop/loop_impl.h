@@ -110,8 +110,8 @@ private:
     void persist_if_missed(const consensus::Action& action);
     raft::Options raft_options(Nanos withhold_until);
     void meet(const MemberRecord& member);
-    /// Resets the state that is kept about `id` if `run` shows that the durable member has
-    /// restarted.
+    /// If `run` is later than the last known run of member `id`, then that member has restarted,
+    /// and this resets the state that is kept about it.
     void notice_run(MemberId id, std::uint64_t run);
     void report_joined();
     /// Abandons the incarnation, in this order: withdraws the leases, sends Farewell, posts
@@ -130,7 +130,7 @@ private:
     io::Transport& transport_;
     io::LogStore* store_;  ///< Null for a volatile member.
     std::uint64_t last_write_ = 0;
-    /// The state read from disk, until the first loop iteration.
+    /// The state read from disk at startup. Empty once the first loop iteration has recovered it.
     std::optional<io::LogStore::Stored> stored_;
     io::Mailbox& mailbox_;
     Context context_;
@@ -170,21 +170,24 @@ private:
         [this](const consensus::Command& command) { proposer_.propose(command); }};
     ClientProxy client_proxy_;
     std::optional<Incarnation> inside_;
-    /// Commands that exceeded their loop iteration's copy budget, in order. Empty unless the budget
-    /// is spent.
+    /// Commands that were postponed to a later loop iteration because the copy budget
+    /// (core/copy_budget.h) was spent, in order of arrival.
     std::deque<io::Command> backlog_;
-    /// The partial copy of the first backlog command's data, if that is long.
+    /// The unfinished copy of the first backlog command's data, which the next loop iteration
+    /// continues; null if no copy is in progress.
     std::unique_ptr<StagedCopy> staged_;
     /// A request that needs a leader and was made while this member was still joining its first
     /// group.
     struct EarlyRequest {
         io::Command command;
         Nanos deadline{};
-        std::unique_ptr<StagedCopy> staged;  ///< The copied data, if it is long.
+        std::unique_ptr<StagedCopy> staged;  ///< The copy of a large command's data, or null.
     };
     std::deque<EarlyRequest> early_requests_;
-    bool came_in_ = false;  ///< True once this member has been joined with a quorum and a leader.
-    /// The last time when no confirmed leader contradicted this member's committed entries.
+    /// True from the first time that this member is in the group with a quorum and a leader.
+    bool came_in_ = false;
+    /// The last time at which is_overruled() found no lease-holding leader whose log conflicts with
+    /// this member's committed entries.
     Nanos not_overruled_at_{};
 
     // ---- status and diagnostics ----
