@@ -30,7 +30,8 @@ public:
     /// Returns an error message that explains why good_enough_for() is false and how to fix it.
     std::string explain_unsuitable_clock(const consensus::ActionTerms& terms) const;
     /// Returns the current time as an interval: the clock's reading plus and minus its error bound.
-    /// If the bound is unknown the interval is infinite, so no action counts as in time or as past.
+    /// If the bound is unknown, the interval is infinite, so it proves neither that an action's
+    /// scheduled time is still ahead nor that it has passed.
     consensus::Stamp stamp(ActionClock clock) const;
     /// Returns true if the leader must timestamp `command`, because it opens or cancels an action.
     static bool needs_stamp(const consensus::Command& command);

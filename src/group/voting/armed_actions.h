@@ -33,8 +33,10 @@ public:
                  PollRecorder& recorder)
         : context_(context), clocks_(clocks), alarm_(alarm), recorder_(recorder) {}
 
-    /// Sets the alarm for `action` if this member is in its electorate. Reports the action as
-    /// missed instead if the clock is unsuitable or the scheduled time has passed.
+    /// Sets the alarm for `action` if this member is in its electorate. If the action needs the
+    /// group time and that is still unknown, follow() sets the alarm later. Reports the action as
+    /// missed instead if the clock is unsuitable, was reset by a reboot, or has passed the
+    /// scheduled time.
     void arm(const consensus::Action& action);
     void woke(const io::ActionWoke& woke);
     /// Cancels the alarm and posts ActionCancelled. Posts no event if the action is not armed here,
@@ -45,19 +47,21 @@ public:
     /// that were waiting for the group time. Reports an action as missed if the timeline on which
     /// it was agreed has been lost.
     void follow(const GroupClock& clock);
-    /// Sets the scheduled time of the last action that this member ran before its restart. arm()
-    /// reports actions up to that time as missed, so that no action runs twice even if the clock
-    /// has been set back. recover() clears the value once it has re-armed the stored actions.
+    /// Sets the time of the last action that this member ran before its restart. arm() reports
+    /// actions scheduled up to that time as missed, so that no action runs twice even if the clock
+    /// has been set back. The loop's recover() clears the value once it has re-armed the stored
+    /// actions.
     void acted_before(Nanos moment) { acted_before_ = moment; }
     /// Records that the host has rebooted since this member's previous run.
     void note_reboot() { clock_is_new_ = true; }
-    /// Records that `poll` was opened before the reboot.
+    /// Records that `poll` may have been opened before the host's last reboot.
     void opened_before_start(PollId poll) { opened_before_start_.insert(poll); }
     /// Returns true if the action is scheduled on the CLOCK_MONOTONIC of an earlier boot.
     bool is_by_former_clock(const consensus::Action& action) const;
-    /// Call after installing a snapshot. Arms the actions that were agreed in the skipped entries
-    /// and disarms those that were cancelled. `known` lists the actions that this member already
-    /// knew.
+    /// Call after installing a snapshot or entering an incarnation. Arms the actions in `machine`,
+    /// except those in `known`, which this member has handled before. Disarms the actions that were
+    /// cancelled. Reports an armed action as missed if `machine` no longer shows whether it was
+    /// cancelled.
     void restored(const consensus::StateMachine& machine, const std::set<PollId>& known);
     /// Reports an agreed action that this member learns of only from a snapshot, and that is
     /// already past (ActionMissed) or cancelled (ActionCancelled).
@@ -73,8 +77,8 @@ private:
 
     void miss(const consensus::Action& action, const std::string& why,
               std::optional<Nanos> lateness = {});
-    /// Cancels the action's alarm. Returns false if the alarm has already fired; woke() reports it
-    /// then.
+    /// Cancels the action's alarm, if it is set. Returns false if the alarm has already fired, in
+    /// which case woke() will report the action.
     bool cancel_alarm(const Entry& armed);
 
     Context& context_;

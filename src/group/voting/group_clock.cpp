@@ -16,7 +16,7 @@ void GroupClock::enter(IncarnationId incarnation, const Moment& now) {
     time_ = {};
     time_.incarnation = incarnation;
     time_.slept = now.elapsed - now.raw;
-    awake_since_ = now.raw;  // ignore measurements of a previous run, which may predate a suspend
+    awake_since_ = now.raw;  // ignore replies sent before now, which may predate a suspend
     leads_ = false;
     reported_error_ = {};
     answers_.clear();
@@ -31,8 +31,8 @@ void GroupClock::notice_sleep(const Moment& now) {
     time_.slept = slept;
     awake_since_ = now.raw;
     if (leads_) {
-        // The group time now has an unbounded error, so mark the old timeline as lost and make the
-        // followers measure again.
+        // After the leader's suspend, the group time has an unknown error. Add `lost` to the
+        // accumulated error to invalidate earlier actions, and make the followers measure again.
         time_.offset += longer;
         time_.strayed = reported_error_ = time_.strayed + lost;
         answers_.clear();
@@ -53,9 +53,10 @@ void GroupClock::lead(const Moment& now, raft::Term term) {
         // new timeline, with an accumulated error far from that of any earlier timeline.
         if (term > 1) time_.strayed = std::min<Nanos>(term * 3 * lost, max_accumulated_error / 2);
     }
-    // This member may have heard from later leaders whose clocks it never measured. Other members
-    // may follow those clocks, so count the error that those leaders added twice: once away from
-    // this member's timeline, and once back.
+    // If reported_error_ exceeds this member's accumulated error, then it has heard from later
+    // leaders whose clocks it never measured. Other members may follow those clocks. So count the
+    // error that those leaders added twice: once for their shift away from this member's timeline,
+    // and once for the shift back to it now.
     const Nanos not_measured = std::max(reported_error_ - time_.strayed, Nanos{0});
     time_.strayed += 2 * not_measured + error.value_or(lost) + Nanos{1};
     if (time_.strayed > max_accumulated_error) time_.strayed = lost;
@@ -138,8 +139,8 @@ void Timekeeper::on_raft_step() {
     if (group_.leads()) {
         clock_.lead(context_.time, group_.term());
     } else {
-        // A leader that has lost its majority can stay in office for this long before it steps
-        // down.
+        // A leader that has lost its majority may take 2 * election_max to step down, so a
+        // successor may have been setting the group time for that long.
         clock_.rest(context_.time, 2 * context_.timing().election_max);
     }
     show();
@@ -179,8 +180,8 @@ void Timekeeper::hear(MemberId from, const wire::RaftFrame& frame) {
     // Update the role first: a deposed leader must stop leading before it can learn the time from
     // its successor.
     on_raft_step();
-    // The sender's id may be forged. Record only configured members, so that the table stays
-    // bounded.
+    // The sender's id may be forged. Record replies only from members of the Raft configuration, so
+    // that the clock's table of replies stays bounded.
     const bool follows = group_.leads() && group_.raft->configuration().contains(from);
     if (answer && follows) clock_.hear(from, frame.raw, context_.time);
     if (append == nullptr || !frame.tick) return;

@@ -20,8 +20,9 @@
 //   clock.known().read(now.raw);
 //
 // A new leader continues from the midpoint of its own interval, and permanently adds the possible
-// error of that choice to `strayed`. Actions that were agreed earlier may be off by that amount.
-// After a system suspend, a follower has no error bound until the next exchange.
+// error of that choice to the accumulated error, GroupTime::strayed. Actions that were agreed
+// earlier may be off by that amount. After a system suspend, a follower has no error bound until
+// the next exchange.
 #pragma once
 
 #include <functional>
@@ -43,7 +44,8 @@ using base::Nanos;
 
 class GroupClock {
 public:
-    /// The amount added to `strayed` when a leader cannot continue the timeline. It exceeds the
+    /// The amount added to the accumulated error (GroupTime::strayed) when a leader has no error
+    /// bound for the previous group time, and so cannot continue it. The amount exceeds the
     /// tolerance of any action.
     static constexpr Nanos lost = std::chrono::hours(2);
 
@@ -56,8 +58,8 @@ public:
     /// Makes this member the time source for `term`. Repeated calls for the same term are harmless.
     void lead(const Moment& now, raft::Term term);
     bool leads() const { return leads_; }
-    /// Stops being the time source. Another leader may already have been in office for `unheard`,
-    /// so the error bound starts growing from that long ago.
+    /// Stops being the time source, if this member was. Another leader may have been in office
+    /// unnoticed for the duration `unheard`, so the error bound grows as if from that long ago.
     void rest(const Moment& now, Nanos unheard);
     /// Records an AppendReply that just arrived. `its_raw` is the follower's raw clock when it sent
     /// the reply.
@@ -95,8 +97,9 @@ private:
 };
 
 /// Connects a GroupClock to the group's loop: adds timestamps to Raft's frames, reads them from
-/// incoming frames, and publishes the group time to other threads. Does nothing unless this member
-/// uses ActionClock::group. Used only by the loop's thread.
+/// incoming frames, and publishes the group time to other threads. Unless this member uses
+/// ActionClock::group, frames get no timestamps and the clock is not updated. Used only by the
+/// loop's thread.
 class Timekeeper {
 public:
     /// The callback `news` runs when the group time becomes known or its accumulated error changes.
@@ -112,7 +115,8 @@ public:
     /// changes state.
     void on_raft_step();
     std::optional<wire::Tick> tick_for(MemberId follower);
-    /// Wraps a Raft message in a frame, and adds timestamps to an Append or an AppendReply.
+    /// Wraps a Raft message in a frame. If this member uses the group clock, adds timestamps to an
+    /// Append or an AppendReply.
     wire::RaftFrame frame_for(const raft::Outgoing& outgoing);
     /// Reads the timestamps of an incoming frame. Call after Raft has processed the frame, so that
     /// the current leader is known.

@@ -54,7 +54,9 @@ void OwnVotes::cast_until(const io::SendVote& vote, Nanos wait_until) {
     context_.done(vote.request);
 }
 
-/// Responds to a second vote in the same poll. Repeating the same vote succeeds and has no effect.
+/// Responds to a second vote in the same poll. Repeating the same vote succeeds and has no effect,
+/// and a different vote fails. After an automatic no vote, any vote fails with
+/// clock_unsynchronised.
 void OwnVotes::answer_repeated(const io::SendVote& command, const Vote& vote) {
     if (vote.unsynchronised) {
         const consensus::Poll* poll = machine_.find_poll(command.poll);
@@ -80,8 +82,8 @@ void OwnVotes::ask(const consensus::Poll& poll) {
         request.clock = poll.action->clock;
     }
     context_.outbox.post(std::move(request));
-    // Do not vote no while a newly started member waits for the group time. It should have the time
-    // before the component votes.
+    // Vote no automatically if the clock is unsuitable for the action. Make an exception while this
+    // member still waits for the group time, which it should learn before the component votes.
     const bool may_be_good = !poll.action || clocks_.good_enough_for(*poll.action) ||
                              clocks_.waits_for_group_time(*poll.action);
     if (!may_be_good) refuse_for_the_clock(poll);
@@ -100,8 +102,8 @@ void OwnVotes::refuse_for_the_clock(const consensus::Poll& poll) {
     send_uncounted();
 }
 
-/// Votes can arrive early because the requester may learn of the poll first, and notify this
-/// member's component before this member has applied the OpenPoll entry.
+/// The component can vote before this member has applied the OpenPoll entry, because the poll's
+/// requester may apply the entry first and send the poll's id to this member's component.
 void OwnVotes::cast_early() {
     std::vector<EarlyVote> early;
     early.swap(early_votes_);
@@ -119,7 +121,7 @@ void OwnVotes::send_uncounted() {
     for (auto& [poll, vote] : votes_) {
         if (vote.counted || context_.now() < vote.again_at) continue;
         if (!send_({poll, context_.self, vote.yes, vote.unsynchronised})) continue;
-        // Retry if the vote is lost
+        // Resend after two heartbeats, in case the vote is lost.
         vote.again_at = context_.now() + 2 * context_.timing().heartbeat;
     }
 }
@@ -139,7 +141,8 @@ void OwnVotes::closed(const consensus::PollClosed& result) {
     report_result(result);
 }
 
-/// Moves the vote to past_votes_, where it is kept for at least as long as the poll's result.
+/// Moves this member's vote in `poll` to past_votes_, where it is kept for at least as long as the
+/// state machine keeps the poll's result.
 void OwnVotes::retire(PollId poll) {
     past_votes_.insert(votes_.extract(poll));
     if (past_votes_.size() <= 2 * consensus::StateMachine::max_closed_polls) return;

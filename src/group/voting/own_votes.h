@@ -36,26 +36,29 @@ public:
         : context_(context), clocks_(clocks), machine_(machine), send_(std::move(send)) {}
 
     // ---- interaction with the component ----
-    /// Casts the component's vote and completes its request. If the poll or the group time is not
-    /// known yet, the vote waits for up to election_max. `deadline` shortens that wait for a
-    /// request that has already been queued.
+    /// Casts the component's vote and completes its request. The vote is deferred if this member
+    /// has not seen the poll open yet. A yes vote is also deferred if its action needs the group
+    /// time and that time is still unknown. The request fails if that wait outlasts election_max,
+    /// request_timeout or `deadline`.
     void cast(const io::SendVote& vote, Nanos deadline = base::never);
     /// Posts a VoteRequest to the component, for a poll whose electorate includes this member.
-    /// Votes no automatically if the poll is an action for which this member's clock is unsuitable.
+    /// If the poll is on an action and this member's clock does not meet the action's requirements,
+    /// also votes no automatically. It does not do so while merely waiting for the group time.
     void ask(const consensus::Poll& poll);
     /// Calls ask() for each open poll that still needs this member's vote, except the polls in
     /// `already_asked`.
     void ask_for_missed(const std::set<PollId>& already_asked);
 
     // ---- effects of applied entries ----
-    /// Retries the votes that were waiting for their poll. Call after a poll has opened or a
-    /// snapshot has been installed.
+    /// Retries the deferred votes, which wait for their poll to open or for the group time. Call
+    /// after a poll has opened or a snapshot has been installed.
     void cast_early();
     /// Stops resending this member's vote, which has been counted or permanently rejected.
     void settled(PollId poll);
     void closed(const consensus::PollClosed& result);
-    /// Call after installing a snapshot. take_state() (loop/effects.cpp) has already reported the
-    /// polls that the snapshot shows as closed.
+    /// Call after installing a snapshot. Stops resending the votes that the snapshot shows as
+    /// counted, or whose poll is no longer open. It reports no poll results, because take_state()
+    /// (loop/effects.cpp) has already done so.
     void restored();
 
     // ---- retries and timeouts ----
@@ -65,7 +68,8 @@ public:
     }
     /// Resends all uncounted votes immediately, because a new leader may not have received them.
     void send_all_again();
-    /// Fails the requests of all votes that are still waiting for their poll.
+    /// Fails the requests of all deferred votes: those that wait for their poll to open, and those
+    /// that wait for the group time.
     void fail_early(ErrorCode code, const std::string& why);
 
     // ---- reporting results to the component ----
@@ -75,8 +79,9 @@ public:
 
 private:
     void send_uncounted();
-    /// Returns true if the component should receive the poll's result: it has joined the group, was
-    /// in the electorate, or has a callback for the result.
+    /// Returns true if the component should receive the poll's result. That is the case if this
+    /// member has joined the group, if it was in the poll's electorate (`had_vote`), or if the
+    /// component has a callback for the result.
     bool should_report(PollId poll, bool had_vote) const {
         return context_.joined || had_vote || context_.outbox.expects_result(poll);
     }

@@ -56,7 +56,8 @@ void PollManager::on_turn() {
     }
     for (auto& [poll, deadline] : deadlines_) {
         if (now < deadline) continue;
-        deadline = now + context_.timing().election_max;  // retry if this entry is lost
+        // Schedule another attempt, in case the ExpirePoll entry is lost.
+        deadline = now + context_.timing().election_max;
         append_votes(poll);
         append_(consensus::ExpirePoll{poll});
     }

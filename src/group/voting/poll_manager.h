@@ -27,14 +27,15 @@ public:
                 const consensus::StateMachine& machine, Append append);
 
     // ---- while this member leads ----
-    /// `polls_to_open` is the number of OpenPoll entries from earlier leaders that this member has
-    /// not applied yet.
+    /// Call when this member becomes the leader. `polls_to_open` is the number of OpenPoll entries
+    /// from earlier leaders that this member has not applied yet.
     void begin_to_lead(std::size_t polls_to_open) { polls_to_open_ = polls_to_open; }
     void end_to_lead();
-    /// Buffers a vote until the buffered votes decide the poll, or for at most a quarter of a
-    /// heartbeat, so that they are all replicated in one round. Losing the buffer is safe, because
-    /// voters resend their votes. Appender::take() calls this for every vote, including the
-    /// leader's own.
+    /// Buffers a vote for an open poll, so that the poll's votes are replicated in one round. They
+    /// are appended once they decide the poll, or after a quarter of a heartbeat. Losing the buffer
+    /// is safe, because voters resend their votes. A vote for an unknown poll is appended at once,
+    /// and a duplicate or late vote is dropped. Appender::take() calls this for every vote,
+    /// including the leader's own.
     void collect(const consensus::CastVote& vote);
     /// Appends all buffered votes now. Called before a Leave entry, so that the leaving member's
     /// vote still counts.
@@ -65,13 +66,14 @@ private:
     const ActionClocks& clocks_;
     const consensus::StateMachine& machine_;
     const Append append_;
-    /// The deadline of each open poll, measured from when this member applied its OpenPoll entry.
+    /// The deadline of each open poll, measured from when this member learned of the poll. Once the
+    /// deadline has passed, this is the time of the next attempt to append ExpirePoll.
     base::RecyclingMap<PollId, Nanos> deadlines_;
     /// For each agreed action that still needs a CloseAction entry, the time of the next attempt to
     /// append it.
     base::RecyclingMap<PollId, Nanos> agreed_actions_;
     base::RecyclingMap<PollId, Collected> collected_;
-    /// The number of OpenPoll entries in the log that are not applied yet.
+    /// On the leader, the number of OpenPoll entries in the log that are not applied yet.
     std::size_t polls_to_open_ = 0;
 };
 

@@ -113,8 +113,9 @@ void PollRecorder::closed(const consensus::PollClosed& result) {
     end(*kept, result.outcome);
     kept->record.yes_votes = result.yes_votes;
     kept->record.no_votes = result.no_votes;
-    // Record the vote that closed the poll. It must match the outcome, because only a yes vote can
-    // make yes certain, and only a no vote can make no certain.
+    // The closed poll's ballots are no longer in the state machine, so derive the deciding vote
+    // from the outcome: only a yes vote can make yes certain, and only a no vote can make no
+    // certain.
     PollBallot* last = ballot_of(kept->record, kept->decided_by);
     if (last == nullptr) return;
     const bool by_clock = base::is_among(last->voter, result.unsynchronised);
@@ -153,7 +154,8 @@ void PollRecorder::will_restore(const consensus::StateMachine& next) {
 void PollRecorder::restored() {
     for (const auto& [id, poll] : group_.machine->open_polls()) {
         if (Kept* kept = find(id)) {
-            // The poll may have been recorded as lost, but it is still open
+            // The poll is open in the snapshot, so clear the outcome in case it was recorded as
+            // lost.
             kept->record.outcome.reset();
             copy_ballots(poll, kept->record);
         } else {
@@ -176,7 +178,7 @@ void PollRecorder::record_outcome(const consensus::Action& action, ActionFate fa
                                   std::optional<Nanos> lateness, const std::string& reason) {
     Kept* kept = find(action.poll);
     if (kept == nullptr) {
-        // This member did not see the poll, or its record has been overwritten.
+        // This member did not see the poll, or its record has been overwritten. Start a new record.
         kept = &begin(action.poll, action.topic, action.terms);
         kept->record.ballots.clear();
         kept->record.electorate = static_cast<std::uint32_t>(action.electorate.size());

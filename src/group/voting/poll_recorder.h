@@ -35,11 +35,12 @@ public:
     void left_roster(const consensus::MemberRecord& member);
 
     /// Call before the snapshot `next` replaces the state machine. Completes the records of polls
-    /// that are no longer open in `next`.
+    /// that are no longer open in `next`: with their result if `next` has it, and otherwise as
+    /// lost.
     void will_restore(const consensus::StateMachine& next);
     /// Call after the state machine has been replaced. Records the polls that are open in it.
     void restored();
-    /// Call before this member abandons the incarnation. Records all open polls as lost.
+    /// Records all open polls as lost. Call before this member abandons or leaves its incarnation.
     void will_give_up();
 
     /// Records the local outcome of an action. `reason` is used only with ActionFate::missed.
@@ -56,7 +57,7 @@ private:
         PollRecord record;
         std::uint64_t sequence = 0;  ///< The creation order of the record.
         Nanos opened_at{};
-        MemberId decided_by;  ///< The voter whose vote closed the poll, if any.
+        MemberId decided_by;  ///< The voter whose vote closed the poll; empty if no vote did.
     };
 
     Kept* find(PollId poll);
