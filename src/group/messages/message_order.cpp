@@ -7,7 +7,8 @@ namespace quorate::group {
 
 namespace {
 
-/// For all senders together. Equal to the default capacity of a link's queue.
+/// The limit on out-of-order frames held for all senders together. It equals the default capacity
+/// of a link's send queue.
 constexpr std::size_t max_held_frames = 16384;
 constexpr std::size_t max_held_frames_of_one = 4096;
 constexpr std::size_t max_held_bytes = 64 << 20;
@@ -31,8 +32,8 @@ std::size_t held_size_of(const wire::AppMessages& messages) {
 MessageOrder::Place MessageOrder::place(const wire::Header& from, const wire::AppMessages& messages,
                                         Nanos now) {
     Sender& sender = sender_of(from.sender);
-    // A new sender normally starts at 0. If any sender has been dropped from the table, this may be
-    // that sender, so start at the count in its frame.
+    // An unknown sender's count normally starts at 0. But once any sender has been evicted from the
+    // full table, this sender may be that one, so accept the count in its frame.
     if (sender.heard_at == base::long_ago && forgot_) sender.next = messages.before;
     sender.heard_at = now;
     if (messages.before > sender.next) return hold(sender, from, messages, now);

@@ -32,7 +32,8 @@ class MessageOrder {
 public:
     enum class Place : std::uint8_t {
         next,  ///< The frame is next in order, and the caller must deliver it.
-        /// The frame is held. If the buffer is full, it is dropped and later counted as lost.
+        /// Earlier messages are still missing, so the frame is held. If the buffer is full, the
+        /// frame is dropped instead and later counted as lost.
         early,
         late,  ///< The frame is a duplicate, or its messages were already counted as lost.
     };
@@ -64,8 +65,8 @@ public:
 
     /// Forgets a sender that has restarted, because the new process restarts its message count.
     void forget(MemberId sender);
-    /// Forgets all senders. Call when this member takes a new id, for which all senders start a new
-    /// count.
+    /// Forgets all senders. Call when this member takes a new id, because senders count their
+    /// messages to the new id from 0.
     void clear();
     std::size_t held_frames() const { return held_frames_; }
 
@@ -78,7 +79,8 @@ private:
         /// When to count the missing messages as lost. Postponed whenever a missing frame arrives.
         Nanos give_up_at = base::never;
         std::map<std::uint64_t, Held> held;
-        // The current uninterrupted run of consecutive frames below `next`; see
+        // These fields describe the current series of consecutive frames whose message numbers are
+        // below `next`: its first message number, its next expected number, and its start time. See
         // is_persistently_behind().
         std::uint64_t behind_from = 0;
         std::uint64_t behind_next = 0;
@@ -118,9 +120,9 @@ public:
         bool repeat_count = false;
     };
 
-    /// `soon` is the delay before the first count-only frame, at most one heartbeat. At most `most`
-    /// receivers are tracked. The count of a forgotten receiver restarts at 0, which the receiver
-    /// detects.
+    /// `soon` is the delay from the last message to the first frame that carries only the count; it
+    /// must not exceed one heartbeat. At most `most` receivers are tracked. The count of a
+    /// forgotten receiver restarts at 0, which the receiver detects.
     SentMessages(std::size_t most, Nanos soon) : most_(most), soon_(soon) {}
     void set_soon(Nanos soon) { soon_ = soon; }
 

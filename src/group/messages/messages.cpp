@@ -5,13 +5,15 @@
 namespace quorate::group {
 
 namespace {
-/// For all senders together, because sender ids may be forged.
+/// The limit on the frames that wait for their sender to appear in the roster. It covers all
+/// senders together, because forged sender ids would evade the per-sender limit below.
 constexpr std::size_t max_waiting_frames = 4096;
 constexpr std::size_t max_waiting_frames_of_one = 1024;
-/// For all senders together. The last frame may overshoot it.
+/// The limit on the bytes in the waiting frames of all senders. The last frame may exceed it.
 constexpr std::size_t max_waiting_bytes = 64 << 20;
-/// A batch is sent once it reaches this size. A component that keeps one small message keeps the
-/// whole frame in memory, so frames must not grow without limit.
+/// A batch is sent once it reaches this size. A received message references its frame, so a
+/// component that keeps one small message keeps the whole frame in memory. Frames must therefore
+/// not grow without limit.
 constexpr std::size_t batch_bytes = 64 * 1024;
 
 std::size_t bytes_of(const wire::AppMessages& messages) {
@@ -119,8 +121,9 @@ void Messages::flush(Batch& batch) {
     }
 }
 
-/// Returns false if the link is full. The caller reports that to the component, so the rejected
-/// messages are not counted as sent.
+/// Sends one frame to `to`. Returns false if the send queue is full. The component is notified of
+/// that failure, so the rejected messages are left out of the count by which the receiver detects
+/// losses.
 bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
     SentMessages::Receiver& receiver = sent_.to(to);
     const std::size_t count = messages.messages.size();
@@ -182,9 +185,9 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         deliver(from.sender, messages, lost);
         return;
     }
-    // The sender may learn that it or this member has joined before this member does. Queue the
-    // messages until this member has applied the Join entry, so that no message between members of
-    // the roster is lost.
+    // The sender may have applied its own or this member's Join entry before this member has. Queue
+    // the frame until both are in the local roster, so that no message between roster members is
+    // lost. If the queue is full, drop the frame and count its messages as lost.
     if (of_sender >= max_waiting_frames_of_one || waiting_.size() >= max_waiting_frames ||
         waiting_bytes_ >= max_waiting_bytes) {
         context_.drops.overflow += messages.messages.size();
@@ -255,7 +258,8 @@ void Messages::reset() {
     last_direct_from_ = {};
 }
 
-/// Expires the frames that have waited too long, and sends the count-only frames that are due.
+/// Expires the frames that have waited too long. Also sends the message counts that are due, by
+/// which receivers detect that the last messages were lost.
 void Messages::on_heartbeat() {
     admit_waiting();
     while (const MemberId sender = order_.give_up_waiting(context_.now())) take_held(sender);

@@ -10,8 +10,8 @@
 //   messages.arrived(header, frame);
 //   messages.on_heartbeat();
 //
-// The messages of one loop iteration are batched into one frame per receiver, to amortize the cost
-// of a frame. Used only by the loop's thread.
+// The messages of one loop iteration are batched into one frame per receiver, up to a size limit,
+// to amortize the cost of a frame. Used only by the loop's thread.
 #pragma once
 
 #include <deque>
@@ -40,7 +40,7 @@ public:
     void send(MemberId to, wire::AppMessage::Address address, RequestId request, Payload data);
     void flush();
     /// Sends `message` immediately in its own frame, after flushing the batch for `to`. Returns
-    /// false if the link is full.
+    /// false if the send queue to `to` is full.
     bool send_alone(MemberId to, wire::AppMessage message);
     /// Returns the time of the last message to the whole group.
     Nanos sent_to_all_at() const { return sent_to_all_at_; }
@@ -56,10 +56,11 @@ public:
 
     // ---- timers and state changes ----
     void on_heartbeat();
-    /// Call when member `id` is heard again after being silent from time `since`. The last messages
-    /// sent to it may have been lost.
+    /// Call when member `id` is heard again after being silent from time `since`. If the last
+    /// messages to it may have been lost, schedules a frame with the message count, so that it
+    /// detects the loss.
     void heard_again(MemberId id, Nanos since);
-    /// Call after this process was paused.
+    /// Call after this process was paused. Restarts the waits for missing frames.
     void on_local_stall() { order_.on_local_stall(context_.now()); }
     /// Recomputes the timeouts from context.timing().
     void on_other_timing() {

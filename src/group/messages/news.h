@@ -1,4 +1,5 @@
-// Publish/subscribe messaging. A subscription matches every topic that starts with it.
+// Publish/subscribe messaging. A subscription is a prefix, and matches every topic that starts with
+// that prefix.
 //
 //   news.subscribe(command);
 //   news.publish(command);            // sent to all members; each filters by its subscriptions
@@ -20,8 +21,8 @@ public:
     PubSub(Context& context, Messages& messages) : context_(context), messages_(messages) {}
 
     void subscribe(const io::Subscribe& command);
-    /// `staged` is either null or a copy of the command's data with header_bytes() of space in
-    /// front.
+    /// Sends the command's topic and data to the whole group. `staged` is either null or a copy of
+    /// the command's data with header_bytes() of space in front.
     void publish(io::Publish& command, StagedCopy* staged = nullptr);
     /// Returns the size of the topic and its terminator, which precede the data on the wire.
     static std::size_t header_bytes(const io::Publish& command) { return command.topic.size() + 1; }

@@ -63,7 +63,7 @@ private:
     std::map<std::uint32_t, Asked> asked_;
     std::uint32_t last_number_ = 0;
     Nanos next_deadline_ = base::never;
-    std::deque<Waiting> waiting_;  ///< Ordered from oldest to newest.
+    std::deque<Waiting> waiting_;  ///< The received questions that await an answer, oldest first.
 };
 
 }  // namespace quorate::group
