@@ -14,8 +14,8 @@ constexpr std::uint64_t proxy_bit = std::uint64_t{1} << 63;
 /// lost on the way to the leader. The leader may only be busy, so the timeout doubles with each
 /// resend.
 constexpr Nanos first_resend_timeout = std::chrono::seconds(2);
-/// The limit on buffered change records. Beyond it the records are discarded, and the server is
-/// notified that its list of changes is incomplete.
+/// The limit on the registry changes that are buffered for the clients' server. Beyond it they are
+/// all discarded, and the server is notified that its list of changes is incomplete.
 constexpr std::size_t most_records = 100'000;
 
 /// Returns the command's position in its client's request sequence, or null for an OpenClient.
@@ -60,10 +60,10 @@ bool ClientProxy::is_served(const consensus::Turn& turn) const {
     return client != nullptr && client->link == turn.link;
 }
 
-/// If `change` must not enter the log, replaces it with a transaction that always fails, and keeps
-/// the real error for the client. The replacement uses up the sequence number, so later requests
-/// can proceed. Checking against this member's protocol level is safe, because the leader's level
-/// is at least as high.
+/// If `change` is invalid or needs a higher protocol level than the group's, replaces it with a
+/// transaction that always fails, and keeps the real error for the client. The replacement uses up
+/// the request's sequence number, so the session's later requests can proceed. Checking against
+/// this member's copy of the level is safe, because the leader's is at least as high.
 void ClientProxy::replace_if_refused(consensus::ChangeRegistry& change, RequestQueue& queue) const {
     auto refusal = consensus::find_refusal_of(change, group_.machine->level());
     if (!refusal) return;
@@ -89,8 +89,9 @@ void ClientProxy::reset() {
 
 void ClientProxy::take(const consensus::ClientOpened& effect) {
     if (!serves_) return;
-    // No request here waits for this entry: it is another member's, a duplicate, or from before a
-    // restart. It still ends the session's previous connection, which this member may have served.
+    // Handle an OpenClient entry for which no request here waits: it is another member's, a
+    // duplicate, or from before a restart. It still ends the session's previous connection, so
+    // disconnect that connection if this member served it.
     if (effect.server != context_.self || queues_.erase(effect.request) == 0) {
         if (effect.former_server == context_.self) {
             disconnect(effect.session, effect.link - 1, false);
@@ -136,8 +137,8 @@ void ClientProxy::disconnect(std::uint64_t session, std::uint64_t link, bool is_
     news_.gone.push_back({session, link, is_over});
 }
 
-/// The cause is temporary (the leader is busy or deposed, or the link to it is full), so the whole
-/// queue is resent after a short pause.
+/// A proposal is rejected only for temporary reasons (the leader is busy or deposed, or the link to
+/// it is full), so the session's whole queue is resent after a short pause.
 bool ClientProxy::refused(std::uint64_t request) {
     if ((request & proxy_bit) == 0) return false;
     const std::uint64_t key = request & ~proxy_bit;
@@ -148,7 +149,7 @@ bool ClientProxy::refused(std::uint64_t request) {
 }
 
 void ClientProxy::kept(const wire::ClientsKept& kept) {
-    // A timestamp in the future is invalid
+    // The reply echoes this member's send time, so ignore it if that time is in the future.
     if (!serves_ || kept.asked > context_.time.elapsed) return;
     for (const std::uint64_t session : kept.sessions) unconfirmed_.erase(session);
     news_.kept.push_back({kept.asked, kept.sessions});
@@ -178,7 +179,7 @@ void ClientProxy::notice_other_leader() {
 void ClientProxy::notice_losses() {
     if (context_.now() < next_check_at_) return;
     next_check_at_ = context_.now() + first_resend_timeout / 4;
-    // The leader appends directly to its own log, so nothing is lost in transit
+    // The leader appends directly to its own log, so its requests cannot be lost in transit.
     if (group_.leads()) return;
     for (auto& [key, queue] : queues_) {
         const Nanos timeout = first_resend_timeout * (1 << std::min(queue.resends, 10));
@@ -210,8 +211,8 @@ void ClientProxy::send() {
 
 /// Proposes the queue's unsent commands. Returns false if some must wait for a later attempt.
 bool ClientProxy::send(std::uint64_t key, RequestQueue& queue, bool& sent_any) {
-    // Start the timeout only with the first command. Sending more commands must not extend it,
-    // because the first may have been lost.
+    // Start the resend timeout only with the queue's first command. Sending more commands must not
+    // extend it, because the first may have been lost.
     if (queue.sent == 0) queue.progress_at = context_.now();
     while (queue.sent < queue.waiting.size()) {
         // Always send at least one request, so that the component's own requests cannot starve the
@@ -245,7 +246,8 @@ void ClientProxy::send_keepalives() {
     }
 }
 
-/// Publishes nothing while this member is rejoining, because it replays old entries then.
+/// Passes the buffered results and registry changes to the clients' server. Does nothing while this
+/// member is in an incarnation but not in its roster, because it may be applying old entries then.
 void ClientProxy::publish() {
     if (!serves_) return;
     if (records_.size() > most_records) {

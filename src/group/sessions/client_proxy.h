@@ -1,6 +1,6 @@
-// The serving member's side of external client sessions. It proposes the clients' requests to the
-// current leader, and passes the results and all registry changes back to the server that holds the
-// client connections (io/clients.h).
+// Serves the sessions of the external clients (such as ZooKeeper clients) that are connected to
+// this member. It proposes the clients' requests to the current leader, and passes the results and
+// all registry changes back to the server that holds the client connections (io/clients.h).
 //
 //   proxy.asked(requests);   // requests from the server
 //   proxy.on_turn();         // in every loop iteration
@@ -71,15 +71,16 @@ private:
         std::size_t sent = 0;
         bool is_unsent = false;  ///< True if this queue's key is in unsent_.
         Nanos progress_at{};
-        /// The number of timeouts, each followed by a resend, since a command was last applied.
+        /// The number of times that the queue has timed out and been resent since one of its
+        /// commands was last applied.
         int resends = 0;
         /// The errors of the requests that replace_if_refused() replaced, by sequence number.
         std::map<std::uint64_t, registry::Outcome> refusals;
     };
     using RequestQueues = std::unordered_map<std::uint64_t, RequestQueue>;
 
-    /// Returns true if `turn` belongs to its session's current connection, according to this
-    /// member's state machine.
+    /// Returns true if the request identified by `turn` came from its session's current connection,
+    /// according to this member's state machine.
     bool is_served(const consensus::Turn& turn) const;
     void replace_if_refused(consensus::ChangeRegistry& change, RequestQueue& queue) const;
     void send_again(std::uint64_t key, RequestQueue& queue);
@@ -106,7 +107,7 @@ private:
     Nanos send_at_{};  ///< The earliest time for the next send, which is delayed after a rejection.
     Nanos next_check_at_{};  ///< The time of the next check for lost requests.
 
-    /// The sessions that were active since the last keepalive to the leader.
+    /// The sessions that were active since this member last sent keepalives to the leader.
     std::vector<std::uint64_t> heard_;
     /// The sessions whose keepalive the leader has not confirmed yet.
     std::unordered_set<std::uint64_t> unconfirmed_;
@@ -115,7 +116,8 @@ private:
     std::vector<registry::Recorded> records_;
     io::ClientNews news_;
     registry::Tree shown_;
-    std::uint64_t changed_at_ = 0;  ///< The change number that was last published.
+    /// The number of the latest registry change that was published to the server.
+    std::uint64_t changed_at_ = 0;
 };
 
 }  // namespace quorate::group

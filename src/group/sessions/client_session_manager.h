@@ -27,12 +27,13 @@ public:
     ClientSessionManager(const Context& context, const GroupState& group, Propose propose)
         : context_(context), group_(group), propose_(std::move(propose)) {}
 
-    /// Renews the listed sessions that exist, and returns the confirmation. Returns nullopt if this
-    /// member cannot renew sessions now. `applied` is the term of the last applied entry.
+    /// Renews the listed sessions that exist, and returns the confirmation. Returns nullopt unless
+    /// this member leads, holds its lease, and has applied an entry of its own term. `applied` is
+    /// the term of the last applied entry.
     std::optional<wire::ClientsKept> asked(const wire::KeepClients& ask, raft::Term applied);
     /// Restarts the timeout of a session that was just opened or resumed.
     void opened(std::uint64_t session);
-    /// Proposes CloseClient for expired sessions. Call in every loop iteration.
+    /// On the leader, proposes CloseClient for expired sessions. Call in every loop iteration.
     void on_turn();
     Nanos next_deadline() const;
 
@@ -45,8 +46,8 @@ private:
     const Context& context_;
     const GroupState& group_;
     const Propose propose_;
-    /// The term in which the timers run, or 0 if this member does not lead or has not had a lease
-    /// yet.
+    /// The term in which this member started the session timers as leader. It is 0 if this member
+    /// does not lead, or has not held its lease in the current term yet.
     raft::Term term_ = 0;
     Nanos stall_ended_at_{};  ///< The last seen value of Context::stall_ended_at.
     /// The time of each session's last keepalive (Moment::raw).

@@ -40,7 +40,7 @@ void Expiry::check_node(const std::string& path) {
     const Nanos timeout = container ? Nanos(context_.options.member.container_grace)
                                     : std::chrono::milliseconds(node->expires_after_ms);
     if (context_.now() - seen.since < timeout) return;
-    // Every pass proposes this again until the node has been removed.
+    // The proposal may be lost, so every scan repeats it until the node has been removed.
     propose_(consensus::Expire{path, node->changed_at, node->children_at});
 }
 

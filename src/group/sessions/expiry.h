@@ -23,7 +23,8 @@ public:
     Expiry(const Context& context, const GroupState& group, Propose propose)
         : context_(context), group_(group), propose_(std::move(propose)) {}
 
-    /// Checks the next batch of nodes for expiry, continuing where the previous call stopped.
+    /// On the leader, checks the next batch of nodes and proposes the removal of the expired ones.
+    /// Continues where the previous call stopped.
     void on_heartbeat();
 
 private:
@@ -38,7 +39,8 @@ private:
     const GroupState& group_;
     const Propose propose_;
     std::map<std::string, Seen> seen_;
-    std::string next_;  ///< The path at which the current pass continues.
+    /// The path at which the next call resumes its scan of the expirable nodes.
+    std::string next_;
 };
 
 }  // namespace quorate::group

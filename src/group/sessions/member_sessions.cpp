@@ -46,7 +46,7 @@ void SessionLease::publish() {
 void SessionLease::answered(const wire::SessionKept& kept) {
     const Nanos longest = context_.longest_lease();
     if (kept.session != session_ || session_ == 0) return;
-    // A correct leader never sends such values
+    // Ignore a request time in the future or an overlong lease. A correct leader sends neither.
     if (kept.asked > context_.time.elapsed || kept.left > longest) return;
     const Nanos until =
         kept.asked + base::shorter_than(kept.left, context_.options.member.clock_drift);
@@ -69,7 +69,8 @@ void SessionLease::show(std::uint64_t session, Nanos until) {
     mailbox_.publish_session(session, until);
 }
 
-/// Includes the expiry of the lease, so that the component is notified of it promptly.
+/// Returns the time of the next renewal or the lease's expiry, whichever is earlier. Waking at the
+/// expiry lets on_turn() notify the component promptly.
 Nanos SessionLease::next_deadline() const {
     const Nanos end =
         until_ == base::long_ago ? base::never : context_.now() + (until_ - context_.time.elapsed);
@@ -127,8 +128,8 @@ void MemberSessionManager::on_turn() {
         const Nanos end =
             confirmed == confirmed_.end() ? former_end : std::max(former_end, confirmed->second);
         if (now >= end) {
-            // If the entry has not been applied within a heartbeat, assume it was lost and propose
-            // it again.
+            // If the EndLocks entry has not been applied within a heartbeat, assume that it was
+            // lost and propose it again.
             Nanos& again_at = ending_[session];
             if (context_.now() >= again_at) {
                 again_at = context_.now() + context_.timing().heartbeat;

@@ -23,8 +23,9 @@
 
 namespace quorate::group {
 
-/// This member's lease on its session. The lease is measured from when the request was sent, so it
-/// expires here before it expires on the leader. Each incarnation has its own instance.
+/// This member's lease on its session. The lease is measured from when this member sent the renewal
+/// request, so it expires here before it expires on the leader. Each incarnation has its own
+/// instance.
 class SessionLease {
 public:
     /// Sends a renewal request to the leader, which may be this member.
@@ -49,7 +50,8 @@ private:
     io::Mailbox& mailbox_;
     const AskLeader ask_leader_;
     std::uint64_t session_ = 0;  ///< This member's session id, or 0 if it is not in a group.
-    /// The session id visible to the component: session_, or 0 until publish().
+    /// The session id that the component sees: 0 after a change of session until publish() runs,
+    /// and otherwise session_.
     std::uint64_t shown_ = 0;
     Nanos until_ = base::long_ago;  ///< The expiry of the lease (Moment::elapsed).
     Nanos ask_at_ = base::never;    ///< The time of the next renewal request (CLOCK_MONOTONIC).
@@ -63,8 +65,8 @@ private:
 /// leadership transfer, which ends the old leader lease early, so a new leader also waits for one
 /// full lease duration before it releases locks.
 ///
-/// After a new founding, an observer may still hold a lock from the previous incarnation. So no
-/// session is confirmed until one full lease duration has passed.
+/// After a new founding, an observer may still hold a lock from the previous incarnation. So the
+/// leader grants no session lease until one full lease duration after it entered the incarnation.
 ///
 /// Every member has an instance, because any member may become the leader. It lives as long as the
 /// incarnation.
@@ -85,13 +87,14 @@ public:
     /// Grants `member` a lease on its session if possible. Otherwise sends no response, and the
     /// member retries. `applied` is the term of the last applied entry.
     void asked(MemberId member, const wire::KeepSession& ask, raft::Term applied);
-    /// Proposes EndLocks for ended sessions whose lease has expired. Call in every loop iteration.
+    /// On the leader, proposes EndLocks to release the locks of each ended session whose lease has
+    /// expired. Call in every loop iteration.
     void on_turn();
     Nanos next_deadline() const { return next_check_at_; }
 
 private:
-    /// Returns the longest duration of any lease granted so far (or `at_least`, if greater), plus a
-    /// margin for clock drift.
+    /// Returns the longest duration that a lease may have under the current or the previous timing
+    /// (or `at_least`, if greater), plus a margin for clock drift.
     Nanos max_lease_duration(Nanos at_least = {}) const;
 
     const Context& context_;
