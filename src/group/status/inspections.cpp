@@ -21,8 +21,9 @@ constexpr Nanos per_kilobyte = std::chrono::microseconds(1);
 /// The limits on queued requests. Further requests are dropped, and their clients retry.
 constexpr std::size_t most_questions = 1024;
 constexpr std::size_t most_question_bytes = std::size_t{32} << 20;
-/// The number of clients whose connections are kept open when idle links are closed. Any further
-/// client is dialled again for each response.
+/// The limit on the clients whose connections are kept open when idle links are closed. Any further
+/// client may have to be dialled again for a response. This also limits the paginated reads for
+/// which a version of the tree is kept.
 constexpr std::size_t max_askers = 64;
 /// The limit on the node data in one response.
 constexpr std::size_t page_bytes = std::size_t{256} << 10;
@@ -42,7 +43,7 @@ std::size_t bytes_of(const wire::Inspect& question) {
 }  // namespace
 
 void Inspections::asked(const wire::Header& from, const wire::Inspect& question) {
-    // A retry of a request that is still queued
+    // Ignore a retry of a request that is still queued.
     if (!nonces_.insert(question.nonce).second) return;
     const std::size_t bytes = bytes_of(question);
     if (waiting_.size() >= most_questions || waiting_bytes_ + bytes > most_question_bytes) {
@@ -146,8 +147,8 @@ wire::RegistryPage Inspections::read(MemberId asker, const wire::Inspect& questi
         });
     free_at_ += share * (page.nodes.size() * per_node + bytes / 1024 * per_kilobyte);
     if (known != views_.end() || (page.more && views_.size() < max_askers)) {
-        // Keep the view briefly after the last page too, in case that response is lost and the
-        // client retries.
+        // Keep this version of the tree for the read's later pages. Keep it briefly after the last
+        // page too, in case that response is lost and the client retries.
         const Nanos used_at = context_.now() - (page.more ? Nanos{0} : longest_silence / 2);
         views_[{asker, question.view}] = {std::move(tree), used_at};
     }
@@ -174,7 +175,8 @@ void Inspections::change(const wire::Header& from, const wire::Inspect& question
     ChangeRequest& visitor = at->second;
     visitor.since = context_.now();
     if (!fresh) {
-        // The request is a duplicate, or a retry after a lost response.
+        // The request is a duplicate or a retry, so do not propose it again. Resend its result if
+        // that is known.
         if (visitor.outcome) answer(visitor.id, visitor.reply_to, question.nonce, *visitor.outcome);
         return;
     }

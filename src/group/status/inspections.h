@@ -43,8 +43,8 @@ public:
     void changed(std::uint64_t visit, RequestDone done);
 
     /// Returns the endpoints of recent clients, each with the time until which its connection
-    /// should stay open for further requests. Also discards the state of clients that have gone
-    /// quiet.
+    /// should stay open for further requests. First discards the endpoints whose time has passed,
+    /// and the paginated reads that have been idle for too long.
     const std::map<std::string, Nanos>& askers();
 
 private:

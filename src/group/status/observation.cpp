@@ -148,10 +148,13 @@ void Observation::log_drops() {
     }
 }
 
-/// A member that has not joined sends Hellos to all members, so followers know of it too. The
-/// strings are reused, because a spare member may wait for as long as the group runs.
+/// Sets `names` to the recently heard peers that are not in the roster. This also works on a
+/// follower, because a peer that has not joined sends Hellos to all members. The strings in `names`
+/// are reused to avoid allocating, because such a peer may wait to join for as long as the group
+/// runs.
 void Observation::list_newcomers(std::vector<std::string>& names) const {
-    // Without a roster, every established member would look like a newcomer.
+    // Outside an incarnation there is no roster and every peer would look like a newcomer, so list
+    // none.
     if (!group_.raft) return names.clear();
     const Nanos heard_since = context_.now() - 2 * context_.timing().election_max;
     std::size_t count = 0;

@@ -20,11 +20,12 @@ public:
                 const io::Transport& transport, const Detection& detection,
                 const QuorumWatch& watch, io::Mailbox& mailbox);
 
-    /// Records an incoming Raft message. Call before Raft processes it, so that the record has the
-    /// message before the state change that it causes.
+    /// Records an incoming Raft message in the election history and the metrics. Call before Raft
+    /// processes the message, so that it is recorded before the state change that it causes.
     void arrived(MemberId from, const raft::Message& message);
     void sent(MemberId to, const raft::Message& message);
-    /// Call after every Raft step, so that even a role that lasts for a single step is recorded.
+    /// Records Raft's current state in the election history and the metrics. Call after every Raft
+    /// step, so that even a role that lasts for a single step is recorded.
     void on_raft_step();
 
     ElectionRecorder& elections() { return elections_; }

@@ -13,8 +13,9 @@ class QuorumMargin {
 public:
     explicit QuorumMargin(const std::function<bool(MemberId)>& alive) : alive_(alive) {}
 
-    /// Applies the quorum conditions of raft/quorum.h to `configuration`. A voter may be in both
-    /// halves of a joint configuration, so the half with the smaller margin decides.
+    /// Applies the quorum conditions of raft/quorum.h to `configuration`. A joint configuration
+    /// needs a majority of both its old and its new voters, and one failure can affect both sets,
+    /// so the set with the smaller margin decides.
     void consider(const raft::Configuration& configuration) {
         const std::size_t seated = consider_half(configuration.voters);
         std::size_t distinct = seated;
@@ -73,8 +74,9 @@ void SeatWatch::on_configuration() {
 }
 
 /// Returns the counts that the leader reported, but only after the leader has been heard
-/// continuously for election_max; until then returns zeros. A member that was paused or partitioned
-/// first reads old heartbeats, and its configuration may be out of date.
+/// continuously for election_max; until then, and on the leader itself, returns zeros. The delay is
+/// needed because a member that was paused or partitioned first reads old heartbeats, and its
+/// configuration may be out of date.
 raft::Backing SeatWatch::reported_by_leader() {
     if (group_.leads() || !group_.raft->hears_leader(context_.time)) {
         leader_heard_since_ = base::never;
@@ -99,8 +101,9 @@ bool SeatWatch::answers(MemberId id, bool judges) const {
     if (id == context_.self) return !context_.leaving;
     if (!group_.has(id) || peers_.is_dead(id) || detection_.suspects(id)) return false;
     if (!judges) return watch_.has_quorum() || watch_.is_alive(id);
-    // Judge by the voter's responses to this leader, because a Hello may be old or forged. A voter
-    // that has not acknowledged any entry may have no state, and so could not vote.
+    // Count the voter as alive only by its Raft responses to this leader, because a Hello may be
+    // old or forged. It must also have acknowledged an entry: otherwise it may have no state yet,
+    // and so could not vote.
     const Raft& raft = *group_.raft;
     return raft.match_index(id) > 0 &&
            raft.heard_promptly_at(id) + context_.timing().election_max > context_.now();

@@ -16,8 +16,8 @@
 namespace quorate::group {
 
 /// Returns the number of live voters and of tolerable failures. `committed` is the last committed
-/// configuration, and `latest` is the last configuration in the log. Either may decide until
-/// `latest` commits, so the result is the minimum over both.
+/// configuration, and `latest` is the last configuration in the log. Until `latest` commits, a
+/// quorum of either may be needed, so each count is the minimum over both.
 Seats count_seats(const raft::Configuration& committed, const raft::Configuration& latest,
                   const std::function<bool(MemberId)>& alive);
 
@@ -27,8 +27,8 @@ public:
               const Detection& detection, const QuorumWatch& watch)
         : context_(context), group_(group), peers_(peers), detection_(detection), watch_(watch) {}
 
-    /// Recounts the voters, and posts a Seats event if the result has changed. Call whenever the
-    /// status may have changed.
+    /// Recounts the voters. Posts a Seats event if this member has joined and the counts have
+    /// changed. Call whenever the status may have changed.
     void refresh();
     /// On the leader, recounts if the configuration has changed. The leader must not send a new
     /// configuration with the old failure tolerance: if it then crashed, its followers would keep
@@ -49,7 +49,8 @@ private:
     const Peers& peers_;
     const Detection& detection_;
     const QuorumWatch& watch_;
-    /// The log index of the latest configuration when this member last counted as leader.
+    /// The log index of the configuration that this member used when it last counted the voters as
+    /// leader.
     raft::Index counted_by_ = 0;
     /// The last reported counts. Empty while this member has not joined.
     std::optional<Seats> reported_;

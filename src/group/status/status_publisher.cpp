@@ -100,7 +100,8 @@ void StatusPublisher::notice_other_token() {
     const Raft& raft = *group_.raft;
     const bool other = raft.role() != role_ || raft.term() != term_ || raft.leader() != leader_;
     if (other) withdraw_lease();
-    // A new configuration takes effect as soon as it is in the log, before it commits.
+    // A new configuration changes the status as soon as it is in the log, because Raft uses it
+    // before it commits.
     const raft::Index configured = raft.configuration_index();
     if (other || configured != configuration_) context_.status_changed();
     configuration_ = configured;

@@ -39,7 +39,8 @@ public:
 
     GroupStatus status() const;
     void publish();
-    /// Call before sending Raft messages, in case the log contains a new configuration.
+    /// Updates the number of tolerable failures if this member leads and its log has a new
+    /// configuration. Call before Raft builds its outgoing messages, which carry that number.
     void on_configuration() { seats_.on_configuration(); }
     /// Shortens the published lease so that it ends no later than `until`.
     void withdraw_lease(Nanos until = base::long_ago);
