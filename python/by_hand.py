@@ -173,12 +173,11 @@ class Coordinator(_Closing):
         options: MemberOptions | None = None,
         **fields: Any,
     ) -> Group:
-        """Joins the group TYPE.INSTANCE and returns it. Returns the existing Group if this component has already
-        joined.
+        """Joins the group TYPE.INSTANCE and returns it, or returns the existing Group if already joined.
 
-        The call returns within milliseconds, and events report further progress. Keyword arguments set the fields of
-        GroupSpec (size=3) and of MemberOptions (data_dir="/var/lib/relay"). The latter override the Coordinator's
-        options for this group.
+        The call returns within milliseconds, unless it must resolve a host name in `listen` or read `data_dir`. Events
+        report further progress. Keyword arguments set the fields of GroupSpec (size=3) and of MemberOptions
+        (data_dir="/var/lib/relay"). MemberOptions fields override the Coordinator's options for this group.
 
         Errors: bad_argument, cannot_bind, left (the component is still leaving this group), not_permitted,
         unusable_data.
@@ -201,9 +200,11 @@ class Coordinator(_Closing):
     def dispatch(self, timeout: float = 0.0, max_events: int | None = None) -> int:
         """Runs the handlers of at most `max_events` pending events. If none are pending, waits up to `timeout` seconds.
 
-        Returns the number of events handled. Returns 0 on timeout, after a signal, if a group that uses pull_events()
-        has pending events, or if called from a handler. An exception from a handler propagates to the caller, and the
-        remaining events stay queued for the next call. Each call resets the component_timeout watchdog.
+        Returns the number of events handled, plus the number of registry callbacks, which `max_events` does not limit.
+        Returns 0 on timeout and if called from a handler. The wait ends early after a signal, when the Coordinator is
+        closed, or if a group that uses pull_events() has pending events. An exception from a handler propagates to the
+        caller, and the remaining events stay queued for the next call. Each call outside a handler resets the
+        component_timeout watchdog.
         """
         return _native.dispatch(self, timeout, max_events, self._longest_sleep, bool(self._pulled))
 
@@ -233,9 +234,9 @@ class Group(_Object):
     """A component's handle to one group, created by Coordinator.join_group().
 
     A request method returns the request's id immediately, or raises Error: would_block (too many requests are
-    outstanding; dispatch and retry), too_large, bad_argument or left. The outcome arrives within 5 s as a RequestDone.
-    It is passed to the `done` callback and the on_request_done() handler, or returned by wait(). Receive events through
-    handlers or with `async for event in group`.
+    outstanding; dispatch and retry), too_large, bad_argument or left. The outcome arrives as a RequestDone within 5 s,
+    or for ask() within its own timeout. It is passed to the `done` callback and the on_request_done() handler, or
+    returned by wait(). Receive events through handlers or with `async for event in group`.
     """
 
     _coordinator: Coordinator
@@ -319,8 +320,8 @@ class Registry(_Object):
     def find(self, path: str) -> Node:
         """Returns the node at `path` from this member's local copy. The result is false if the node does not exist.
 
-        The copy includes this member's own changes once their outcome has been reported. It includes other members'
-        changes after the next dispatch(), or after Group.sync().
+        The copy includes this member's own changes once their outcome has been reported. It may lag slightly behind
+        other members' changes; to be sure of seeing them, wait for Group.sync() first.
         """
         node: Node = _native.Registry_find(self, path)
         return node._at(self, path)
@@ -410,12 +411,13 @@ class DurationHistogram(_Object):
 
 
 class Lock(_Closing):
-    """A distributed lock. Components queue at a path in their group's registry, and hold the lock one at a time.
+    """A distributed lock. Components queue at a path in their group's registry, and are granted the lock in order.
 
-    acquire() returns immediately, and the on_granted() handler runs when the lock is granted. `with lock:` dispatches
-    until the lock is held, and releases it at the end of the block. Several threads may share one Lock in this way.
+    The lock is exclusive unless `shared` is set. acquire() returns immediately, and the on_granted() handler runs when
+    the lock is granted. `with lock:` dispatches until the lock is held, and releases it at the end of the block.
+    Several threads may use `with` on one Lock; they enter the block one at a time.
 
-    A holder that is paused or partitioned loses the lock. Check held() just before you act, or guard registry changes
+    A holder that stays paused or partitioned loses the lock. Check held() just before acting, or guard registry changes
     with Transaction.held(lock).
     """
 

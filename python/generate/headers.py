@@ -1,7 +1,7 @@
 """Parses the public headers into classes, structs, enums, functions and constants, each with its doc comment.
 
-The parser supports only the subset of C++ that those headers use. It raises Unknown at any other declaration, so that
-nothing is skipped silently.
+The parser supports only the subset of C++ that those headers use, and raises Unknown at a declaration that it cannot
+parse. It deliberately skips declarations that Python does not need, such as operators and private members.
 """
 
 from __future__ import annotations
@@ -181,7 +181,9 @@ def _read_scope(scope: Scope, text: str, left_out: set[str]) -> None:
 
 
 def read(folder: Path, left_out: set[str]) -> Scope:
-    """Returns the declarations of all headers under `folder`, except the headers, classes and functions in `left_out`.
+    """Parses all headers under `folder`, and returns the namespace `quorate` with their declarations.
+
+    Omits the headers, classes and functions that are named in `left_out`.
     """
     namespace = Scope("", "namespace")
     for header in sorted(folder.rglob("*.h")):

@@ -20,7 +20,8 @@ LEFT_OUT = {
 # Classes that by_hand.py defines as subclasses of built-in types: Exception, int and str.
 BY_HAND = {"Error", "Request", "Id"}
 
-# Functions whose second overload only appends parameters. Python has one function with optional ones.
+# Functions whose second overload only appends parameters to the first. Each becomes one Python function in which the
+# appended parameters are optional.
 EXTENDED = {"Group::request_vote", "Group::request_action"}
 
 # Structs that are ordered field by field, like operator<=> in C++.
@@ -29,7 +30,8 @@ ORDERED = {"FencingToken"}
 # C++ names that are keywords in Python, and their replacements.
 RENAMED = {"await": "wait", "from": "from_"}
 
-# Names of strings that may hold binary data. Python receives these as bytes, and all other strings as str.
+# Names of the fields, parameters and functions whose strings may hold binary data. Python receives these strings as
+# bytes instead of str.
 BYTES = {"data", "topic"}
 
 # Names of string fields that repr() omits, to keep secrets out of logs.

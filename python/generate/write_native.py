@@ -20,8 +20,9 @@ class NativeWriter:
         self.definitions: list[str] = []
 
     def write(self, headers: list[str], package: str) -> str:
-        """Returns the C++ source. It wraps only the functions that are called in `package`, the generated Python
-        source.
+        """Returns the C++ source of the bindings.
+
+        `package` is the generated Python source. Only the C++ functions that it calls get a wrapper.
         """
         exports = []
         for scope in self.types.scopes.values():
@@ -53,7 +54,7 @@ class NativeWriter:
         )
 
     def _is_given(self, type: Type) -> None:
-        # Python passes the handler to C++, but the handler's arguments are converted in the other direction.
+        # Skip a handler's argument types: Python passes the handler to C++, but its arguments go from C++ to Python.
         for each in () if type.name == "std::function" else type.arguments:
             self._is_given(each)
         self.given.add(type.name)

@@ -140,8 +140,9 @@ class PythonWriter:
         return _parsed("\n".join([*texts, f"def {name}({'self, ' * has_self}*given: Any, **named: Any) -> {body}"]))
 
     def _of_event(self, call: Call) -> str:
-        """Returns a docstring for an undocumented on_*() function, based on its event's comment; "" for other
-        functions.
+        """Returns a docstring for a function that sets an event handler, built from the event's doc comment.
+
+        Returns "" unless the function's first parameter is a Handler<Event>.
         """
         event = next((re.fullmatch(r"Handler<(\w+)>", each.type) for each in call.function.parameters), None)
         if not event:

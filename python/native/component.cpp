@@ -69,8 +69,9 @@ std::shared_ptr<Component> Component::make() {
     auto* const made = new Component;
     all_components().insert(made);
     return {made, [](Component* component) {
-                // On an actuator thread, destruction would wait for that same thread to exit. Leave
-                // the component to close_all().
+                // A forked child must not touch its parent's component, and at exit close_all()
+                // closes it. On an actuator thread, destruction would wait for that same thread to
+                // exit, so the component is left to close_all() too.
                 if (component->forked_ || in_actuator || exiting_thread != std::thread::id())
                     return;
                 all_components().erase(component);
@@ -144,7 +145,8 @@ void Component::leave() {
 
 void Component::close(Duration timeout) {
     if (forked_) return;
-    closed_ = true;  // The turn's holder destroys the objects when it releases the turn.
+    // The objects are destroyed in leave(), by the thread that next releases the component's lock.
+    closed_ = true;
     if (!in_actuator && enter(timeout)) leave();
 }
 
@@ -217,7 +219,8 @@ Handle::~Handle() {
     warn_if_unused();
     component_->handles_.erase(number_);
     component_->dropped_.push_back(std::move(object_));
-    // The garbage collector can run this destructor at any point, so it must not wait for the turn.
+    // The garbage collector can run this destructor at any point, so only try the component's lock,
+    // without waiting. Otherwise a later leave() destroys the object.
     const bool may_enter = !component_->forked_ && !Component::in_actuator;
     if (may_enter && component_->enter(Duration::zero())) component_->leave();
 }

@@ -8,8 +8,9 @@
 //   - The GIL guards all state here.
 //   - A component's objects are used and destroyed only while the turn is held. Thread-safe C++
 //     calls are the exception: they hold the GIL from the check of `closed_` until they return.
-//   - The component's first object is destroyed last, when no call is in progress, and with the GIL
-//     released: its destructor joins threads, and an actuator may be waiting for the GIL.
+//   - The component's first object (the Coordinator or Inspector) is destroyed last, when no call
+//     is in progress. The GIL is released meanwhile, because the destructor joins threads, and an
+//     actuator on such a thread may be waiting for the GIL.
 //   - A forked child never touches its parent's components.
 #pragma once
 
@@ -55,8 +56,9 @@ public:
     static void close_all();
     /// Marks all components as belonging to the parent process. Called in the child after fork().
     static void disown_all();
-    /// True on a thread that runs an actuator. Such a thread must not wait for the turn, because
-    /// the holder may be waiting for the actuator to return.
+    /// True on a thread that runs an actuator (Group::set_actuator()). Such a thread must not wait
+    /// for the component's lock, because the lock's holder may be waiting for the actuator to
+    /// return.
     static thread_local bool in_actuator;
 
     bool has_ended() const { return closed_ || forked_; }
@@ -70,12 +72,12 @@ private:
     struct Waiter;
 
     static std::shared_ptr<Component> make();
-    /// Acquires the turn; waiting threads get it in FIFO order. Returns false on timeout, or if
-    /// waiting would deadlock.
+    /// Acquires the turn (the component's reentrant lock); waiting threads get it in FIFO order.
+    /// Returns false on timeout, or if waiting would deadlock.
     bool enter(Duration timeout = Duration::max());
     void leave();
-    /// Returns whether the turn's holder waits, directly or through other threads, for a turn that
-    /// this thread holds.
+    /// Returns whether the calling thread holds this component's lock, or the lock's holder waits,
+    /// directly or through other threads, for a component's lock that the calling thread holds.
     bool waits_for_this_thread() const;
     void close(Duration timeout = Duration::max());
     void destroy_objects();
@@ -88,7 +90,7 @@ private:
     std::shared_ptr<void> first_;
     std::map<std::uint64_t, Handle*> handles_;  ///< open handles, keyed by creation order
     std::uint64_t made_ = 0;
-    /// Objects to destroy when the current holder releases the turn.
+    /// Objects to destroy when the component's lock is next released.
     std::vector<std::shared_ptr<void>> dropped_;
     std::uint64_t dispatches_ = 0;
     std::shared_ptr<LogQueue> log_ = std::make_shared<LogQueue>();
@@ -97,7 +99,8 @@ private:
 };
 
 /// Scope guard for one call from Python into a component. With `needed`, it holds the component's
-/// turn (its lock). The constructor raises the error `left` if the component is closed.
+/// turn (its lock). The constructor raises the error `left` if the component is closed or was
+/// inherited through fork().
 class Turn {
 public:
     enum Need : std::uint8_t { needed, not_needed };
@@ -135,7 +138,9 @@ public:
     bool has_ended() const { return !object_ || (component_ && component_->has_ended()); }
     /// Returns the C++ object. Throws if it is closed or does not belong to the current component.
     std::shared_ptr<void> object() const;
-    /// Destroys the C++ object. Closing a component's first object closes the whole component.
+    /// Destroys the C++ object, or defers that if the calling thread cannot take the component's
+    /// lock. Closing a component's first object (such as the Coordinator) closes the whole
+    /// component.
     void close();
 
 private:

@@ -221,8 +221,8 @@ py::object to_python(const LogSink& sink) {
 // ---- from Python ----
 
 void read(py::handle from, bool& value, const char* what) {
-    // Do not accept any truthy value, or the vote "no" would count as yes. NumPy's bool is matched
-    // by name because it is not a subclass of bool or int.
+    // Do not accept every truthy value, or a vote given as the string "no" would count as yes.
+    // NumPy's bool is matched by name because it is not a subclass of bool or int.
     const bool is_numpys = std::string_view(Py_TYPE(from.ptr())->tp_name).starts_with("numpy.bool");
     if (!PyLong_Check(from.ptr()) && !is_numpys) wrong_type(from, what, "True or False");
     value = py::bool_(py::reinterpret_borrow<py::object>(from));

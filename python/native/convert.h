@@ -168,10 +168,11 @@ private:
     std::shared_ptr<KnownOutcome> outcome_ = std::make_shared<KnownOutcome>();
 };
 
-/// Returns false once the current component is closed. A handler may close it in the middle of a
-/// dispatch.
+/// Returns whether this thread is inside a call on a component that is still open. A handler may
+/// close the component in the middle of a dispatch, and the remaining handlers must then not run.
 bool handlers_may_run();
-/// Calls a Python handler and returns its result. An exception propagates out of dispatch().
+/// Calls a Python handler and returns its result. Throws the handler's exception, or TypeError if
+/// the handler is a coroutine function.
 py::object run_handler(const SharedObject& handler, std::initializer_list<py::handle> arguments);
 
 }  // namespace quorate::python

@@ -96,8 +96,8 @@ py::object wait(py::handle self, py::handle request, py::handle timeout) {
     const auto outcome = Handle::of(request) != nullptr
                              ? object_of<KnownOutcome>(request, "request")
                              : std::make_shared<KnownOutcome>();
-    // Group::await() holds the component's turn while it sleeps. Release the turn at this interval,
-    // so that other threads can use the component.
+    // This thread holds the component's lock while Group::await() sleeps. Wait in slices of this
+    // length and release the lock in between, so that other threads can use the component.
     constexpr Duration longest = std::chrono::milliseconds(2);
     while (true) {
         {

@@ -1,8 +1,9 @@
 """Tracks the facts that each program has announced: its adverts, listening addresses and news subscriptions.
 
-Facts are sent as letters (see _post.py) instead of member properties, so their number and size are unlimited. A program
-broadcasts each new fact, and sends all its facts whenever it sends or receives a hello. Facts are never retracted; they
-are dropped when their program leaves. The caller of every method must hold Post.lock.
+Facts are sent as letters (see _post.py), because member properties are limited in number and size. A program broadcasts
+each new fact, and sends all its facts to a peer whenever it sends that peer a hello or receives one from it. A
+program's facts are dropped when it leaves, except for adverts that it has asked the other programs to keep (a
+"bequest"). The caller of every method must hold Post.lock.
 """
 
 import time
@@ -12,7 +13,7 @@ from typing import Any
 from ._post import Post
 
 _BEACON_WAIT = 0.5  # seconds to wait for running programs to respond to a new program's beacon
-_FACTS_WAIT = 2.0  # seconds after start-up to wait for those programs to send their facts
+_FACTS_WAIT = 2.0  # maximum seconds after start-up to wait for the running programs to send their facts
 
 
 @dataclass
@@ -28,7 +29,8 @@ class Directory:
         self._began = time.monotonic()
         self.own = Facts()
         self.programs = {post.me: self.own}
-        # Adverts that outlive their program: name -> (expiry time, address). They are passed on to new programs too.
+        # Adverts that outlive their program: name -> (expiry time, address). This program also forwards them to
+        # programs that start later.
         self._orphans: dict[str, tuple[float, str]] = {}
         post.readers["facts"] = lambda sender, body, *facts: self._learn(sender, facts)
         post.on_left.append(self.forget)
@@ -52,7 +54,10 @@ class Directory:
             self.programs.pop(member, None)
 
     def settle(self) -> None:
-        """Waits until a newly started program has received the other programs' facts. Later calls return at once."""
+        """Waits until this program has received the adverts and other facts of all programs that it has found.
+
+        Returns no earlier than _BEACON_WAIT seconds after start-up, and never waits past _FACTS_WAIT seconds after it.
+        """
         self._post.wait(lambda: False, self._began + _BEACON_WAIT - time.monotonic())
         self._post.wait(lambda: self._post.others <= self.programs.keys(), self._began + _FACTS_WAIT - time.monotonic())
 

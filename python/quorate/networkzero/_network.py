@@ -46,7 +46,10 @@ def place_of(address: str) -> str:
 
 
 def places_served_at(address: str) -> list[str]:
-    """Returns the group-wide names of all addresses on which a socket bound to IP:PORT would be reachable."""
+    """Returns the group-wide names of all addresses on which a socket bound to IP:PORT would be reachable.
+
+    Raises InvalidAddressError if the IP address does not belong to this machine.
+    """
     host, _, port = address.partition(":")
     if host == "0.0.0.0":
         return [place_of(f"{each}:{port}") for each in _interfaces()]
@@ -56,7 +59,10 @@ def places_served_at(address: str) -> list[str]:
 
 
 def _interface_of(host: str) -> str:
-    """Returns the interface name for the host of a listen address. A wildcard selects the outgoing interface."""
+    """Returns the name of the interface for the host part of a listen address, or "lo" if no interface matches.
+
+    For a wildcard such as 0.0.0.0, returns the interface of this machine's default address.
+    """
     interfaces = _interfaces()
     if host in interfaces.values():
         return host
@@ -73,10 +79,10 @@ def options() -> quorate.CoordinatorOptions:
         return os.environ.get(f"QUORATE_{name}", "")
 
     beacon, interface, listen = setting("BEACON"), setting("BEACON_INTERFACE"), setting("LISTEN")
-    # If the beacon is confined to the loopback interface, listen only there by default, and vice versa.
+    # By default, listen on loopback if the beacon is confined to loopback, and otherwise on all interfaces.
     listen = listen or ("tcp://127.0.0.1:0" if beacon.startswith("127.") or interface == "lo" else "tcp://0.0.0.0:0")
     if beacon in ("", _BROADCAST):
-        # Without a default route, a broadcast is sent only if its interface is specified.
+        # Without a default route, the kernel can broadcast only on a named interface, so derive one from `listen`.
         interface = interface or _interface_of(listen.removeprefix("tcp://").rpartition(":")[0])
         beacon = _LOOPBACK_BROADCAST if interface == "lo" else _BROADCAST
     return quorate.CoordinatorOptions(

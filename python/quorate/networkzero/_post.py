@@ -38,12 +38,13 @@ class Post:
         self.lock = threading.Condition()
         # Letter handlers, keyed by the letter's kind. Each is called with the sender, the body and the arguments.
         self.readers: dict[str, Callable[..., None]] = {}
-        # Callbacks for a member that is new, or whose letters to or from this program may have been lost.
+        # Callbacks that are called with a member's id when it is new, or when data to or from it may have been lost.
         self.on_met: list[Callable[[str], None]] = []
         self.on_left: list[Callable[[str], None]] = []  # callbacks for a member that has left
         self._outbox: deque[tuple[str, bytes, bool]] = deque()
         self._arriving: dict[str, bytearray] = {}
-        self._needs_hello: set[str] = set()  # members to send another hello to; used only by the dispatch thread
+        # Members that must be sent a hello because data may have been lost. Only the dispatch thread uses this set.
+        self._needs_hello: set[str] = set()
         self._failure = ""
         try:
             options = _network.options()
@@ -72,7 +73,11 @@ class Post:
         self._coordinator.close()
 
     def send(self, to: str, head: list[Any], body: bytes = b"", may_be_lost: bool = False) -> None:
-        """Queues a letter for the member `to`, without blocking. The caller must hold the lock."""
+        """Queues a letter (the JSON list `head`, then `body`) for the member `to`, without blocking.
+
+        Unless `may_be_lost` is true, a failed send triggers a hello, which starts recovery. Raises NetworkZeroError if
+        `body` is too long. The caller must hold the lock.
+        """
         if len(body) > _network.LONGEST_MESSAGE:
             raise NetworkZeroError(
                 f"message of {len(body)} bytes exceeds the limit of {_network.LONGEST_MESSAGE} bytes: send it in parts"
@@ -90,7 +95,8 @@ class Post:
     def wait(self, find: Callable[[], T | None], seconds: float) -> T | None:
         """Waits until `find` returns a true value, and returns that value, or None after `seconds`.
 
-        The caller must hold the lock.
+        Raises NetworkZeroError if the transport has failed or been closed. The caller must hold the lock, which is
+        released during the wait.
         """
         deadline = time.monotonic() + seconds
         while not (found := find()):
@@ -127,8 +133,8 @@ class Post:
             while not self._failure:
                 self._coordinator.dispatch(_TICK)
                 with self.lock:
-                    # Retry only once per tick. Otherwise a hello that fails on a full link would be resent in a busy
-                    # loop.
+                    # Resend hellos only once per _TICK. Otherwise a hello that fails on a full link would be resent in
+                    # a busy loop.
                     if time.monotonic() >= next_tick:
                         next_tick = time.monotonic() + _TICK
                         while self._needs_hello:

@@ -1,7 +1,7 @@
 """The networkzero state of this process: the addresses it serves, its messages and news, and its shutdown.
 
-The Program object is created on first use, and a forked child creates its own. The caller of its methods must hold
-Post.lock.
+The Program object is created on first use, and a forked child creates its own. The caller of a Program method must hold
+Post.lock. The exception is end(), which acquires the lock itself.
 """
 
 import atexit
@@ -26,11 +26,13 @@ from .core import NetworkZeroError, SocketAlreadyExistsError, SocketInterruptedE
 
 _KEPT_NEWS = 100_000  # maximum queued news items per subscription; the oldest are dropped first
 _FIRST_NEWS = 0.5  # seconds to delay the first news item, for subscribers that start at the same time
-# Minimum seconds between advertising and exiting, so that programs started at the same time see the advert
+# Minimum seconds between advertising and exiting, for a program that advertises but serves no address. The delay lets
+# programs that start at the same time receive the advert.
 _SHORTEST_ADVERT = 2.0
 _LONGEST_END = 30.0
 
-# "returned": the receiver never consumed the message, so it is safe to resend. "lost": it may have been consumed.
+# The outcome of a sent message. "returned" means that the receiver never consumed it, so it is safe to resend. "lost"
+# means that no reply will arrive, although the receiver may have consumed the message.
 _Outcome = Literal["replied", "returned", "lost"]
 
 
@@ -40,7 +42,7 @@ class _Received:
 
     sender: str
     number: int
-    body: bytes  # the message while it is queued, and the reply once it has been replied to
+    body: bytes  # the message in state "queued", the reply in state "replied", and otherwise empty
     state: Literal["queued", "taken", "replied", "forgotten"] = "queued"
 
 
@@ -92,7 +94,8 @@ class Program:
         self._advertised_at = -math.inf
         self._served: dict[str, _Served] = {}  # keyed by address
         self._inboxes: dict[str, _Served] = {}  # keyed by the address's group-wide name (see place_of())
-        self._followed: set[str] = set()  # own addresses that are cluster masters; see _alias_master()
+        # Addresses that this program advertises and that other programs have aliased (see _alias_master()).
+        self._followed: set[str] = set()
         self._sent: dict[int, _Sent] = {}
         self._got: dict[str, dict[int, _Received]] = {}  # keyed by sender, then by message number
         self._numbers = itertools.count()
@@ -191,11 +194,12 @@ class Program:
         return served
 
     def _alias_master(self, address: str) -> None:
-        """Makes a cluster master's address an alias for an address that this program has advertised.
+        """Makes `address` an alias for this program's first advertised address that it does not serve yet.
 
-        The nodes in networkzero's cluster example wait for messages "from" their master's address, but mean messages
-        sent to their own advertised address. The master itself never listens. It is notified with a `follows` letter,
-        so that it does not wait for its own reply when it sends to every node of the cluster.
+        Does nothing unless discover() returned `address` and another program, the master, advertises it. This supports
+        networkzero's cluster example, whose nodes wait for messages "from" the master's address but expect the messages
+        sent to their own address. The master never listens, yet it sends to every node, including itself. The `follows`
+        notification makes that send return at once instead of blocking.
         """
         master = self.directory.advertiser(address) if address in self.discovered else None
         idle = [own for _, own in self.directory.own.adverts.values() if own not in self._served]
@@ -216,7 +220,7 @@ class Program:
         if (sent := self._sent.get(number)) and sent.to == member and not sent.outcome:
             sent.outcome, sent.reply = outcome, reply
 
-    # ---- recovery from lost letters ----
+    # ---- recovery after the transport has lost data ----
 
     def _greet(self, member: str) -> None:
         self.post.send(member, ["hello"])
@@ -229,7 +233,8 @@ class Program:
             self.post.send(sender, ["inquiry", number])
 
     def _on_inquiry(self, sender: str, body: bytes, number: int) -> None:
-        # Letters arrive in order, so a message that has not arrived before its inquiry will never arrive.
+        # The sender asks what became of its message `number`. The transport preserves order, so a message that has not
+        # arrived before this inquiry never will, and the sender may safely resend it.
         got = self._got.get(sender, {}).get(number)
         if not got:
             self.post.send(sender, ["returned", number])
@@ -242,8 +247,8 @@ class Program:
         self._written_to &= self.post.others
         for number in self._awaited_from(member):
             self._settle(member, number, "lost")
-        # Drop the replies but keep the message numbers. The member may return without having noticed the disconnection,
-        # and must not resend those messages.
+        # Drop the stored replies but keep the message numbers. The member may reconnect and ask about these messages.
+        # It must then be answered with "lost", because "returned" would make it send them a second time.
         for got in self._got.get(member, {}).values():
             if got.state == "replied":
                 got.state, got.body = "forgotten", b""
@@ -296,10 +301,10 @@ class Program:
     # ---- shutdown ----
 
     def end(self) -> None:
-        """Shuts down once the other programs have received everything that this program sent.
+        """Shuts down after the other programs have confirmed receipt of this program's replies, news and kept adverts.
 
-        Stops waiting at Ctrl-C or after _LONGEST_END seconds. Unlike the other methods, this one acquires the lock
-        itself.
+        Waits at most _LONGEST_END seconds for the confirmations, and stops waiting at Ctrl-C. Unlike the other methods,
+        this one acquires the lock itself.
         """
         with contextlib.suppress(KeyboardInterrupt, NetworkZeroError), self.post.lock:
             if self._ended:
@@ -358,7 +363,10 @@ def _end() -> None:
 
 
 def _end_last() -> None:
-    """Shuts down after all other non-daemon threads end. A multiprocessing child skips atexit but joins its threads."""
+    """Shuts down the Program after all other non-daemon threads have ended.
+
+    This replaces the atexit handler in a multiprocessing child, which skips atexit but does join its threads.
+    """
     me = threading.current_thread()
     threading.main_thread().join()
     while busy := [each for each in threading.enumerate() if each.is_alive() and not each.daemon and each is not me]:

@@ -1,4 +1,8 @@
-"""Maps names to addresses. The first call that needs all adverts takes half a second to find the other programs."""
+"""Maps names to addresses.
+
+A call that needs all adverts waits until at least half a second after the program's first network call, so that the
+other programs can be found.
+"""
 
 from collections.abc import Iterable
 
@@ -25,8 +29,9 @@ def advertise(
     """Advertises `name` at `address` to all programs, and returns the full address as completed by address().
 
     The advert replaces any earlier advert of that name. With `fail_if_exists`, the call instead returns None if a
-    running program advertises the name. The advert is removed when this program exits. However, if this program never
-    waits for messages or sends news, the other programs keep the advert for another `ttl_s` seconds.
+    running program advertises the name. The advert is removed when this program exits. However, if this program has
+    neither waited for messages nor sent news, and exits normally, the other programs keep the advert for another
+    `ttl_s` seconds.
     """
     whole, ttl = core.address(address), seconds_in(ttl_s)
     with program() as me:

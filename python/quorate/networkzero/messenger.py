@@ -16,7 +16,8 @@ from .config import EVERYTHING, FOREVER
 
 EMPTY = None
 
-_SECOND_INTERRUPT = 2.0  # a second Ctrl-C within this many seconds raises SocketInterruptedError
+# In wait_for_news_from(), a second Ctrl-C within this many seconds raises SocketInterruptedError.
+_SECOND_INTERRUPT = 2.0
 _interrupted_at = -math.inf
 
 
@@ -70,7 +71,7 @@ def send_reply_to(address: core.Address | None, reply: Any = EMPTY) -> None:
 
 
 def send_news_to(address: core.Address | None, topic: str, data: Any = None) -> None:
-    """Publishes news from `address` to the current subscribers of `topic`.
+    """Publishes news from `address` to the current subscribers whose prefix matches `topic`.
 
     `data` is encoded as JSON, except that bytes are sent unchanged, to be read with `is_raw`. The first call for an
     address waits half a second for subscribers that are still starting.
@@ -86,11 +87,13 @@ def wait_for_news_from(
     wait_for_s: float | None = FOREVER,
     is_raw: bool = False,
 ) -> tuple[Any, Any]:
-    """Returns the next (topic, data) from `address` whose topic starts with `prefix`. Both may be lists.
+    """Returns the next (topic, data) from `address` whose topic starts with `prefix`.
 
-    A thread's first call subscribes it, and matching news is queued for it from then on. With `is_raw`, the data is
-    returned as undecoded bytes. Returns (None, None) after `wait_for_s` seconds or on Ctrl-C. A second Ctrl-C within 2
-    s raises SocketInterruptedError, so that the user can stop a loop that ignores None.
+    `address` and `prefix` may each be a list. A thread's first call for an address and prefix subscribes that thread,
+    and matching news is queued for it from then on. With `is_raw`, the data is returned as undecoded bytes.
+
+    Returns (None, None) after `wait_for_s` seconds or on Ctrl-C. A second Ctrl-C within 2 s raises
+    SocketInterruptedError, so that the user can stop a loop that ignores None.
     """
     global _interrupted_at
     sources = [_one(each) for each in address] if isinstance(address, list | tuple) else [_one(address)]

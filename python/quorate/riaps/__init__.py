@@ -11,7 +11,8 @@
 
     run(Relay())
 
-Names in camel case come from RIAPS and use its units. The other names replace the RIAPS platform and use seconds.
+Names in camel case come from RIAPS and keep its time units. Functions such as configure(), start() and run() do the
+work of the RIAPS platform, and take times in seconds.
 """
 
 from .component import Component, run, start, stop, wait

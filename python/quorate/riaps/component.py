@@ -108,7 +108,8 @@ class _Runtime:
             self.loop.call(self.component.handleDeactivate)
         self.loop.call(self.component.__destroy__)
         for group in self.groups.values():
-            group._retire()  # closing the coordinator then leaves all groups at once
+            # Only mark the group as left. Loop.close() then leaves all groups together by closing the coordinator.
+            group._retire()
         _running.discard(self.loop)
 
 
@@ -164,9 +165,10 @@ class Component(GroupHandlers, metaclass=_Threaded):
             return life.groups[groupName, instName]
 
     def leaveGroup(self, group: Group) -> bool:
-        """Leaves `group`. No handler is called for it afterwards.
+        """Leaves `group` and returns True. No handler is called for the group afterwards.
 
-        Blocks until the other members have been notified, or for about 2 s if the group has no quorum.
+        Blocks until this member has left, which takes at most about 2 s. The call can return at once, for example if
+        the group has not formed yet or can no longer reach a quorum.
         """
         life = self._riaps
         with life.loop.lock:
@@ -184,7 +186,10 @@ class Component(GroupHandlers, metaclass=_Threaded):
         """Called last when the component stops."""
 
     def handlePeerStateChange(self, state: str, uuid: str) -> None:
-        """Called when another process of the application appears (`state` is "on") or disappears ("off")."""
+        """Called when another process of the application appears (`state` is "on") or disappears ("off").
+
+        It is called only if the component has a pub or sub port, or if an application name is configured.
+        """
 
 
 def start(component: Component, *, timers: Mapping[str, float | None] | None = None,
@@ -207,7 +212,7 @@ def start(component: Component, *, timers: Mapping[str, float | None] | None = N
 def stop(component: Component) -> None:
     """Calls handleDeactivate() and __destroy__(), and leaves all groups.
 
-    Blocks until the component has stopped, unless it is called from a handler.
+    Blocks until the component has stopped, unless it is called from a handler of this or any other component.
     """
     component._riaps.loop.stop()
 

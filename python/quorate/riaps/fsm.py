@@ -54,7 +54,10 @@ class FSM(Component):
     @staticmethod
     def on(event: Enum, state: Enum, guard: Callable[[Any], object] | None = None,
            then: Enum | None = None) -> Callable[[Method], Method]:
-        """Decorates a method to run when `event` occurs in `state` and `guard` passes. `then` is the next state."""
+        """Decorates a method to run when `event` occurs in `state` and `guard` passes.
+
+        `then` is the next state. If it is None, the state stays the same unless the method assigns self.state.
+        """
         return _noting(lambda action: _transitions.setdefault(event, []).append(
             _Transition(state, guard, action, then)))
 

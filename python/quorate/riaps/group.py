@@ -54,7 +54,7 @@ class GroupHandlers:
         """Called for a vote on an action at `when`, a time.time() value. Respond with group.sendVote()."""
 
     def handleVoteResult(self, group: Group, rfvId: str, vote: str) -> None:
-        """Called when a vote ends. `vote` is "yes", "no" or "timeout"."""
+        """Called when a vote ends. `vote` is "yes", "no" or "timeout"; Quorate's outcome `lost` becomes "timeout"."""
 
 
 class Group(Inbox):
@@ -74,8 +74,8 @@ class Group(Inbox):
         self._loop = loop
         self._vote_timeout = vote_timeout
         self._reported: list[str] = []  # ids of the members that have been reported to the component
-        # This member's id, saved when it leaves, because another Group may rejoin through the same `core`. None until
-        # then.
+        # This member's id at the time it left the group, or None while it is joined. The id is saved because a later
+        # joinGroup() reuses `core` with a new id.
         self._last_id: bytes | None = None
         loop.groups[core] = self._handle
 
@@ -88,7 +88,7 @@ class Group(Inbox):
         return self._last_id or bytes.fromhex(self.core.id())
 
     def groupSize(self) -> int:
-        """Returns the current number of members, including this one."""
+        """Returns the current number of members, including this one. Returns 1 before joining and after leaving."""
         return 1 if self._last_id else max(1, self.core.size())
 
     def getLeaderId(self) -> bytes | None:
@@ -98,9 +98,9 @@ class Group(Inbox):
         return self.getLeaderId() is not None
 
     def isLeader(self) -> bool:
-        """Returns True as soon as this member is elected, as in RIAPS.
+        """Returns whether this member is the elected leader. As in RIAPS, it does not wait for the leader's lease.
 
-        A former leader may still be acting at that point. Use core.am_leader() to rule that out.
+        Just after an election, a former leader may therefore still be acting. Use core.am_leader() to rule that out.
         """
         return self.getLeaderId() == self.getGroupId()
 

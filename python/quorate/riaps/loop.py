@@ -32,7 +32,8 @@ class Loop:
     def __init__(self, options: dict[str, Any], logger: logging.Logger, last: Callable[[], None]) -> None:
         self.coordinator = quorate.Coordinator(**options)
         self.logger = logger
-        # Held while events are pulled, never while a handler runs. It also guards the fields below.
+        # Guards `groups`, the timers' due times and the closing of the loop. It is held while an event is fetched from
+        # a group, but never while a handler runs.
         self.lock = threading.RLock()
         self.groups: dict[quorate.Group, Callable[[quorate.Event], None]] = {}
         # Each callable fires its timer if due, and returns the next due time (time.monotonic()), or None if stopped.
@@ -63,7 +64,7 @@ class Loop:
             try:
                 self.coordinator.leave_group(group)
             except quorate.Error:
-                pass  # the group refused this member, so it is already leaving
+                pass  # The member is already leaving, because the group refused to admit it.
             waiting = select.poll()
             waiting.register(group.descriptor(), select.POLLIN)
             while not isinstance(event := group.next_event(), quorate.Left):
@@ -150,7 +151,8 @@ class Loop:
 
     def _handle_events(self) -> None:
         with self.lock:
-            self.coordinator.dispatch(0)  # resets the component timeout; does not consume pulled events
+            # Reset the component_timeout watchdog. The groups use pull_events(), so this call consumes no events.
+            self.coordinator.dispatch(0)
             groups = list(self.groups)
         for group in groups:
             for _ in range(BATCH):
@@ -164,7 +166,7 @@ class Loop:
                 self.call(handle, event)
 
     def _report(self, group: quorate.Group, event: quorate.Event) -> None:
-        """Logs the events that have no RIAPS handler, and stops the loop if the group refuses this component."""
+        """Logs refusals, security notices, losses and failed requests. A refusal also stops the loop."""
         match event:
             case quorate.Refused():
                 self.failure = BuildError(f"group {group.name()} refused this component: {event.reason}")

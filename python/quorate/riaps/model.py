@@ -83,7 +83,9 @@ class Model:
         return instance
 
     def _mask(self, found: re.Match[str]) -> str:
-        """Removes a comment, or replaces a string literal with $INDEX, so that later patterns cannot match inside it.
+        """Returns the replacement for a matched comment (a space) or string literal ($INDEX into `_strings`).
+
+        Masking keeps later patterns from matching inside comments and strings.
         """
         if not found[1]:
             return " "
@@ -127,7 +129,8 @@ class Model:
 def _group_type(coordinated: bool, parameters: str) -> GroupType:
     given = {name: int(number) / 1000 for name, number in re.findall(r"(\w+)\s*=\s*(\d+)", parameters) if int(number)}
     timing = None
-    if given.keys() & _TIMING:  # A model's timing values assume the RIAPS defaults for the values that it omits.
+    # If the model sets any timing value, take the omitted values from the RIAPS defaults, as the model expects.
+    if given.keys() & _TIMING:
         usual = quorate.Timing.riaps()
         timing = quorate.Timing(**{ours: given.get(theirs, getattr(usual, ours)) for theirs, ours in _TIMING.items()})
     return GroupType(None, coordinated, timing, given.get("consensusTimeout", GroupType.vote_timeout))

@@ -58,10 +58,10 @@ class Inbox:
 
 
 class Timer(Inbox):
-    """A periodic timer, or without a period, a sporadic timer that fires once, a set delay after launch().
+    """A timer port. With a period, it fires repeatedly. Without one it is sporadic: it fires once per launch().
 
-    Times are in seconds. The timer's message is the time.time() at which it fired. Firings that a busy component misses
-    are skipped.
+    A sporadic timer fires after the delay set by setDelay(). Times are in seconds. The timer's message is the
+    time.time() at which it fired. Firings that a busy component misses are skipped.
     """
 
     def __init__(self, loop: Loop, handler: Callable[[], None], period: float | None) -> None:
@@ -136,7 +136,10 @@ def _positive(seconds: float) -> float:
 
 
 class Application:
-    """Connects an application's components through a leaderless group. Port messages are sent as the group's news."""
+    """Connects an application's components through a leaderless group.
+
+    A port's message is sent with quorate.Group.publish(), using the message type as the topic.
+    """
 
     def __init__(self, loop: Loop, core: quorate.Group, uuid: str, published: Iterable[str],
                  on_peer: Callable[[str, str], None]) -> None:
@@ -167,7 +170,10 @@ class Application:
 
 
 def _short(message_type: str) -> str:
-    """Returns a checksum of the type's name. A property holds 1 KiB, which fits the checksums of 113 ports."""
+    """Returns the CRC-32 of a message type's name, as 8 hexadecimal digits.
+
+    A member lists its published types in one property of at most 1 KiB. With checksums, 113 ports fit.
+    """
     return f"{zlib.crc32(message_type.encode()):08x}"
 
 

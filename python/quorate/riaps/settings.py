@@ -37,8 +37,8 @@ class Settings:
 
     def spec(self, name: str, min_size: int) -> quorate.GroupSpec:
         own = self.group_type(name)
-        # In RIAPS the default minimum size is 2, and a third member may join. A size of 3 works with two or three
-        # members.
+        # Default to a size of at least 3. RIAPS's default minimum is 2 members, but a third may join, and a group of
+        # size 3 has a quorum with either two or three members.
         size = next(size for size in (own.size, self.size, max(3, min_size)) if size is not None)
         kind = quorate.Kind.coordinated if own.coordinated else quorate.Kind.membership
         return quorate.GroupSpec(size=size, kind=kind, timing=own.timing or self.timing or quorate.Timing())

@@ -29,7 +29,7 @@ def _election(group_id: Id) -> str:
 
 
 class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[misc]
-    """The driver for quorate://GROUP?size=N. It is thread-safe, and executes requests in submission order."""
+    """The driver for quorate://GROUP?size=N. It is thread-safe, and runs asynchronous requests in submission order."""
 
     CHARACTERISTICS = (
         coordination.Characteristics.DISTRIBUTED_ACROSS_THREADS,

@@ -68,7 +68,8 @@ class Groups:
         self._registry = session.registry
         self._memberships: dict[str, _Membership] = {}
         self._used: set[str] = set()  # paths of the groups that this coordinator has used
-        self._since = 0  # creation time (ms) of the GROUPS node; it changes when the registry is reset
+        # Creation time (ms) of the GROUPS node when last read, or 0. A different value reveals a registry reset.
+        self._since = 0
 
     def all(self, deadline: float) -> list[bytes]:
         self._catch_up(deadline)
@@ -137,7 +138,8 @@ class Groups:
             del self._memberships[to_name(group_id)]
             self.session.wait(deadline, membership.is_gone)
         else:
-            # Another coordinator may have joined with the same id.
+            # This coordinator has not joined, but another one may have joined with the same member id. Revoke that
+            # membership; member() raises MemberNotJoined if there is none.
             self.member(deadline, group_id, self._member_id)
             self.session.dismiss(deadline, _path(group_id, self._member_id))
 

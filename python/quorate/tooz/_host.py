@@ -53,7 +53,10 @@ def _claim(name: str) -> socket.socket | None:
 
 @dataclasses.dataclass
 class Place:
-    """A slot that entitles a process to run a member. A host has only `size` slots, so it cannot form two groups."""
+    """A slot that entitles a tooz coordinator to run a member of the Quorate group.
+
+    A host has only as many slots as the group's size, so its members are too few to form two separate majorities.
+    """
 
     options: quorate.MemberOptions
     claims: contextlib.ExitStack
@@ -108,11 +111,12 @@ class Mark:
         self._claim = claim
 
     def prevails(self) -> bool:
-        """Returns False if a holder from another incarnation conflicts with this mark. The caller must hold the lock.
+        """Returns whether no conflicting mark from another incarnation exists on this host.
 
-        A conflicting holder from this incarnation has already lost the lock, but may not notice before the incarnation
-        ends, so a datagram is sent to its mark. If that holder has moved to a new mark before the datagram is sent, the
-        second scan finds the new mark.
+        The caller must have just been granted the distributed lock. So the owner of a conflicting mark from the same
+        incarnation has lost that lock, but may not notice before the incarnation ends. This method notifies it with a
+        datagram (see is_overtaken()). It then scans the marks a second time, because that owner may have replaced its
+        mark with one for a new incarnation before the datagram was sent.
         """
         if not (rivals := self._rivals()):
             return True
@@ -123,7 +127,7 @@ class Mark:
         return all(rival.startswith(self._incarnation) for rival in self._rivals())
 
     def is_overtaken(self) -> bool:
-        """Returns whether another contender has acquired the lock since this mark was created."""
+        """Returns whether another contender on this host has reported, by datagram, that it now holds the lock."""
         try:
             return bool(self._claim.recv(1, socket.MSG_PEEK))
         except OSError:

@@ -1,7 +1,8 @@
 """Connects a process to the Quorate group: runs its members, and the thread that dispatches their events.
 
-Each tooz coordinator runs a member if the host has a free slot (see Place). Otherwise it shares an existing Link of its
-process or joins as an observer, and starts a member later when a slot becomes free.
+Each tooz coordinator runs a member if the host has a free slot (see Place in _host.py). Otherwise it shares an existing
+Link of its process or joins as an observer. In that case the Link starts a member later, when a slot becomes free,
+unless the URL sets role=observer.
 """
 
 import dataclasses
@@ -18,7 +19,7 @@ from ._url import Settings
 
 LOG = logging.getLogger("quorate.tooz")
 
-# The interval, in seconds, between checks for a free member slot.
+# The interval, in seconds, between checks for a free member slot. It also limits each wait for events.
 PERIOD = 0.1
 
 
@@ -81,8 +82,8 @@ class Link:
         self._own = _Member(settings, name, place)
         self.group = self._own.group
         self.registry = self.group.registry()
-        # Extra members that only hold a seat. They are needed because an observer would lose its locks if it rejoined
-        # as a member.
+        # Extra members that this link starts when host slots become free. They only help to form a quorum. `_own` is
+        # not turned from an observer into a member instead, because rejoining would lose its locks.
         self._spares: list[_Member] = []
         self._was_refused = False
         self._closing = False
@@ -142,7 +143,8 @@ class Link:
                 spare.close()
         if len(self._spares) + bool(self._own.place) >= self.users:
             return
-        # After a refusal, a free slot on this host is not enough, because the group's members run on other hosts.
+        # The group has refused a member before, probably because members on other hosts fill it. So a free slot on this
+        # host is not enough: wait until the roster has room too.
         if self._was_refused and not self._sees_free_place():
             return
         try:
@@ -150,7 +152,8 @@ class Link:
                 self._spares.append(_Member(self.settings, self._name, place))
                 self._was_refused = False
         except (quorate.Error, OSError) as error:
-            # Do not fail the link, which would lose its locks. A port may be released slightly later than its slot.
+            # Retry later, because failing the link would lose its locks. The error can be temporary: an exiting process
+            # may release its port slightly later than its slot.
             LOG.debug("%s cannot join group %s as a member yet: %s", self._name, self.group.name(), error)
 
     def _sees_free_place(self) -> bool:

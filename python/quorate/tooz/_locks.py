@@ -36,8 +36,8 @@ class Turn:
     def take(self, deadline: float, waits: bool) -> bool:
         """Queues for the lock, and returns whether it was acquired.
 
-        Returns False if the deadline passes, if another contender is ahead and `waits` is false, or if a holder from an
-        earlier incarnation still has the lock.
+        Returns False if the deadline passes, if another contender is ahead and `waits` is false, if this acquisition is
+        closed meanwhile, or if a holder from another incarnation of the group still has the lock.
         """
         self._lock.acquire()
 
@@ -50,7 +50,8 @@ class Turn:
             return self._closed or self._lock.held() or is_behind()
 
         while self.session.holds_by(deadline, is_decided) and not self._closed and not is_behind():
-            # Set the mark before the final check of the lock, so that any holder in a later incarnation sees it.
+            # Create the host-wide marker (see Mark) before the final check of the lock, so that any holder in a later
+            # incarnation of the group sees the marker.
             marked = self._set_mark()
             incarnation, token = self._now()
             if token and incarnation == marked:
@@ -66,7 +67,7 @@ class Turn:
         return not self._closed and not self.session.problem() and self._now() == self._granted
 
     def is_lost(self) -> bool:
-        """Returns whether the lock is permanently lost. During an election, a lock is neither held nor lost."""
+        """Returns whether the lock is permanently lost. During an election, a lock may be neither held nor lost."""
         if self._closed or self.session.problem():
             return True
         assert self._granted
@@ -78,7 +79,8 @@ class Turn:
     def close(self) -> None:
         self._closed = True
         self._view.close()
-        self._lock.close()  # waits for any running handler, so no handler can set a mark afterwards
+        # This waits for any running handler, so _granted_again() cannot replace `_mark` after it is closed below.
+        self._lock.close()
         if self._mark:
             self._mark.close()
 
@@ -130,8 +132,8 @@ def take_turn(session: Session, path: str, shared: bool, timeout: float) -> Turn
     if waits:
         deadline = time.monotonic() + timeout
     else:
-        # Allow time for a founding or an election. The time counts from the loss of quorum, so a longer outage causes
-        # no wait.
+        # Even a non-blocking call allows time for the group to form or elect a leader. That time counts from the loss
+        # of quorum, so calls made later in a long outage fail at once.
         patience = min(session.settings.timeout, 5 * session.settings.spec.timing.peer_timeout)
         deadline = (session.link.no_quorum_since or time.monotonic()) + patience
         try:

@@ -51,7 +51,10 @@ class Holding(Protocol):
 
 
 class Session:
-    """The session of one tooz coordinator. Deadlines use time.monotonic(). Handlers never wait or take a mutex."""
+    """The session of one tooz coordinator. Deadlines use time.monotonic().
+
+    Event handlers run on the Link's dispatch thread, and must never wait or take a mutex.
+    """
 
     def __init__(self, settings: Settings, member_id: bytes) -> None:
         self.settings = settings
@@ -179,8 +182,8 @@ class Session:
         try:
             with self._woken_by(path):
                 self.ask(deadline, self.registry.set, path, DISMISSED + node.data())
-                # After two peer timeouts, the owner has released the node or has been evicted, unless it is not this
-                # driver. Remove the node directly if it remains.
+                # An owner that uses this driver releases the node, or is evicted, within two peer timeouts. Any other
+                # owner ignores the DISMISSED prefix, so remove the node directly if it remains.
                 if not self.holds_by(time.monotonic() + 2 * self.settings.spec.timing.peer_timeout, is_gone):
                     self.ask(deadline, self.registry.remove, path)
         except quorate.Error as error:
@@ -189,9 +192,10 @@ class Session:
         return node.exists()
 
     def give_up(self, deadline: float, *holdings: Holding) -> None:
-        """Releases `holdings`, and waits until their nodes are removed.
+        """Releases `holdings`, and waits until their nodes are removed or the deadline passes.
 
-        Does not wait if the group has no quorum. The link then removes the nodes later.
+        Does not wait if the session has failed or the group has no quorum. In the latter case the nodes are removed
+        once the quorum returns.
         """
         for each in holdings:
             each.close()
@@ -201,7 +205,10 @@ class Session:
                 self.holds_by(deadline, lambda: each.is_gone() or not self.group.has_quorum())
 
     def _woken_by(self, path: str) -> contextlib.closing[quorate.View]:
-        """Watches `path` so that its changes wake up waiters. The link dispatches only for watched changes."""
+        """Returns a watch on `path` whose only purpose is to wake up holds_by() promptly when the node changes.
+
+        A registry change wakes the dispatch thread only if the changed node is watched.
+        """
         return contextlib.closing(self.registry.watch(path, lambda _: None))
 
     def close(self) -> None:

@@ -33,7 +33,10 @@ class Settings:
             return host in ("lo", "localhost")
 
     def of_observer(self) -> quorate.MemberOptions:
-        """Returns options for an observer that avoid the port and data directory, which another coordinator uses."""
+        """Returns the options for joining as an observer: any free port, and no data directory.
+
+        Another coordinator on this host may be using the configured port and directory.
+        """
         listen = self.options.listen.rpartition(":")[0] + ":0"
         return dataclasses.replace(self.options, role=quorate.Role.observer, listen=listen, advertise="", data_dir="")
 
@@ -76,7 +79,8 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
 
     spec = quorate.GroupSpec(size=count("size"), timing=timing, durable="data_dir" in given)
     if spec.size > spec.max_voters:
-        # Members without a seat could found a second group beside the first, and grant its locks again.
+        # Never refound the group after a loss of quorum. The members without a seat could otherwise found a second
+        # incarnation while the first still runs, and both would grant the same locks.
         spec = dataclasses.replace(spec, refound_after=None)
     defaults = quorate.MemberOptions()
     options = quorate.MemberOptions(
@@ -89,7 +93,8 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
         beacon_interface=text("beacon_interface"),
         beacon_hops=count("beacon_hops"),
         data_dir=text("data_dir"),
-        kept_entries=50_000,  # The default costs over 100 MB per process, and a snapshot is small.
+        # Compact the log early: the default length costs over 100 MB per process, and tooz's snapshots are small.
+        kept_entries=50_000,
         security=quorate.Security(
             secret_key=quorate.load_secret_key(text("key")) if "key" in given else "",
             authorized_keys=text("authorized_keys"),
