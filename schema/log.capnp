@@ -138,7 +138,8 @@ struct OrderedMessage {
   data @4 :Data;
   settledBelow @5 :UInt64;
   again @6 :Bool;
-  asLeader @7 :Bool;        # true if the sender was the leader in the entry's term
+  # Set by Group::send_ordered_as_leader(): the sender was the leader in the entry's term.
+  asLeader @7 :Bool;
 }
 
 # A registry transaction. Either all parts are applied, in order, or none is.
@@ -153,7 +154,9 @@ struct ChangeRegistry {
   nowMs @5 :Int64;          # Unix time in milliseconds, from the leader's clock
   parts @6 :List(RegistryPart);
   identities @8 :List(Text);  # the requester's identities (SCHEME:ID), checked against ACLs
-  visit @7 :UInt64;         # if nonzero, `from` forwards the request of a non-member, which chose this number
+  # If nonzero, `from` forwards the request of a non-member, and this is the id that the non-member
+  # gave the request.
+  visit @7 :UInt64;
   client @9 :Turn;          # set if the request comes from a ZooKeeper client that `from` serves
 }
 
@@ -251,7 +254,9 @@ struct OpenPoll {
 struct Stamp {
   earliestNs @0 :Int64;
   latestNs @1 :Int64;
-  strayedNs @2 :Int64;     # for the group clock: its accumulated error at that time (Tick in wire.capnp)
+  # For the group clock: the error that changes of leader had accumulated by the time of this
+  # timestamp (Tick.strayedNs in wire.capnp).
+  strayedNs @2 :Int64;
 }
 
 struct ActionTerms {
@@ -259,11 +264,12 @@ struct ActionTerms {
   toleranceNs @1 :Int64;
   marginNs @2 :Int64;
   clock @3 :ActionClock;
-  strayedNs @4 :Int64;     # accumulated clock error in the Stamp with which the action was agreed
+  # For the group clock: Stamp.strayedNs of the CloseAction that agreed on the action.
+  strayedNs @4 :Int64;
 }
 
-# Leader only: closes an action's poll once it has enough yes votes. `stamp` decides whether that
-# was in time.
+# Leader only: closes an action's poll once it has enough yes votes. The outcome is yes if `stamp`
+# is certainly earlier than the action's time minus its margin, and timeout otherwise.
 struct CloseAction {
   poll :group {
     high @0 :UInt64;
@@ -294,8 +300,8 @@ struct Resize {
   size @3 :UInt32;
 }
 
-# Leader only: completes a growth. Every member that was in the roster at log index `judged` has
-# acknowledged the Resize entry at index `since`.
+# Leader only: completes an increase of the group's size. Every member that was in the roster at log
+# index `judged` has acknowledged the Resize entry at index `since`.
 struct FinishResize {
   since @0 :UInt64;
   judged @1 :UInt64;
@@ -320,7 +326,9 @@ struct CastVote {
     low @3 :UInt64;
   }
   yes @4 :Bool;
-  unsynchronised @5 :Bool;  # the library voted no because the voter's clock error exceeds the action's tolerance
+  # True for a no vote that the library cast automatically, because the voter uses another clock
+  # than the action, or its clock error is unknown or exceeds the action's tolerance.
+  unsynchronised @5 :Bool;
 }
 
 # A snapshot of the state machine after the entry at index `applied`. A serialized snapshot
@@ -367,7 +375,7 @@ struct Growing {
   }
   request @3 :UInt64;
   since @4 :UInt64;               # log index of the Resize entry
-  joined @5 :UInt64;              # log index of the latest join after `since`
+  joined @5 :UInt64;  # log index of the latest join after `since`; 0 if none
 }
 
 struct Action {

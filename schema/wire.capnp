@@ -5,8 +5,8 @@
 # little-endian) and two zero bytes. The receiver can therefore check the version before it parses
 # the segment.
 #
-# A beacon datagram holds one frame or a bundle of frames. A bundle starts with a prefix in which
-# the first of the two final zero bytes is 1. Each frame follows, preceded by its length (64 bits,
+# A beacon datagram holds one frame or a bundle of frames. A bundle starts with the same prefix,
+# except that its seventh byte is 1. Each frame follows, preceded by its length (64 bits,
 # little-endian).
 #
 # Protocol versions:
@@ -70,7 +70,8 @@ struct Frame {
     keepSession @32 :Int64;
     sessionKept @33 :SessionKept;
     properties @34 :List(Log.Property);  # for leaderless groups: all properties of the sender
-    keepClients @37 :Clients;       # ZooKeeper clients of the sender that it has heard from
+    # Asks the leader to keep the sessions of the ZooKeeper clients that the sender has heard from.
+    keepClients @37 :Clients;
     clientsKept @38 :Clients;       # the response to keepClients: the sessions that the leader confirms
   }
   run @35 :UInt64;              # the sender's start count if it is durable; 0 if it is volatile
@@ -100,13 +101,19 @@ struct Standing {
   lease @6 :Bool;
   leaderEndpoint @7 :Text;
   company @8 :Bool;             # for a leaderless group, which has no incarnation: the sender has at least one peer
-  # If the sender has joined, the size that the group is growing to; otherwise its size before an
-  # unconfirmed growth; 0 if neither applies.
+  # A second group size, besides the one in the sender's spec; 0 if there is none. If the sender has
+  # joined, this is the larger size of a pending resize. Otherwise it is the size that the sender
+  # had before it adopted a larger size that may never have taken effect.
   otherSize @9 :UInt32;
-  onlyJoins @10 :Bool;          # the sender never founds a group, because other members hold its data
+  # The sender may join a group but not found one, because its data directory was repaired and it
+  # must get its data from other members.
+  onlyJoins @10 :Bool;
   unused @11 :Bool;             # for a durable group: the sender knows of no committed entry and no application data
-  inheritance @12 :LogEnd;      # set if the sender keeps the registry for the next incarnation: the end of its log
-  retimings @13 :UInt32;        # the group's count of timing changes when the sender's current timing was set
+  # The end of the sender's log. Set only if the sender has no quorum and offers to carry its
+  # registry over to the next incarnation.
+  inheritance @12 :LogEnd;
+  # The version of the sender's timing: the number of the group's timing changes that led to it.
+  retimings @13 :UInt32;
 }
 
 # The position of the last entry in a member's log.
@@ -336,7 +343,8 @@ struct SyncReply {
 struct SessionKept {
   askedNs @0 :Int64;            # the requester's clock, echoed from keepSession
   session @1 :UInt64;
-  leftNs @2 :Int64;             # time after askedNs during which the session's locks are not granted to others
+  # Duration, from askedNs, for which the session's locks will not be granted to another session.
+  leftNs @2 :Int64;
 }
 
 struct Clients {
@@ -394,13 +402,17 @@ struct AppMessage {
   address @1 :Address;
   data @2 :Data;
 
-  question @3 :UInt32;          # for a question or its answer: the number chosen by the requester
+  # For addresses `question` and `answer`: the id that the asking member gave the question.
+  question @3 :UInt32;
   enum Address { group @0; leader @1; member @2; question @3; answer @4; news @5; }
 }
 
 struct Farewell {
   term @0 :UInt64;
-  clean @1 :Bool;               # the sender leaves voluntarily, so the remaining members keep the registry
+  # True if the sender leaves voluntarily, or abandons the incarnation to carry its registry over.
+  # If such departures cost a volatile group its quorum, the remaining members carry the registry
+  # over to the next incarnation. Always false in a leaderless group.
+  clean @1 :Bool;
 }
 
 # ---- queries from non-members (quorate status, members, watch, elections) ----
@@ -414,7 +426,9 @@ struct Inspect {
   path @3 :Text;                # for `registry`: the root of the subtree to read
   levels @4 :UInt32;            # for `registry`: the number of levels to read below `path`
   after @5 :Text;               # for `registry`: the last path of the previous page; empty for the first page
-  view @6 :UInt64;              # for `registry`: pages requested with the same number come from one snapshot
+  # For `registry`: an id chosen by the client. Pages requested with the same id come from one
+  # snapshot.
+  view @6 :UInt64;
   parts @7 :List(Log.RegistryPart);  # for `change`: the transaction to apply
   polls @8 :Bool;               # for `status`: return poll records instead; an older member returns its status
 
