@@ -30,7 +30,8 @@ def _parser() -> argparse.ArgumentParser:
     add("file", type=Path, help="a .riaps model in the same directory as its components, or one component, TYPE.py")
     add("words", nargs="*", metavar="WORD", help="the actor to run (for a model), then parameters as NAME=VALUE")
     add("--size", action="append", default=[], metavar="[TYPE=]N",
-        help="planned number of members for all groups, or for groups of one TYPE (default: 3)")
+        help="planned number of members for all groups, or for groups of one TYPE "
+             "(default: 3, or joinGroup's groupMinSize if that is larger)")
     add("--timer", action="append", default=[], metavar="NAME[=MS]",
         help="set the period of timer NAME in milliseconds; without MS, the timer is sporadic")
     add("--profile", choices=["rt", "lan", "wan", "riaps"], default="lan",
