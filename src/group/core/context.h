@@ -21,7 +21,8 @@ namespace quorate::group {
 
 using base::Moment;
 
-/// The time after which a request fails. `quorate member` guarantees a response within 5 s.
+/// How long a component's request may wait for its outcome before it fails. The value is just below
+/// the 5 s within which `quorate member` guarantees a response.
 inline constexpr base::Nanos request_timeout = std::chrono::milliseconds(4800);
 
 /// The error message for a request that is made while this member is not in the roster.
@@ -45,34 +46,44 @@ struct Context {
     MemberId self;
     /// A durable member's run: the number of times it has started. 0 for a volatile member.
     std::uint64_t run = 0;
-    /// The size from the options, if this member replaced it with the size in its data directory;
-    /// otherwise 0. The directory keeps an abandoned incarnation, and its size, until the member
-    /// joins another.
+    /// The group size that this member was configured with. Every recovery from a data directory
+    /// saves it here, and then overwrites options.spec.size with the stored size, which may be the
+    /// same. 0 if this process has not recovered from a data directory.
     std::uint32_t configured_size = 0;
     Moment time{};
     bool joined = false;  ///< True if this member is in the roster and has posted the Joined event.
-    bool was_joined = false;  ///< True if this member has ever joined an incarnation.
+    bool was_joined = false;  ///< True if this member has ever posted the Joined event.
     bool leaving = false;     ///< True once the component has requested to leave the group.
-    /// True if other members hold this member's data, so it must not found a group.
+    /// True if this member may join an incarnation but must not take part in founding one. Set
+    /// after `quorate repair` has set its data aside, because the group's data is then on other
+    /// members.
     bool only_joins = false;
-    /// The latest and the greatest delay of a loop iteration past its deadline.
+    /// How late loop iterations started, relative to their deadlines: the last and the greatest
+    /// delay.
     Lateness lateness;
-    /// The time when this member last resumed after a stall. Peers' silence before then is ignored.
+    /// The time when the loop last resumed after being stalled for election_min or longer. Failure
+    /// detection ignores the silence of peers before this time.
     Nanos stall_ended_at = base::long_ago;
 
-    /// The state of timing changes, maintained by Timings (membership/timings.h).
+    /// The state of run-time changes to the heartbeat interval and timeouts. Timings maintains it
+    /// (membership/timings.h).
     struct Retimed {
-        /// The longest election_min in this member's options or in its peers' HelloReplies.
+        /// The longest lease that the leader of an earlier incarnation may have granted. It starts
+        /// as this member's configured election_min. Timings::consider() raises it to the
+        /// election_min that a peer reports.
         Nanos configured_lease{};
         /// The number of timing changes that led to timing() (consensus::Founding::retimings).
         std::uint32_t count = 0;
         bool ever = false;          ///< True if this member has ever adopted a changed timing.
         Nanos at = base::long_ago;  ///< The time when timing() last changed.
-        /// The longest duration of a lease that was granted under another timing.
+        /// The longest duration that an unexpired lease may have, allowing for the previous timing
+        /// and for unapplied Retime entries. 0 until this member becomes the leader or follows a
+        /// timing change.
         Nanos former_lease{};
     } retimed{options.spec.timing.election_min};
 
-    /// Replaces this member's id with a new random id. Peers would ignore frames from the old id.
+    /// Replaces this member's id with a new random id. Call it when peers may have declared the old
+    /// id dead, because they then drop its frames.
     void take_another_id() {
         self = random.id<MemberId>();
         status_changed();
@@ -106,8 +117,8 @@ struct Context {
     Nanos now() const { return time.monotonic; }
     const Timing& timing() const { return options.spec.timing; }
     Nanos longest_lease() const { return std::max(timing().election_min, retimed.former_lease); }
-    /// Returns how long a peer may be silent before it is forgotten. Members of the roster and of
-    /// the Raft configuration are never forgotten.
+    /// Returns how long a peer may be silent before it is removed from the peer table. Members of
+    /// the roster or of the Raft configuration are not removed for silence.
     Nanos forgets_after() const { return 10 * timing().peer_timeout; }
 
     /// Returns the wall-clock timestamp in ns for a message that is sent or delivered now, or 0 if

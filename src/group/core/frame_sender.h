@@ -37,14 +37,18 @@ public:
                          std::optional<IncarnationId> of = std::nullopt) const;
     bool send_bytes(const std::string& endpoint, io::OutgoingFrame frame);
 
-    /// Returns the latest known run (start number) of `id`, or 0 if this member is volatile.
+    /// Returns the latest known run (start number) of `id`. Returns 0 if none is known, or if this
+    /// member has no data directory.
     std::uint64_t run_of(MemberId id) const;
-    /// Returns the run that application messages to `id` must carry, or 0 in a volatile group.
-    /// Unlike run_of(), this also works at an observer without a data directory. Such an observer
-    /// puts no run in other frames, so that it cannot make members restored from a backup exit.
+    /// Returns the run (start number) of `id` that application messages to it must carry. Returns 0
+    /// in a volatile group, or if no run is known.
+    ///
+    /// This differs from run_of() only at an observer that has no data directory. Such an observer
+    /// names the receiver's run in application messages only. In other frames, a higher run would
+    /// make a receiver that was restored from a backup exit.
     std::uint64_t addressed_run_of(MemberId id) const;
-    /// Returns whether a durable member has restarted since the roster record `member` was written.
-    /// In that case the endpoint that the member reports is newer than the record's.
+    /// Returns whether a durable member has restarted since its roster record `member` was written.
+    /// If so, the endpoint in the record may be outdated.
     bool has_started_since(const MemberRecord& member) const {
         return context_.options.spec.durable && peers_.run_of(member.id) > member.run;
     }
@@ -52,16 +56,16 @@ public:
     const std::string& endpoint_of(MemberId id) const;
     /// Returns the record's endpoint, unless the member has since replied from another endpoint.
     const std::string& endpoint_of(const MemberRecord& member) const;
-    /// Stores the member's endpoint, so that it stays reachable if it leaves the roster but is
-    /// still a Raft voter.
+    /// Stores the member's endpoint, so that the member stays reachable if it leaves the roster but
+    /// is still a Raft voter.
     void remember(const MemberRecord& member);
     /// Records that a running member replied from a new endpoint. This overrides the roster until
     /// the next remember() for that member.
     void found_elsewhere(MemberId id, const std::string& endpoint) { moved_[id] = endpoint; }
     /// Forgets the endpoints of members that are in neither the roster nor the Raft configuration.
     void forget_former();
-    /// Forgets the stored endpoint of `id`, which may have moved and will report its endpoint
-    /// itself.
+    /// Forgets the stored endpoint of `id`. Called when that member has restarted, possibly at
+    /// another endpoint.
     void forget(MemberId id);
     void forget_all();
     const std::map<MemberId, std::string>& remembered() const { return endpoints_; }

@@ -2,7 +2,8 @@
 // and the state machine. In a leaderless group, it is the list of discovered members. Otherwise it
 // is empty.
 //
-// The loop owns GroupState and calls enter() and leave(). The loop's parts read it.
+// The loop owns GroupState and calls enter() and leave(). LeaderlessGroup maintains `members_met`.
+// The loop's other parts use it to look up the group's state.
 #pragma once
 
 #include <algorithm>
@@ -25,8 +26,9 @@ using raft::Raft;
 
 /// The registry that a member carries over to the next incarnation (membership/inheritance.h).
 struct Inheritance {
-    /// The log index of the next incarnation's initial snapshot. It is not 0, because each founder
-    /// builds the snapshot at index 0 locally, without the registry.
+    /// The log index of the snapshot that brings the registry into the next incarnation. Index 0
+    /// cannot be used: it denotes the initial snapshot that each founder builds locally, which has
+    /// an empty registry.
     static constexpr raft::Index index = 1;
     registry::Registry registry;
     wire::LogEnd as_of;
@@ -39,7 +41,8 @@ struct GroupState {
     /// The members of a leaderless group: this member first, then the others in order of discovery.
     std::vector<MemberRecord> members_met;
     bool was_inside = false;  ///< True if this member has ever been in an incarnation.
-    /// Carried-over state, kept until the next incarnation commits an entry.
+    /// The registry that this member saved when it abandoned its incarnation, or nullopt if it
+    /// saved none. It is discarded once the next incarnation commits an entry.
     std::optional<Inheritance> inheritance;
 
     void enter(std::unique_ptr<Raft> its_raft,
@@ -73,8 +76,8 @@ struct GroupState {
         return has(id) || (raft && raft->configuration().contains(id));
     }
 
-    /// Returns the session that owns the ephemeral nodes of `id`, or 0 if `id` is not in the
-    /// roster.
+    /// Returns the session that owns the ephemeral nodes of `id`. Returns 0 if `id` is not in the
+    /// roster, or if this member is in no incarnation.
     std::uint64_t session_of(MemberId id) const {
         if (!machine) return 0;
         const auto session = machine->sessions().find(id);

@@ -20,16 +20,20 @@ struct LoopProbe {
     /// Called for each committed entry, just before it is applied.
     std::function<void(std::uint64_t index, const raft::Entry&)> applied;
     std::function<void()> gives_up;  ///< Called just before the member abandons its incarnation.
-    std::function<void(const std::string&)> log_info;  ///< Called with each info-level log line.
+    /// Called with each line that is passed to Context::log_info().
+    std::function<void(const std::string&)> log_info;
 };
 
 /// Limits for compacting the in-memory log. Compaction runs once after_entries entries or
 /// after_bytes bytes have been applied since the previous compaction. It keeps the newest entries,
 /// up to keep_entries and keep_bytes, for followers that were briefly disconnected.
 ///
-/// The larger `_needed` limits apply to entries that a responsive follower still lacks, or will
-/// lack after installing a snapshot that is in transit. Without them, such a follower could need
-/// one snapshot after another and never catch up.
+/// keep_entries_needed and keep_bytes_needed are larger limits. They apply to entries that a
+/// responsive follower still lacks, or will lack after installing a snapshot that is in transit.
+/// Without them, such a follower could need one snapshot after another and never catch up.
+///
+/// In a durable group, the byte limits may be exceeded if the registry is large
+/// (Replica::compact_log).
 struct CompactionLimits {
     std::size_t after_entries = 200000;
     std::size_t after_bytes = 64 << 20;
@@ -40,8 +44,8 @@ struct CompactionLimits {
     std::size_t chunk_bytes = 64 * 1024;  ///< The size of each chunk of a snapshot transfer.
 };
 
-/// Returns limits under which the log holds at most kept_entries and kept_bytes while a follower is
-/// behind, and a fraction of that otherwise.
+/// Returns compaction limits derived from kept_entries and kept_bytes. The log may grow to about
+/// those values while a follower is behind, and to a fraction of them otherwise.
 inline CompactionLimits compaction_for(const MemberOptions& member) {
     CompactionLimits limits;
     limits.after_entries = member.kept_entries / 5;
@@ -68,14 +72,14 @@ struct LoopOptions {
     /// The commit rate, in bytes per second, at which a leader starts to throttle catch-up
     /// replication (raft/pace.h).
     std::size_t busy_rate = raft::Options{}.busy_rate;
-    /// The bytes of entries to apply per loop iteration. The rest waits for the next iteration, so
-    /// that a large change does not delay heartbeats.
+    /// The bytes of entries to apply per loop iteration. Further committed entries wait for the
+    /// next iteration, so that a large backlog does not delay heartbeats.
     std::size_t applied_a_turn = 32 * 1024;
     /// The bytes of entries and snapshot chunks to send per loop iteration, so that catching up a
     /// follower does not delay heartbeats. May be exceeded by one message per follower.
     std::size_t sent_a_turn = 512 * 1024;
-    /// The bytes of requests to copy per loop iteration (copy_budget.h). A longer message is copied
-    /// over several iterations.
+    /// The bytes of requests to copy per loop iteration (copy_budget.h). A message that exceeds
+    /// this limit is copied over several iterations.
     std::size_t copied_a_turn = 1024 * 1024;
     /// The maximum rate difference between two machines' raw clocks (group_clock.h).
     std::int64_t raw_drift_ppm = base::raw_drift_ppm;
@@ -88,7 +92,8 @@ struct LoopOptions {
     LoopProbe probe;
 };
 
-/// The number of dropped frames, by cause. The counters never decrease.
+/// The number of dropped frames, by cause. A dropped batch of application messages may count once
+/// per message. The counters never decrease.
 struct DropCounters {
     std::uint64_t garbage = 0;
     std::uint64_t other_version = 0;
@@ -96,12 +101,16 @@ struct DropCounters {
     std::uint64_t too_large = 0;
     std::uint64_t other_incarnation = 0;
     std::uint64_t wrong_receiver = 0;
-    std::uint64_t unknown_sender = 0;    ///< Application or Raft frames from non-members.
+    /// Application messages that expired while their sender or this member was not in the roster.
+    std::uint64_t unknown_sender = 0;
     std::uint64_t other_deployment = 0;  ///< Frames from authenticated senders with another token.
-    std::uint64_t forged_sender = 0;     ///< Frames whose key is not that of the claimed sender.
-    /// Unexpected responses, and frames from dead members or earlier runs.
+    /// Frames that were not authenticated with the claimed sender's key.
+    std::uint64_t forged_sender = 0;
+    /// Frames that are out of date, such as unexpected responses and frames from a member that was
+    /// declared dead or has since restarted.
     std::uint64_t stale = 0;
-    std::uint64_t overflow = 0;  ///< Frames dropped because a bounded queue was full.
+    /// Input that was dropped because a bounded queue or member list was full.
+    std::uint64_t overflow = 0;
 };
 
 }  // namespace quorate::group

@@ -97,7 +97,8 @@ void Peers::forget_endpoints() {
 
 void Peers::set_run(MemberId id, std::uint64_t run) {
     runs_[id] = run;
-    // A deployment has few durable members, so a table this large must contain forged ids.
+    // Bound the table by dropping the ids that are not current peers. A deployment has few durable
+    // members, so only forged ids can make the table this large.
     if (runs_.size() > 2 * most_) {
         std::erase_if(runs_, [this](const auto& known) { return find(known.first) == nullptr; });
     }

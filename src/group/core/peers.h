@@ -26,15 +26,17 @@ using base::Nanos;
 struct Peer {
     wire::Introduction intro;
     wire::Standing standing;
-    /// True if the peer's GroupSpec equals this member's.
+    /// True if the peer's GroupSpec equals this member's. The timings are not compared if the group
+    /// has changed its timing at run time and both members support such changes.
     bool same_spec = false;
-    /// True if the two specs are equal except in what a group can change (size, timing).
+    /// Like `same_spec`, but the sizes may differ. True whenever `same_spec` is true.
     bool same_but_size = false;
     std::uint32_t size = 0;           ///< The group size in the peer's spec.
     Nanos heard_at = base::long_ago;  ///< The time of the last frame accepted from the peer.
-    /// The time of the peer's last Raft frame in this incarnation.
+    /// The time of the last Raft frame accepted from the peer.
     Nanos raft_heard_at = base::long_ago;
-    /// The time of the last valid HelloReply, which also set `standing` and `same_spec`.
+    /// The time of the peer's last valid HelloReply. `standing`, `same_spec`, `same_but_size` and
+    /// `size` come from that reply.
     Nanos answered_at = base::long_ago;
     /// The time of the last application message sent to this peer alone.
     Nanos sent_at = base::long_ago;
@@ -42,16 +44,20 @@ struct Peer {
     /// The send time of the last Hello that the peer answered at its advertised endpoint.
     Nanos found_at = base::long_ago;
     Nanos round_trip{};  ///< The smoothed round-trip time; zero if not measured.
-    bool kept = false;   ///< True if a full table must evict other peers first.
+    bool kept = false;   ///< True if a full table evicts this peer only as a last resort.
     bool dead = false;   ///< True if Detection has declared the peer dead.
     Nanos dead_at{};     ///< The time when the peer was declared dead.
-    /// True if the peer sent a Farewell. A volatile peer never uses its id again after that.
+    /// True if the peer sent a Farewell (leave message). A volatile peer never uses its id again
+    /// after that.
     bool sent_farewell = false;
-    /// True if the peer left voluntarily, or to carry the registry over to a new incarnation.
+    /// True if the peer left voluntarily, or abandoned the incarnation in order to carry its
+    /// registry over to the next one.
     bool left_cleanly = false;
-    /// The time when this member learned of the peer's latest restart.
+    /// The time when this member learned of the durable peer's latest run (start); never if it has
+    /// learned of none.
     Nanos run_known_at = base::never;
-    /// True if the peer or the log has reported the peer's endpoint for its current run.
+    /// False if intro.endpoint may be outdated, because the peer or this member has restarted since
+    /// it was recorded. The next introduce() sets it to true.
     bool located = true;
     /// The public key that the peer authenticated with; empty if the group uses no keys.
     base::PublicKey key;
@@ -64,14 +70,16 @@ struct HelloTarget {
     bool seed = false;
     bool answered = false;  ///< True if the endpoint has ever replied.
     bool urgent = false;    ///< True if a Hello must be sent now, regardless of the interval.
-    /// True if known only from beacons. Each beacon causes at most one connection attempt.
+    /// True if the endpoint is known only from beacon announcements. It gets no periodic Hellos,
+    /// and each announcement causes at most one connection attempt.
     bool hinted = false;
     std::uint64_t nonce = 0;  ///< The nonce of the last Hello.
     Nanos sent_at = base::long_ago;
     Nanos added_at{};
     Nanos next_at{};
     Nanos interval{};
-    /// The member that replied last, or before any reply, the member reported to be there.
+    /// The member that last replied from this endpoint. Before the first reply, it is the member
+    /// that a Hello or contact list placed here, or an empty id.
     MemberId owner;
 };
 
@@ -86,7 +94,8 @@ public:
     // ---- information about peers ----
     /// Records the peer's name, endpoint and role, as reported by the peer or by the roster.
     const Peer& introduce(MemberId id, const wire::Introduction& intro, Nanos now);
-    /// Records that a frame from `id` arrived. Returns the arrival time of the previous frame.
+    /// Records that a frame from `id` arrived. Returns the previous value of Peer::heard_at, or
+    /// `now` if the peer was unknown.
     Nanos heard(MemberId id, const base::PublicKey& key, Nanos now);
     void heard_replica(MemberId id, Nanos now) { at(id, now).raft_heard_at = now; }
     const Peer& answered(MemberId id, const wire::Standing& standing, bool same_spec,
@@ -97,7 +106,7 @@ public:
     void measured(MemberId id, Nanos round_trip);
     void shows(MemberId id, std::vector<Property> properties);
     void sent_to(MemberId id, Nanos now);
-    /// Sets whether a full table evicts other peers before this peer.
+    /// Sets Peer::kept, which makes a full table evict the peer only as a last resort.
     void keep(MemberId id, bool kept);
 
     // ---- liveness, as determined by Detection ----
@@ -108,7 +117,7 @@ public:
     /// Records that a durable peer has restarted. Its earlier Farewell and endpoint no longer
     /// apply.
     void starts_again(MemberId id, std::uint64_t run, Nanos now);
-    /// Marks every peer's endpoint as unconfirmed until the peer reports it again.
+    /// Marks every peer's endpoint as unconfirmed, until introduce() is next called for that peer.
     void forget_endpoints();
     /// Returns whether Detection has declared the peer dead.
     bool is_dead(MemberId id) const {
@@ -118,11 +127,13 @@ public:
 
     /// Adds an endpoint to send Hellos to. A new endpoint is due for a Hello immediately.
     HelloTarget& greet(const std::string& endpoint, Nanos now, bool seed = false);
-    /// Adds an endpoint that a beacon advertised. No periodic Hellos are sent to it.
+    /// Adds an endpoint that a beacon advertised, without scheduling periodic Hellos to it. An
+    /// endpoint that is already known stays unchanged.
     HelloTarget& greet_hinted(const std::string& endpoint, Nanos now);
     /// Schedules a Hello to `endpoint` for `now`, regardless of the endpoint's interval.
     void greet_now(const std::string& endpoint, Nanos now);
-    /// Schedules a Hello to every endpoint, except those known only from beacons.
+    /// Adds the endpoint of every known peer. Then schedules a Hello to every endpoint, except
+    /// those known only from beacons.
     void greet_all_again(Nanos now);
     /// Removes an endpoint that `owner` has moved away from, unless the endpoint is a seed or now
     /// belongs to another member.
@@ -130,12 +141,13 @@ public:
     HelloTarget* find_greeting(const std::string& endpoint);
     std::map<std::string, HelloTarget>& greetings() { return greetings_; }
     const std::map<std::string, HelloTarget>& greetings() const { return greetings_; }
-    /// Returns the number of endpoints that have replied or may still reply, as of the last count.
-    /// Beacon hints and seeds are counted only once they have replied.
+    /// Returns an estimate of the number of peers: the number of endpoints, without the seeds and
+    /// beacon hints that have never replied. Removals are reflected only after recount_peers().
     std::size_t peer_count() const { return peer_count_; }
     void recount_peers();
-    /// Returns up to `most` live peers that replied within `fresh`, for other members to contact.
-    /// The peers are in id order, starting at `from` and wrapping around.
+    /// Returns up to `most` peers for other members to contact. Only peers that replied within the
+    /// last `fresh` and are not declared dead qualify. They are in id order, starting at `from` and
+    /// wrapping around.
     std::vector<wire::Contact> contacts(Nanos now, Nanos fresh, std::size_t most,
                                         MemberId from = {}) const;
     /// Removes peers and endpoints that have been silent for `silence`. Seeds, and peers for which
