@@ -66,7 +66,8 @@ void Admission::asked(const wire::Header& from, const wire::JoinRequest& request
         reply.leader_endpoint = sender_.own_endpoint();
         wire::JoinRequest understood = request;
         if (from.incarnation == group_.incarnation()) {
-            // An evicted member may have missed a resize. It will learn the new size from the log.
+            // The sender is already in this incarnation, so skip the size check. It may have missed
+            // a resize while it was evicted, and will learn the new size from the log.
             understood.spec.size = group_.machine->coming_size();
         }
         consider(from.sender, from.run, understood, reply);
@@ -84,9 +85,9 @@ void Admission::admit_self() {
 
 /// Returns how a newcomer's spec differs from the required spec, or nullopt if it matches.
 ///
-/// A larger size is required as soon as it has been requested. That way no member is admitted
-/// without knowing the new size, and a member that was restarted with the new size, which the
-/// resize may need, can rejoin.
+/// While the group is growing, the required size is the new one. That way no member is admitted
+/// without knowing the new size. It also lets a member rejoin that was already restarted with the
+/// new size, which matters because the resize may need that member to complete.
 ///
 /// Once the group has changed its timing, any timing is accepted, and the newcomer adopts the
 /// group's timing from the log.
@@ -123,8 +124,9 @@ void Admission::consider(MemberId id, std::uint64_t run, const wire::JoinRequest
     if (newcomer.first_asked == Nanos{}) newcomer.first_asked = context_.now();
     newcomer.last_asked = context_.now();
     const bool comes_back = group_.has(id);  // A restarted durable member keeps its roster entry.
-    // Refuse only if every member was heard after this time. Otherwise a member may have failed,
-    // and the newcomer waits to replace it.
+    // If the group has no room, refuse the newcomer only once the members that fill it have all
+    // been heard after this time. Until then, one of them may have failed, so the newcomer waits to
+    // replace it.
     const Nanos must_be_heard_since = newcomer.first_asked + context_.timing().election_max;
     if (request.self.role == Role::witness && !comes_back) {
         const std::uint32_t witnesses = group_.machine->witnesses();
@@ -197,12 +199,13 @@ void Admission::on_heartbeat() {
 }
 
 /// Proposes a Join that updates the roster if `member` has a new endpoint. Does nothing while a
-/// Join or Leave for the member is pending: a Join after a Leave would readmit the member.
+/// Join or Leave for the member is pending. The former would be redundant, and a Join after a Leave
+/// would readmit the member.
 void Admission::note_move(const MemberRecord& member) {
     const std::string& endpoint =
         member.id == context_.self ? sender_.own_endpoint() : sender_.endpoint_of(member);
     if (endpoint == member.endpoint) return;
-    // A restarted member reports its new endpoint in its own JoinRequest.
+    // Skip a member that has restarted, because its own JoinRequest will update the endpoint.
     if (member.id == context_.self ? member.run < context_.run
                                    : sender_.has_started_since(member)) {
         return;
@@ -219,7 +222,8 @@ void Admission::note_move(const MemberRecord& member) {
         {member.id, member.name, endpoint, member.role, {}, member.run, member.level}});
 }
 
-/// Proposes a higher protocol level once the roster is complete and every member supports it.
+/// Proposes a higher protocol level once the roster has reached the group's size and every member
+/// supports that level.
 void Admission::raise_level() {
     const consensus::StateMachine& machine = *group_.machine;
     const std::uint16_t level = machine.level_of_all();
@@ -249,7 +253,7 @@ void Admission::keep_seats() {
         return id == context_.self || (!peers_.is_dead(id) && acknowledges);
     };
     if (const auto plan = consensus::plan_seats(*group_.machine, view)) {
-        // Raft rejects this while another change is in progress. The next heartbeat retries.
+        // Ignore the result: if Raft rejects the change, the next heartbeat plans it again.
         (void)raft.change_configuration(context_.time, plan->voters, plan->learners,
                                         plan->witnesses, plan->seats);
     }

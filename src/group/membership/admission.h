@@ -4,7 +4,8 @@
 //   admission.asked(from, request);
 //   admission.on_heartbeat();   // every heartbeat, and after a membership change
 //
-// Every decision takes effect through the Raft log. The loop creates one Admission per incarnation.
+// Every membership change takes effect through the Raft log. The loop creates one Admission per
+// incarnation.
 #pragma once
 
 #include <functional>
@@ -29,8 +30,8 @@ public:
     Admission(Context& context, const GroupState& group, FrameSender& sender, Detection& detection,
               const Peers& peers, const QuorumWatch& watch, Sizes& sizes, Propose propose);
 
-    /// Handles a JoinRequest. The leader considers it; a follower redirects the sender to the
-    /// leader.
+    /// Handles a JoinRequest and replies to it. The leader admits, defers or refuses the sender. A
+    /// follower redirects the sender to the leader, or reports that it knows no leader.
     void asked(const wire::Header& from, const wire::JoinRequest& request);
     /// Proposes a Join for the leader itself if the roster lacks its current run, for example
     /// because it was evicted and then elected.
@@ -40,7 +41,7 @@ public:
     // ---- called when the log changes the roster ----
     void entered(MemberId id);
     void left(MemberId id);
-    /// Starts tracking the roster's members after a snapshot was installed.
+    /// Starts the peer timeout of the roster members that a newly installed snapshot has added.
     void restored();
 
 private:
@@ -68,8 +69,10 @@ private:
     Propose propose_;
     Nanos raise_level_at_ = base::long_ago;  ///< The earliest time to propose RaiseLevel again.
     std::map<MemberId, Newcomer> newcomers_;
-    std::map<MemberId, Nanos> evicting_;    ///< The time to repeat each pending eviction.
-    std::map<MemberId, Nanos> entered_at_;  ///< The time when each member entered the roster.
+    /// For each member being evicted, the earliest time to propose its Leave again.
+    std::map<MemberId, Nanos> evicting_;
+    /// The time when this member first saw each member in the roster.
+    std::map<MemberId, Nanos> entered_at_;
 };
 
 }  // namespace quorate::group

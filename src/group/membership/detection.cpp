@@ -56,7 +56,8 @@ void Detection::probe_answered(const io::ProbeAnswered& answer) {
 void Detection::declare_dead(MemberId id, const std::string& how, raft::Proof proof) {
     const bool farewell = proof == raft::Proof::farewell;
     if (!peers_.mark_dead(id, farewell, context_.now())) {
-        // Still pass a Farewell to Raft: it is stronger evidence than the earlier refusal.
+        // The peer is already marked dead. Still report a Farewell to Raft: unlike other evidence,
+        // it proves that the peer has given up its lease.
         if (group_.raft && farewell) group_.raft->declare_dead(context_.time, id, proof);
         return;
     }
@@ -73,8 +74,9 @@ void Detection::declare_dead(MemberId id, const std::string& how, raft::Proof pr
 void Detection::speaks(MemberId id) {
     const Peer* peer = peers_.find(id);
     if (peer == nullptr || !peer->dead) return;
-    // Only a durable member can return after a Farewell. If it was restored from a backup, its run
-    // number is not higher, so starts_again() does not revive it.
+    // A volatile member never reuses its id after a Farewell, so it stays dead. A durable member
+    // can return, and must be revived here if it was restored from a backup: its run number has
+    // then not increased, so starts_again() ignores it.
     if (peer->sent_farewell && !context_.options.spec.durable) return;
     if (peer->dead_at + 4 * context_.timing().election_max < context_.now()) lift(id);
 }

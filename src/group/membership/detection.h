@@ -34,13 +34,14 @@ public:
 
     /// Probes `id` repeatedly until it is heard, is declared dead, or peer_timeout has passed. A
     /// single probe is not enough, because a process that is exiting may still accept connections.
+    /// Does nothing if the endpoint of `id` is unknown.
     void suspect(MemberId id);
     bool suspects(MemberId id) const { return suspects_.contains(id); }
     void on_turn();
     void probe_answered(const io::ProbeAnswered& answer);
     /// Declares `id` dead, both in Peers and in Raft, so that followers do not wait for a dead
-    /// leader (Raft::declare_dead). The leader's Admission then evicts the member through the log.
-    /// In a leaderless group, LeaderlessGroup removes the member.
+    /// leader (Raft::declare_dead). If this member is the leader, Admission then evicts `id`
+    /// through the log. In a leaderless group, LeaderlessGroup removes it.
     void declare_dead(MemberId id, const std::string& how,
                       raft::Proof proof = raft::Proof::refusal);
 
@@ -48,17 +49,18 @@ public:
     /// Handles a frame from `id`. Revives the peer if it was declared dead more than 4 *
     /// election_max ago, unless it is a volatile member that sent a Farewell.
     void speaks(MemberId id);
-    /// Returns true if `run` shows that a durable member has restarted. The member is then
-    /// considered alive, regardless of any earlier Farewell or other evidence.
+    /// Records `run` (a durable member's start number) and returns true if it is higher than any
+    /// run known for `id`. The member is then considered alive, even if it was declared dead or
+    /// sent a Farewell.
     bool starts_again(MemberId id, std::uint64_t run);
-    /// Revives peers that are still in the roster 2 * peer_timeout after being declared dead, since
-    /// the leader would have evicted them if it did not hear them. Peers that sent a Farewell stay
-    /// dead. Call it every heartbeat while there is a leader.
+    /// Revives peers that are still in the roster 2 * peer_timeout after this member declared them
+    /// dead. The leader has not evicted them, so it must be hearing from them. Peers that sent a
+    /// Farewell stay dead. Call it every heartbeat while there is a leader.
     void reconsider();
 
     /// Returns whether `id` has been silent for peer_timeout, and starts probing it after half that
-    /// time. Silence before `since` or before this member's own last stall is ignored. Call it
-    /// every heartbeat for each monitored peer.
+    /// time. Silence counts only from the latest of `since`, this member's last stall and the last
+    /// timing change. Call it every heartbeat for each monitored peer.
     bool is_silent(MemberId id, Nanos since = base::long_ago);
     /// Returns the time of the last frame of any kind from `id`, or long_ago if there was none.
     Nanos last_heard_at(MemberId id) const;

@@ -21,9 +21,10 @@ Nanos Founding::random_backoff() {
                                    2 * context_.timing().election_max);
 }
 
-/// Returns whether this member's previous process may still hold a lease (keeps_lease). If so, this
-/// member must not take part in a founding: a unanimous founding ends the startup wait, and a new
-/// leader could then overlap with that lease.
+/// Returns whether the component may still rely on a leader lease from before this member's
+/// restart, which is possible with keeps_lease during the startup wait. If so, this member must not
+/// take part in a founding. A unanimous founding ends the startup wait, so the new leader's lease
+/// could overlap with the old one.
 bool Founding::may_have_kept_lease() const {
     return context_.options.member.keeps_lease && promises_.withholds(context_.time);
 }
@@ -45,7 +46,8 @@ void Founding::begin_if_possible() {
         visible.begin(), visible.end(),
         [&](const MemberId& id) { return peers_.find(id)->intro.role == Role::witness; }));
     const std::size_t members = visible.size() + 1 - witnesses;
-    // At most half of the voters may be witnesses.
+    // Count no more witnesses than full members, because at most half of the voters may be
+    // witnesses.
     const std::size_t present = members + std::min(witnesses, members);
     if (present < spec.founders() || waits_for_better_claim()) {
         restart_wait();
@@ -56,8 +58,10 @@ void Founding::begin_if_possible() {
         delay_ = random_backoff();
     }
     const bool all = present >= spec.size;
+    // Count the peers that should propose before this member: the full members with smaller ids.
     const auto smaller = std::count_if(visible.begin(), visible.end(), [&](const MemberId& id) {
-        if (group_.inheritance) return false;  // The others wait for this member's registry.
+        // A member that carries over the most recent registry proposes first, whatever its id.
+        if (group_.inheritance) return false;
         return id < context_.self && peers_.find(id)->intro.role != Role::witness;
     });
     Nanos ready_at = majority_seen_at_;
@@ -90,7 +94,8 @@ void Founding::propose(const std::vector<MemberId>& invited) {
     own.accepted[self] = {self, options.name, sender_.own_endpoint(), options.member.role,
                           {},   context_.run, options.level};
     own.waiting[self] = promises_.withholds(context_.time);
-    // The proposer accepts its own founding, and is bound by the same promise as the others.
+    // The proposer accepts its own founding. Like every member that accepts, it must then support
+    // no other founding or leader for election_min.
     promises_.accept(own.id, context_.time.raw + context_.timing().election_min);
     wire::FoundingProposal body;
     body.founding = own.id;
@@ -137,8 +142,8 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
     }
     own_->answered.insert(from.sender);
     own_->highest_epoch = std::max(own_->highest_epoch, answer.highest_epoch);
-    // An acceptance counts only while the sender's promise is certain to hold: for election_min,
-    // less clock drift, after the proposal was sent.
+    // After accepting, the sender supports no other founding for election_min. So count the
+    // acceptance only until election_min, less clock drift, has passed since the proposal was sent.
     if (answer.accepted && context_.time.elapsed - own_->sent < age_limit()) {
         own_->accepted[from.sender] = {
             from.sender, answer.self.name, answer.self.endpoint, answer.self.role,
@@ -185,8 +190,8 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
                       std::to_string(founders.size()) + " members, epoch " +
                       std::to_string(done.founding.epoch));
     if (group_.inheritance) {
-        // Send no FoundingDone. The other founders receive the registry in a snapshot from this
-        // leader, as if they had missed that message.
+        // Send no FoundingDone, because the other founders would enter with an empty registry. They
+        // enter with a snapshot from this leader instead, as they would after a lost FoundingDone.
         enter(done, &*group_.inheritance);
         return group_.raft->lead_as_founder(context_.time);
     }
@@ -200,8 +205,9 @@ void Founding::found(std::vector<MemberRecord> roster, bool by_all) {
 }
 
 /// Returns the initial roster, chosen from the members that accepted: the founder, then full
-/// members, then no more witnesses than full members. The roster is capped at the group's size, in
-/// case more members are running.
+/// members, then no more witnesses than full members. Unless `by_all` is set, peers that are still
+/// in their startup wait are left out. The roster is capped at the group's size, in case more
+/// members are running.
 std::vector<MemberRecord> Founding::choose_roster(bool by_all) {
     const std::size_t size = context_.options.spec.size;
     std::vector<MemberRecord> roster{own_->accepted[context_.self]};

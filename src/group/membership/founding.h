@@ -1,5 +1,6 @@
 // Founds a new incarnation (docs/internals/protocol.md, Founding). A member proposes a founding
-// when it sees a majority of the deployment outside any incarnation, and no incarnation to join.
+// when it sees no incarnation to join, and the members that are in no incarnation make up a
+// majority of the group's size.
 //
 //   founding.begin_if_possible();   // every loop iteration, while no proposal is pending
 //   founding.on_turn();             // while a proposal is pending: completes or abandons it
@@ -36,12 +37,13 @@ public:
     /// Proposes a founding if enough members are available and this member's delay has passed. Call
     /// it only while this member is neither in an incarnation nor trying to join one.
     void begin_if_possible();
-    /// Completes the pending proposal if enough members have accepted, or abandons it if too few
-    /// did in time. Requires is_under_way().
+    /// Completes the pending proposal if enough members have accepted. Abandons it if it has timed
+    /// out, or if all have replied and too few accepted. Requires is_under_way().
     void on_turn();
     bool is_under_way() const { return own_.has_value(); }
     void abandon(const std::string& why);
-    /// Restarts the wait for the remaining members, because earlier observations are out of date.
+    /// Forgets since when a majority has been available. The delay before this member proposes a
+    /// founding restarts when it next sees a majority.
     void restart_wait() { majority_seen_at_ = base::never; }
     /// Discards the pending proposal. Called when this member enters an incarnation.
     void reset();
@@ -74,7 +76,7 @@ private:
     bool may_have_kept_lease() const;
     Nanos age_limit() const;
     Nanos random_backoff();
-    /// Converts a time on the raw clock, such as the end of a promise, to the monotonic clock.
+    /// Converts a time on the raw clock (Moment::raw) to the monotonic clock.
     Nanos when_over(Nanos raw) const { return context_.now() + (raw - context_.time.raw); }
 
     Context& context_;

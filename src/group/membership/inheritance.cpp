@@ -44,7 +44,8 @@ std::optional<Inheritance> inherit(const Context& context, const GroupState& gro
     if (!claim || group.inheritance) return group.inheritance;
     consensus::StateMachine machine = *group.machine;
     machine.record_registry_into(nullptr);
-    // Apply the whole log, because the leader may have committed more than it reported.
+    // Apply uncommitted entries too, because the leader may have committed them without notifying
+    // this member.
     const raft::Log& log = group.raft->log();
     for (raft::Index index = group.raft->handed_out() + 1; index <= log.last_index(); ++index) {
         const raft::Entry& entry = log.at(index);
@@ -66,8 +67,8 @@ std::size_t count_founders(const Context& context, const Peers& peers) {
     const auto& all = peers.all();
     return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {
         const Peer& peer = each.second;
-        // Ignore the size: after a resize, members converge on it only once they leave the
-        // incarnation.
+        // Accept a peer with a different group size. After a resize, members agree on the size only
+        // once they have left the incarnation.
         return answers(context, peers, peer) && peer.same_but_size &&
                peer.intro.role != Role::observer &&
                (!peer.standing.incarnation || peer.standing.inheritance);

@@ -15,9 +15,9 @@
 
 namespace quorate::group {
 
-/// Returns this member's claim to be the heir if the quorum is lost: the epoch, last term and last
-/// index of the log that its registry comes from. Returns nullopt if it has no registry to carry
-/// over.
+/// Returns how up to date the registry is that this member would carry over to the next
+/// incarnation: the epoch, last term and last index of the log that it comes from. Returns nullopt
+/// if this member has no registry to carry over.
 std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
                                              const Peers& peers);
 

@@ -11,8 +11,9 @@ namespace quorate::group {
 namespace {
 constexpr std::size_t contacts_in_a_frame = 64;
 constexpr Nanos resting_interval = std::chrono::seconds(1);
-/// The number of contacts in a Hello between known members. Hellos are periodic, so a short list is
-/// enough for a member to learn of the peers that it missed.
+/// The number of contacts in a Hello to a peer that is already known, in a large or leaderless
+/// group. Hellos are periodic, so a short list is enough for a member to learn of all peers
+/// eventually.
 constexpr std::size_t contacts_among_members = 2;
 }  // namespace
 
@@ -57,8 +58,8 @@ bool Introductions::is_settled() const {
     return reaches_leader() && group_.has(context_.self);
 }
 
-/// Returns the keepalive interval of a leaderless group. It grows with the number of members, but
-/// stays well below peer_timeout.
+/// Returns the keepalive interval of a leaderless group. It is one heartbeat, and grows in a large
+/// group, up to a quarter of peer_timeout.
 Nanos Introductions::leaderless_beat() const {
     const Timing& timing = context_.timing();
     return std::min(greeting_beat(context_, peers_),
@@ -77,17 +78,18 @@ Nanos Introductions::greeting_interval(const HelloTarget& greeting) const {
     return std::clamp(2 * greeting.interval, beat, std::max(beat, longest));
 }
 
-/// Returns whether this is a large group whose leader was heard within election_max. Members then
-/// do not send Hellos to each other, because every leader change would cause a flood of them.
+/// Returns whether this member is in the roster of a large group and has heard a leader within
+/// election_max. It then sends no periodic Hellos to other roster members, even while no leader is
+/// known. Otherwise every leader change would cause a flood of Hellos.
 bool Introductions::is_between_leaders() const {
     return group_.raft && group_.has(context_.self) &&
            group_.roster().size() > context_.options.crowd &&
            watch_.leader_heard_at() + context_.timing().election_max > context_.now();
 }
 
-/// Returns whether `id` needs no Hello to confirm that it is alive. A leaderless group has no
-/// leader to monitor members, so a member sends a Hello to any peer that it has not heard recently.
-/// One Hello and its reply serve both sides.
+/// Returns whether `id` needs no Hello to confirm that it is alive. That is true of every roster
+/// member if the group has a leader to monitor them. In a leaderless group, the member must also
+/// have been heard recently. A Hello from `id` counts, so one Hello and its reply serve both sides.
 bool Introductions::is_known(MemberId id) const {
     if (!context_.is_leaderless()) return group_.has(id);
     return group_.has(id) && detection_.last_heard_at(id) + leaderless_beat() / 2 > context_.now();
@@ -130,8 +132,8 @@ void Introductions::send_hellos() {
         if (context_.now() < greeting.next_at || greeting.hinted) continue;
         greeting.interval = greeting_interval(greeting);
         greeting.next_at = context_.now() + greeting.interval;
-        // While there is a leader, it monitors the roster. Only non-members and suspects need a
-        // Hello.
+        // Skip roster members that are known to be alive or that the leader monitors, unless the
+        // Hello is urgent, as it is for a suspected peer.
         const bool known = (is_settled() || is_between_leaders()) && is_known(greeting.owner);
         if ((known && !greeting.urgent) || endpoint == sender_.own_endpoint()) continue;
         greeting.urgent = false;
@@ -156,8 +158,8 @@ wire::Hello Introductions::hello_for(HelloTarget& greeting) {
     return hello;
 }
 
-/// Returns the contacts to send to `to`. In a large group a known peer already has most of them, so
-/// it gets only a few, chosen at random.
+/// Returns the contacts to send to `to`, which is empty for a new peer. In a large or leaderless
+/// group, a known peer already has most contacts, so it gets only a few, chosen at random.
 std::vector<wire::Contact> Introductions::contacts_for(MemberId to) {
     if (context_.is_leaderless()) {
         return some_of(group_.members_met,
@@ -193,8 +195,8 @@ void Introductions::introduce(const wire::Header& from, const wire::Introduction
     transport_.learn_key(self.endpoint, peers_.introduce(from.sender, self, context_.now()).key);
 }
 
-/// Sends a Hello to verify a member's new endpoint. Sends at most one per heartbeat, because each
-/// Hello invalidates the nonce of the previous one.
+/// Sends a Hello to verify the sender's endpoint, if the sender reports a new one. Sends at most
+/// one per heartbeat, because each Hello invalidates the nonce of the previous one.
 void Introductions::look_for(const wire::Header& from, const wire::Introduction& self) {
     if (!reports_new_endpoint(from, self)) return;
     const HelloTarget* last = peers_.find_greeting(self.endpoint);
@@ -238,8 +240,8 @@ wire::HelloReply Introductions::reply_to(const wire::Hello& hello) {
 }
 
 void Introductions::reply_to_outdated_run(const wire::Header& from, const wire::Hello& hello) {
-    // The reply's header carries the latest known run. Register the endpoint first, because Links
-    // closes links to unknown endpoints.
+    // The reply's header carries the latest known run of the Hello's sender. Register the endpoint
+    // before sending, because Links closes links to unknown endpoints.
     const std::string& endpoint = hello.self.endpoint;
     if (peers_.find_greeting(endpoint) == nullptr) peers_.greet(endpoint, context_.now());
     sender_.send(from.sender, endpoint, reply_to(hello));
@@ -249,7 +251,8 @@ void Introductions::greeted(const wire::Header& from, const wire::Hello& hello) 
     introduce(from, hello.self);
     wire::HelloReply reply = reply_to(hello);
     if (group_.raft) {
-        // If the group has a leader, a newcomer needs only a few contacts to find it.
+        // If the group has a leader, send fewer contacts: a newcomer needs only a few to find the
+        // leader.
         reply.contacts =
             some_of(group_.roster(), is_settled() ? context_.options.crowd : contacts_in_a_frame);
     } else {
@@ -288,8 +291,9 @@ Nanos Introductions::asked_at(const wire::HelloReply& reply) {
     return greeting == nullptr ? base::long_ago : greeting->sent_at;
 }
 
-/// Declares dead every other member that was known at `endpoint` before the Hello was sent, because
-/// `now_there` answered in its place.
+/// Handles a reply that `now_there` sent from `endpoint`. Only one process can listen there, so
+/// every other member that was known at `endpoint` before `asked_at`, the Hello's send time, is
+/// declared dead.
 void Introductions::mark_predecessors_dead(MemberId now_there, const std::string& endpoint,
                                            Nanos asked_at) {
     std::vector<MemberId> gone;
@@ -341,12 +345,13 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     return &peer;
 }
 
-/// A member that has ever been in an incarnation never yields. Otherwise the first matching rule
-/// applies:
-/// 1. This member yields if the peer's group is coordinated and has a quorum.
-/// 2. A member that is alone yields to a leaderless group with several members.
-/// 3. A lone leaderless member yields to a member of a coordinated group.
-/// 4. Of two lone leaderless members, the member with the greater id yields.
+/// Decides which of two members with conflicting specs yields, that is, leaves. A member that has
+/// ever been in an incarnation never yields. Otherwise the first matching rule applies:
+/// 1. This member yields if the peer is in an incarnation that has a quorum.
+/// 2. This member stays if it is in a leaderless group with other members.
+/// 3. This member yields if the peer is in a leaderless group with other members.
+/// 4. If only one of the two has a leaderless spec, that member yields.
+/// 5. If both have, the member with the greater id yields.
 bool Introductions::gives_way(MemberId id, const Peer& peer, const GroupSpec& theirs) const {
     const bool ours = context_.is_leaderless();
     const bool other = theirs.kind == Kind::default_kind;

@@ -49,8 +49,9 @@ public:
     /// Handles a HelloReply. Returns the updated peer, or null if the nonce is unknown.
     const Peer* answered(const wire::Header& from, const wire::HelloReply& reply);
     void heard_beacon(const wire::Header& from, const wire::Beacon& beacon);
-    /// Sends Hellos to every address of a seed whose host name resolves to several addresses. One
-    /// of the addresses may be this member's own.
+    /// Sends Hellos to every address of a seed whose host name resolves to several addresses,
+    /// because any single address may be this member's own. Does nothing if this member already has
+    /// a quorum and can reach a leader.
     void found_several(const io::SeveralAddresses& seed);
     /// Records the sender's introduction and public key. If the group uses keys, the frame must
     /// have arrived on an authenticated connection.

@@ -56,9 +56,9 @@ const Peer* Joining::find_best() const {
     return best;
 }
 
-/// Switches to a new id after JoinRequests have long gone unanswered. The group ignores an id that
-/// it has wrongly declared dead, even if that id holds a seat. This can happen to a founder that
-/// missed FoundingDone and briefly refused connections.
+/// Switches to a new id after JoinRequests have long gone unanswered. The group may have wrongly
+/// declared the old id dead, and then drops its frames even if it holds a seat. This can happen to
+/// a founder that missed FoundingDone and briefly refused connections.
 void Joining::take_another_id() {
     context_.take_another_id();
     promises_.forget_founding();
@@ -100,9 +100,9 @@ void Joining::send_request() {
     wire::JoinRequest request{sender_.introduction(), context_.options.spec, target_->nonce};
     if (wanted_size_ != 0) request.spec.size = wanted_size_;
     const bool inside = group_.raft != nullptr;
-    // Address the request to the id that is known at the target endpoint. If there is none (the
-    // reported leader may be gone), send it to any member of the incarnation, which will redirect
-    // it.
+    // Address the request to the member that is known at the target endpoint. There may be none,
+    // for example if the reported leader is gone. A newcomer then falls back to any member of the
+    // incarnation, which will redirect it.
     bool asked = false;
     for (const auto& [id, peer] : peers_.all()) {
         const bool there = inside ? !peer.dead : answers(context_, peers_, peer);
@@ -112,8 +112,8 @@ void Joining::send_request() {
     }
     target_->asked_there = asked;
     if (inside) {
-        // The leader may have been declared dead and then restarted elsewhere. Its reply to a Hello
-        // will revive it.
+        // If no request was sent, a durable member sends a Hello instead. The leader may have been
+        // declared dead and then restarted elsewhere, and its HelloReply will revive it.
         if (!asked && context_.run > 0) peers_.greet(target_->endpoint, context_.now());
         return;
     }
@@ -126,7 +126,8 @@ void Joining::send_request() {
     if (!target_->endpoint.empty()) peers_.greet(target_->endpoint, context_.now());
 }
 
-/// The leader's endpoint came from another member. Its HelloReply has now supplied its id.
+/// A JoinRequest needs the receiver's id, but other members report only the leader's endpoint. The
+/// HelloReply from that endpoint has now supplied the id.
 void Joining::reached(const std::string& endpoint) {
     if (target_ && !target_->asked_there && target_->endpoint == endpoint) {
         target_->ask_at = context_.now();
@@ -138,9 +139,13 @@ void Joining::note_size(const wire::HelloReply& reply) {
     wanted_size_ = std::max(reply.spec.size, reply.standing.other_size);
 }
 
-/// Returns whether to keep retrying after `refusal`. This member's idea of the group's size or
-/// timing may be out of date, and the next HelloReply will correct both. A timing mismatch is
-/// recognized by the prefix `Timing::` in the message of find_difference().
+/// Returns whether to keep retrying after `refusal`. There are three cases:
+/// - The timing differs, and this member knows of a run-time timing change. The case is
+///   recognized by the prefix `Timing::` in the message of find_difference().
+/// - The group is full, and waits_for_place is set.
+/// - The spec differs, and waits_for_place is set. The size from note_size() may be outdated.
+///
+/// The next HelloReply corrects an outdated timing or size.
 bool Joining::waits_after(const std::string& refusal) {
     const bool of_timing =
         refusal.find(std::string(other_specification) + "Timing::") != std::string::npos;

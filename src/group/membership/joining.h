@@ -24,9 +24,9 @@
 namespace quorate::group {
 
 /// Parses a snapshot incrementally as it arrives from another member. The input is untrusted. The
-/// snapshot must belong to `incarnation`, match this member's spec, and contain no command beyond
-/// its own index; otherwise it is counted as garbage. A witness without a seat is also sent the
-/// registry, which this reader discards.
+/// snapshot must belong to `incarnation`, pass is_of_our_group(), and contain no command beyond its
+/// own index; otherwise it is counted as garbage. If this member is a witness, the reader discards
+/// the registry, which the leader sends to witnesses that have no seat yet.
 class ReceivedStateReader final : public raft::StateReader {
 public:
     ReceivedStateReader(Context& context, IncarnationId incarnation)
@@ -49,8 +49,8 @@ public:
     }
 
 private:
-    /// Returns whether the snapshot's spec matches this member's. The size may differ, and so may
-    /// the timing if either side knows of a timing change.
+    /// Returns whether the snapshot's spec matches this member's. The size may differ. So may the
+    /// timing, if the snapshot or this member has seen a run-time timing change.
     bool is_of_our_group(const consensus::Founding& founding) const {
         GroupSpec spec = founding.spec;
         if (founding.retimings > 0 || context_.retimed.ever) spec.timing = context_.timing();
@@ -85,8 +85,8 @@ public:
     void ask(IncarnationId incarnation, const std::string& endpoint);
     void ask_again();
     void stop() { target_.reset(); }
-    /// Makes a JoinRequest due immediately if `endpoint` is the target and has just become
-    /// reachable.
+    /// Handles a HelloReply from `endpoint`. If that is the presumed leader's endpoint and the last
+    /// JoinRequest could not be sent there, the next request becomes due immediately.
     void reached(const std::string& endpoint);
 
     /// Records the size that the group requires of newcomers, if waits_for_place is set. `reply`
@@ -112,7 +112,8 @@ private:
         std::uint64_t nonce = 0;
         Nanos since{};
         Nanos ask_at{};
-        /// True if the last request went to `endpoint`, and not to another member.
+        /// True if the last JoinRequest was sent to `endpoint`; false if it was sent to another
+        /// member or not at all.
         bool asked_there = false;
         bool waits = false;  ///< True once the wait for a vacancy in a full group has been logged.
     };
@@ -131,10 +132,12 @@ private:
     Promises& promises_;
     Enter enter_;
     std::optional<Target> target_;
-    /// With waits_for_place: the size that newcomers need, or 0 if unknown.
+    /// The group size to put in JoinRequests, as reported by the group. 0 if it is unknown or
+    /// waits_for_place is off; this member's own size is then used.
     std::uint32_t wanted_size_ = 0;
     raft::SnapshotAssembly arriving_;  ///< The snapshot that is being received.
-    /// The source of `arriving_`. Terms of different incarnations are not comparable.
+    /// The incarnation that is sending `arriving_`. A snapshot from another incarnation must start
+    /// afresh, because terms of different incarnations are not comparable.
     IncarnationId arriving_from_;
 };
 

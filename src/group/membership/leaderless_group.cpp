@@ -54,7 +54,8 @@ bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
         peers_.vacate(entry.first, from.sender);
         return true;
     });
-    peers_.keep(from.sender, true);  // Non-members must not displace it from the table.
+    // Protect the new member's entry from eviction when the peer table is full.
+    peers_.keep(from.sender, true);
     members.push_back({from.sender, peer.intro.name, peer.intro.endpoint, peer.intro.role});
     context_.status_changed();
     context_.log_info("member " + peer.intro.name + " joined");

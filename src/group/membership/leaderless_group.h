@@ -21,8 +21,8 @@ public:
 
     /// Starts the member list with only this member in it.
     void open();
-    /// Removes members that have been silent for peer_timeout. Silence during this member's own
-    /// stall is ignored.
+    /// Removes members that have been silent for peer_timeout, and keeps sending Hellos to their
+    /// endpoints for an hour. Silence during this member's own stall is ignored.
     void on_heartbeat();
     /// Handles a HelloReply with a valid nonce, which proves that its sender is alive. Returns true
     /// if the sender was added to the member list.

@@ -7,7 +7,8 @@ namespace quorate::group {
 Nanos Leadership::hung_at() const {
     const Nanos timeout = context_.options.member.component_timeout;
     if (timeout == Nanos{0}) return base::never;
-    // A component that is waiting for events now could hang in its next handler, so count from now.
+    // A component that is waiting for events is not silent, but could hang in its next handler. In
+    // that case, count the timeout from now.
     return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
 }
 
@@ -37,6 +38,7 @@ void Leadership::resign(Nanos pause) {
 void Leadership::update_raft() const {
     if (!group_.raft) return;
     // A leaving member reports priority 0, so that its successor does not transfer leadership back.
+    // A leaving leader does so only once the transfer has begun.
     const bool goes = context_.leaving && (!group_.leads() || group_.raft->handing_on());
     group_.raft->set_wish(goes ? 0 : context_.options.member.priority, declines_);
     group_.raft->keep_lease_until(kept_until_);
@@ -48,7 +50,8 @@ Nanos Leadership::lease_until() const {
     // A leader must see the current registry before it acts. That requires being in the roster and
     // having applied everything that earlier leaders committed.
     if (!context_.joined || !raft.is_up_to_date()) return base::long_ago;
-    // With keeps_lease, the lease must expire before a leadership transfer, so stop renewing it.
+    // With keeps_lease, a leadership transfer must wait until the published lease has expired. So
+    // stop renewing the lease when a transfer is pending or about to begin.
     const bool yields = context_.options.member.keeps_lease &&
                         (context_.leaving || raft.handing_on() || raft.preferred(context_.time));
     return yields ? base::long_ago : raft.lease_until();

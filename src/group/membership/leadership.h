@@ -32,8 +32,8 @@ public:
     Nanos lease_until() const;
     void shown(Nanos until);
     /// Returns whether the component may still rely on a published lease
-    /// (MemberOptions::keeps_lease). While it may, this member must send neither TimeoutNow nor
-    /// Farewell, because both end a lease early.
+    /// (MemberOptions::keeps_lease). While this is true, this member must send neither TimeoutNow
+    /// nor Farewell, because either lets another member take the lease early.
     bool is_kept() const { return context_.time.elapsed < kept_until_; }
 
 private:
@@ -50,7 +50,8 @@ private:
     bool declines_ = false;                  ///< True if the component is hung or has resigned.
     Nanos resigned_until_ = base::long_ago;  ///< The end of the resignation (CLOCK_MONOTONIC).
     Nanos shown_until_ = base::long_ago;     ///< The end of the published lease (Moment::elapsed).
-    /// With keeps_lease: the latest published lease end, until released (Moment::elapsed).
+    /// The latest end of any lease published to the component (Moment::elapsed). It is long_ago
+    /// after release(), and always without keeps_lease.
     Nanos kept_until_ = base::long_ago;
     LeaseChanged reported_;
 };

@@ -15,9 +15,10 @@ void Leaving::begin(RequestId request, bool stays_member) {
     context_.log_info(stays_member ? "stopping without giving up membership" : "leaving the group");
 }
 
-/// Broadcasts the commit index. Returns true once all followers have acknowledged it, or after two
-/// heartbeats. This must precede the leadership transfer: if the next leader also leaves, the
-/// remaining members may never learn which entries were committed.
+/// Broadcasts the commit index on the first call. Returns true once all followers that are not
+/// declared dead have acknowledged it, or after two heartbeats. This must precede the leadership
+/// transfer: if the next leader also leaves, the remaining members may never learn which entries
+/// were committed.
 bool Leaving::all_know() {
     Moment& told_at = under_way_->told_at;
     if (told_at.monotonic == base::never) {
@@ -35,8 +36,8 @@ bool Leaving::on_turn() {
         under_way_->stays_member || !group_.raft || !group_.has(context_.self);
     if (out_of_roster && group_.leads() && under_way_->hand_on_deadline == base::never &&
         all_know()) {
-        // The departure is committed, or needs no log entry. Transfer leadership to the best
-        // successor.
+        // This leader's Leave entry is committed, or it is stopping without one. Transfer
+        // leadership to the best successor.
         const bool started = group_.raft->transfer_leadership(context_.time).ok();
         under_way_->hand_on_deadline =
             context_.now() + (started ? context_.timing().election_max : Nanos{0});
@@ -50,7 +51,7 @@ bool Leaving::on_turn() {
         context_.wake_at(under_way_->hand_on_deadline);
     } else if (context_.now() >= under_way_->ask_at && group_.leader()) {
         under_way_->ask_at = context_.now() + 2 * context_.timing().heartbeat;
-        // Repeated until it is applied.
+        // A proposal can be lost, so repeat the Leave every two heartbeats until it is applied.
         propose_(consensus::Leave{context_.self, Departure::left});
     }
     return false;

@@ -23,8 +23,9 @@ public:
     /// Starts leaving. With `stays_member`, the member only stops, and keeps its roster entry and
     /// seat.
     void begin(RequestId request, bool stays_member);
-    /// Proposes Leave, then transfers leadership. Returns true when that is done, is impossible, or
-    /// has timed out.
+    /// Takes the next step of leaving: proposes Leave unless this member stays in the roster, and
+    /// then transfers leadership if it leads. Returns true when that is done, is impossible, or has
+    /// timed out.
     bool on_turn();
     /// Returns the request to complete once this member has left, or 0 if it is not leaving.
     RequestId request() const { return under_way_ ? under_way_->request : 0; }

@@ -12,15 +12,15 @@
 
 namespace quorate::group {
 
-/// Returns whether there are so many peers that this member must keep its traffic from growing with
-/// their number.
+/// Returns whether the number of peers exceeds LoopOptions::crowd. In such a large group, a member
+/// limits its discovery traffic.
 inline bool in_a_crowd(const Context& context, const Peers& peers) {
     return peers.peer_count() > context.options.crowd;
 }
 
 /// Returns the interval between Hellos to one endpoint during discovery. It is normally one
-/// heartbeat. In a large group it is one heartbeat per endpoint, capped at half the time after
-/// which peers forget a silent member.
+/// heartbeat. In a large group it is the heartbeat multiplied by the number of peers, but at most
+/// half the time after which a silent peer is forgotten.
 inline Nanos greeting_beat(const Context& context, const Peers& peers) {
     const Nanos heartbeat = context.timing().heartbeat;
     if (!in_a_crowd(context, peers)) return heartbeat;
@@ -36,7 +36,8 @@ inline bool answers(const Context& context, const Peers& peers, const Peer& peer
     return !peer.dead && peer.answered_at + fresh_for(context, peers) >= context.now();
 }
 
-/// Returns whether `peer` can take part in a founding, with this member's size or `other_size`.
+/// Returns whether `peer` can take part in a founding. Its spec must match this member's, except
+/// that its group size may be `other_size` instead.
 inline bool may_found(const Context& context, const Peers& peers, const Peer& peer,
                       std::optional<std::uint32_t> other_size = {}) {
     return answers(context, peers, peer) && !peer.standing.only_joins &&
@@ -53,7 +54,8 @@ inline std::vector<MemberId> visible_outsiders(const Context& context, const Pee
     return visible;
 }
 
-/// Returns how many peers are in no incarnation, or in an unused incarnation without a quorum.
+/// Returns how many peers are free to found a new incarnation. A peer is free if it is in no
+/// incarnation, or if its incarnation has no quorum and holds no data (QuorumWatch::is_unused).
 /// Counts only peers whose group size is this member's or `size`.
 inline std::size_t count_ungrouped(const Context& context, const Peers& peers, std::uint32_t size) {
     const auto& all = peers.all();

@@ -1,8 +1,9 @@
-// The lease grants ("promises") that this member made outside an incarnation, or that outlive one.
+// Tracks the promises that bind this member outside an incarnation, or beyond the end of one.
 //
-// A member that accepts a founding or supports a leader promises to support no other for
-// election_min. Leases rest on these promises, so they bind the member across incarnations. Times
-// are Moment::raw, which no time daemon slews.
+// A member that accepts a founding, votes for a candidate or renews a leader's lease makes a
+// "promise": for election_min, it supports no other founding or leader. A lease is safe only if
+// these promises are kept, so they still bind a member that has left the incarnation. Times are
+// Moment::raw, which no time daemon slews.
 //
 //   promises.accept(founding, end);   // support only this founding until `end`
 //   promises.back(incarnation, end);  // on leaving an incarnation: keep its replica's promise
@@ -19,25 +20,27 @@ namespace quorate::group {
 
 class Promises {
 public:
-    // ---- the most recent promise ----
+    // ---- the most recent promise to support only one incarnation, and the time when it ends ----
     void back(IncarnationId incarnation, base::Nanos end) {
         to_ = incarnation;
         until_ = end;
     }
     base::Nanos until() const { return until_; }
-    /// Returns whether an unexpired promise to another incarnation forbids accepting `founding`.
+    /// Returns whether this member must reject `founding`, because it has promised to support only
+    /// another incarnation and that promise has not expired.
     bool keeps_from(IncarnationId founding, const base::Moment& now) const {
         return until_ > now.raw && to_ != founding;
     }
 
     // ---- the startup wait ----
-    /// Extends the startup wait to `end`. This member's previous process may have made promises
-    /// that last until then, so this member supports no candidate or leader during the wait.
+    /// Extends the startup wait, during which this member supports no candidate or leader, to
+    /// `end`. Before a restart, this member may have granted a leader a lease that lasts until
+    /// then. Does nothing after stop_withholding().
     void withhold(base::Nanos end) {
         if (!founded_by_all_) withhold_until_ = std::max(withhold_until_, end);
     }
-    /// Ends the startup wait after a unanimous founding. Every member has accepted, so no leader
-    /// can be relying on an earlier promise.
+    /// Ends the startup wait. Call it after a founding that every member of the group accepted:
+    /// none of them is still the leader of an earlier incarnation, so no earlier lease is in use.
     void stop_withholding(const base::Moment& now) {
         withhold_until_ = std::min(withhold_until_, now.raw);
         founded_by_all_ = true;
@@ -45,7 +48,8 @@ public:
     bool withholds(const base::Moment& now) const { return now.raw < withhold_until_; }
     base::Nanos withhold_until() const { return withhold_until_; }
     /// Returns the time before which a new replica of `incarnation` must grant no vote and no
-    /// lease: `own`, or the end of a promise to another incarnation if that is later.
+    /// lease. That is `own`, the caller's lower bound, unless this member has promised to support
+    /// only another incarnation until a later time.
     base::Nanos withheld_in(IncarnationId incarnation, base::Nanos own) const {
         return to_ == incarnation ? own : std::max(own, until_);
     }

@@ -33,7 +33,8 @@ void Properties::on_heartbeat() {
     const MemberRecord* agreed = context_.joined ? group_.find(context_.self) : nullptr;
     if (agreed == nullptr || agreed->properties == own_) return;
     if (!context_.is_leaderless()) {
-        // An earlier proposal may be in flight or lost. Repeat it every two heartbeats.
+        // The roster does not show the current properties yet. A proposal can be lost, so repeat it
+        // every two heartbeats while there is a leader.
         if (context_.now() < again_at_ || !group_.leader()) return;
         again_at_ = context_.now() + 2 * context_.timing().heartbeat;
         propose_(consensus::SetProperties{context_.self, own_});

@@ -41,7 +41,8 @@ private:
     LeaderlessGroup& leaderless_;
     const Propose propose_;
     std::vector<Property> own_;  ///< This member's properties, sorted by name.
-    /// True once a property was set. Stays true so that peers also learn of removals.
+    /// True once set() has succeeded. It stays true after the last property is removed, so that the
+    /// empty list is still sent to peers.
     bool has_any_ = false;
     Nanos again_at_ = base::long_ago;
 };

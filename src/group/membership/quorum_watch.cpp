@@ -37,9 +37,9 @@ bool QuorumWatch::begins_to_lead() {
 MemberId QuorumWatch::report_leader() {
     const MemberId leader = group_.leader();
     const raft::Term term = group_.term();
-    // A leader counts only if its endpoint is known, because this member cannot catch up without
-    // replying. If the others wrongly declared this member dead, it may never learn the endpoint of
-    // a leader that joined later.
+    // Count the leader as heard only if its endpoint is known, because this member cannot catch up
+    // without replying to it. The endpoint can stay unknown if the group wrongly declared this
+    // member dead, and the leader joined after that.
     const bool answerable = group_.leads() || (leader && !sender_.endpoint_of(leader).empty());
     if (answerable && group_.raft->hears_leader(context_.time))
         seen_.leader_heard_at = context_.now();
@@ -96,7 +96,8 @@ bool QuorumWatch::is_alive(MemberId id) const {
     if (peers_.is_dead(id)) return false;
     const Nanos election_max = context_.timing().election_max;
     if (group_.leads()) return detection_.last_heard_at(id) + election_max >= context_.now();
-    // A follower hears only the leader, so it assumes that members not yet evicted are alive.
+    // A follower hears only the leader. While it has a quorum, it assumes that a member is alive
+    // until the leader evicts it.
     if (seen_.has_quorum) return true;
     const Peer* peer = peers_.find(id);
     return peer && peer->heard_at + 2 * election_max >= context_.now();
@@ -114,7 +115,8 @@ std::uint32_t QuorumWatch::alive_count() const {
 void QuorumWatch::report_quorum() {
     if (!context_.joined || seen_.has_quorum != reported_quorum_lost_) return;
     reported_quorum_lost_ = !seen_.has_quorum;
-    // When a group grows from one to two, the second member joins before the size changes.
+    // The roster can briefly exceed spec.size, so report the larger of the two. When a group grows
+    // from one to two, the second member joins before the size changes.
     const std::uint32_t size = std::max(context_.options.spec.size, group_.machine->deployed());
     if (seen_.has_quorum) {
         context_.outbox.post(QuorumRegained{size, alive_count()});
@@ -134,9 +136,10 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     report_quorum();
     std::optional<std::string> why = reason_to_abandon();
     if (seen_.has_quorum || !carry_over_claim(context_, group_, peers_)) return why;
-    // This member holds a registry to carry over, so it stays until a founding is possible. If the
-    // quorum may still return, it leaves only when enough others could found without it, because
-    // those members are waiting for its registry.
+    // This member has a registry to carry over, so it stays until a new incarnation can be founded.
+    // If it has a reason to abandon (`why`), it counts itself as a founder. Otherwise the quorum
+    // may still return, so it leaves only when the peers alone are enough to found: they will not
+    // do so without its registry.
     const std::size_t others_needed = context_.options.spec.founders() - (why ? 1 : 0);
     if (count_founders(context_, peers_) < others_needed) return std::nullopt;
     return "enough members are available to found a new incarnation that keeps the registry";
@@ -147,8 +150,8 @@ std::optional<std::string> QuorumWatch::reason_to_abandon() const {
     if (context_.leaving || !refound_after) return std::nullopt;
     if (context_.options.spec.durable && !can_be_replaced()) return std::nullopt;
     if (seen_.has_quorum) {
-        // A quorum can lack an electable member: entries that the last leader committed with a
-        // witness may be missing from every member that could lead.
+        // Abandon even with a quorum if no leader emerges. An election can be impossible: the last
+        // leader may have committed entries that only a witness holds, and a witness never leads.
         if (seen_.leader_heard_at + *refound_after > context_.now()) return std::nullopt;
         return "no leader for " + in_ms(*refound_after) + " despite a quorum";
     }
@@ -157,23 +160,25 @@ std::optional<std::string> QuorumWatch::reason_to_abandon() const {
     return "no quorum for " + in_ms(*refound_after);
 }
 
-/// Returns whether a durable incarnation can safely be replaced. Normally it cannot: its committed
-/// entries are on a majority of disks and return with those members. The exception is a founding
-/// that other members never persisted. If the incarnation is unused, no data is lost, and it may be
-/// replaced once so many members are free that the rest cannot form its quorum. Members of other
-/// unused incarnations count as free.
+/// Returns whether this durable member can safely abandon its incarnation to found a new one.
+/// Normally it cannot, because committed entries are on a majority of disks and return with those
+/// members.
+///
+/// The exception is a founding that too few members persisted. Two conditions must hold. The
+/// incarnation holds no data (is_unused), so none is lost. And so many members are free to found
+/// (count_ungrouped) that the remaining members cannot form a quorum of this incarnation.
 bool QuorumWatch::can_be_replaced() const {
     if (!is_unused()) return false;
     const GroupSpec& spec = context_.options.spec;
-    // Of `size` members, a majority must be free to found, and the rest must be too few for a
-    // quorum of this incarnation. The second bound is stricter if there are more members than
-    // seats.
+    // Two bounds apply to the number of members that are free to found. They must be a majority of
+    // `size`, and the remaining members must be too few for a quorum of this incarnation. The
+    // second bound can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - spec.seat_floor() + 1);
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
     };
-    // The operator may have configured a larger size, and the others may be waiting to found with
-    // it.
+    // Also try the size from this member's options if it exceeds the stored size. The operator may
+    // have raised it, and peers may be waiting to found with the larger size.
     return can_replace_it(spec.size) ||
            (context_.configured_size > spec.size && can_replace_it(context_.configured_size));
 }
@@ -183,9 +188,9 @@ bool QuorumWatch::is_unused() const {
     return group_.raft->commit_index() == 0 && !was_used(group_.raft->log().last_index());
 }
 
-/// Returns whether this incarnation has had a leader for 2 * election_max since the other one was
-/// first seen. The wait keeps delayed frames from a former leader, or frames that queued up while
-/// this member was stalled, from being mistaken for a split.
+/// Returns whether this member still hears its own leader 2 * election_max after it first saw the
+/// incarnation in `theirs`. The wait keeps delayed frames from a former leader, or frames that
+/// queued up while this member was stalled, from being mistaken for a split.
 bool QuorumWatch::has_coexisted_with(const wire::Standing& theirs) {
     const bool decides =
         group_.raft->commit_index() > 0 && group_.raft->hears_leader(context_.time);
@@ -226,7 +231,8 @@ std::optional<std::string> QuorumWatch::met_other_incarnation(MemberId id, const
     const bool we_lead = group_.leads() && context_.time.elapsed < group_.raft->lease_until();
     const bool theirs_is_older =
         std::pair(theirs.epoch, theirs.incarnation) < std::pair(group_.epoch(), ours);
-    // Two incarnations are active at once, which means that more members run than the group's size.
+    // A split means that two incarnations are active at once, which can happen if more members run
+    // than the group's size.
     const bool split =
         seen_.has_quorum && (we_lead || (theirs_is_older && has_coexisted_with(theirs)));
     if (split && reported_splits_.insert(theirs.incarnation).second) {
@@ -234,8 +240,9 @@ std::optional<std::string> QuorumWatch::met_other_incarnation(MemberId id, const
                           " of this group also has a quorum");
         context_.outbox.post(Split{ours, theirs.incarnation});
     }
-    // A durable member never abandons committed data. It need not check for commits that it has not
-    // seen: a majority would hold them, so the other incarnation could not have a quorum.
+    // A durable member never abandons committed data, so it stays if it has any. Checking up to its
+    // own commit index is enough: any later committed entry is held by a majority, which would
+    // leave the other incarnation without a quorum.
     const bool keeps = context_.options.spec.durable && context_.run > 0;
     if (keeps && was_used(group_.raft->commit_index())) return std::nullopt;
     if (seen_.has_quorum && !(split && theirs_is_older)) return std::nullopt;

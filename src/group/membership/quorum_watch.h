@@ -47,7 +47,8 @@ public:
     /// or an empty id if there is none.
     MemberId report_leader();
     void report_leader_lost();
-    /// Returns when this member last heard a leader whose endpoint it knows.
+    /// Returns when this member last heard a leader whose endpoint it knows. Entering an
+    /// incarnation and resuming after a stall also reset this time.
     Nanos leader_heard_at() const { return seen_.leader_heard_at; }
     /// Returns whether a leader was heard within the time that an election takes (2 *
     /// election_max).
@@ -73,8 +74,8 @@ public:
     /// Handles a HelloReply from another incarnation of this group. Returns the reason if this
     /// member must abandon its incarnation and join the other, otherwise nullopt.
     std::optional<std::string> met_other_incarnation(MemberId id, const Peer& peer);
-    /// Returns whether this member knows of no committed entry and no application data in this
-    /// incarnation.
+    /// Returns whether this incarnation holds no data, as far as this member knows: no entry is
+    /// committed, and the log contains only roster changes and Raft's own entries.
     bool is_unused() const;
 
 private:
@@ -102,7 +103,8 @@ private:
     } seen_;
     bool reported_quorum_lost_ = false;  ///< True if the last quorum event was QuorumLost.
     std::set<IncarnationId> reported_splits_;
-    /// Another incarnation that has a leader at the same time as this member's.
+    /// Another incarnation whose leader replied while this member also had a leader; empty if there
+    /// is none.
     IncarnationId other_seen_;
     Nanos other_seen_at_{};  ///< The time when `other_seen_` was first observed.
 };
@@ -114,7 +116,8 @@ class LeadershipTransfer {
 public:
     explicit LeadershipTransfer(Context& context) : context_(context) {}
 
-    /// Starts tracking a transfer that Raft has begun. `deadline` is set if the request was queued.
+    /// Starts tracking a transfer that Raft has begun. The request fails at `deadline` or after
+    /// half of request_timeout, whichever comes first.
     void begin(RequestId request, MemberId to, Nanos deadline = base::never) {
         fail("this leadership transfer was superseded by a later request");
         request_ = request;

@@ -6,7 +6,8 @@
 namespace quorate::group {
 
 void Sizes::entered() {
-    // The snapshot may predate the size that this member was admitted with, so remember that size.
+    // A snapshot that does not list this member predates its Join, and may have an outdated size.
+    // In that case, save the size that this member was admitted with before overwriting it.
     inside_.came_with = group_.has(context_.self) ? 0 : context_.options.spec.size;
     context_.set_size(group_.machine->spec().size);
     former_.reset();
@@ -42,8 +43,8 @@ std::optional<consensus::FinishResize> Sizes::finish() {
     return consensus::FinishResize{growing->since, std::max(group_.machine->applied(), known_at)};
 }
 
-/// Returns the largest size that this member's log requests, committed or not. Other members may
-/// have seen an uncommitted request take effect.
+/// Returns the largest of the state machine's size and the sizes of all unapplied Resize entries.
+/// Uncommitted entries count too, because other members may have seen them commit.
 std::uint32_t Sizes::largest_known() const {
     std::uint32_t largest = group_.machine->coming_size();
     group_.for_each_unapplied([&](const consensus::Command& command) {
@@ -53,8 +54,9 @@ std::uint32_t Sizes::largest_known() const {
     return largest;
 }
 
-/// Returns the largest size requested after this member's own unapplied Join, or 0 if there is
-/// none. The leader may have counted this member as having acknowledged that size.
+/// Returns the largest size among the Resize entries that follow this member's own unapplied Join,
+/// or 0 if there are none. Such a resize may have completed, because the leader may have received
+/// this member's acknowledgement.
 std::uint32_t Sizes::largest_behind_own_join() const {
     bool admitted = false;
     std::uint32_t largest = 0;
@@ -68,7 +70,8 @@ std::uint32_t Sizes::largest_behind_own_join() const {
 }
 
 void Sizes::keep_largest_size() {
-    // A newcomer's log may not yet contain the size that it was admitted with.
+    // Until this member has applied its own Join, its state machine may have an outdated size. In
+    // that case, start from the size that it was admitted with.
     const std::uint32_t came_with = std::exchange(inside_, {}).came_with;
     const bool newcomer = came_with != 0;
     if (newcomer) context_.set_size(came_with);
@@ -93,7 +96,8 @@ void Sizes::consider_greater(const wire::HelloReply& reply) {
 
 void Sizes::consider_former(MemberId from, const wire::HelloReply& reply) {
     const wire::Standing& theirs = reply.standing;
-    // While its group grows, a leader admits only newcomers that have the new size.
+    // If the peer's group is growing, other_size is the target size. Use it, because the leader
+    // then admits only newcomers that have that size.
     const std::uint32_t size = std::max(reply.spec.size, theirs.other_size);
     if (group_.raft || size == context_.options.spec.size) return;
     if (size != former_ && size != context_.configured_size) return;

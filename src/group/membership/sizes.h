@@ -21,7 +21,8 @@ inline bool differ_in_size_alone(GroupSpec a, const GroupSpec& b) {
     return a == b;
 }
 
-// Members of every version recognize these two refusals by their text. Do not change them.
+// A joining member recognizes two kinds of refusal by these fragments of JoinReply::reason. Members
+// of other versions rely on them too, so do not change them.
 inline constexpr std::string_view group_full = "group_full: ";
 inline constexpr std::string_view other_specification = " has agreed on another specification: ";
 
@@ -30,7 +31,8 @@ public:
     Sizes(Context& context, const GroupState& group) : context_(context), group_(group) {}
 
     // ---- in an incarnation ----
-    /// Adopts the size that a restarted durable member has read from its data directory.
+    /// Adopts the size that a restarted durable member has read from its data directory, and saves
+    /// the size from its options in Context::configured_size.
     void came_back(std::uint32_t size) {
         context_.configured_size = context_.options.spec.size;
         context_.set_size(size);
@@ -38,26 +40,33 @@ public:
     void entered();
     /// Adopts the size from a snapshot that was just installed.
     void restored();
-    /// Forgets the size that this member was admitted with: the log up to its Join now contains it.
+    /// Discards the saved size that this member was admitted with. Called once the roster lists
+    /// this member, because the state machine's size is then at least as recent.
     void joined() { inside_.came_with = 0; }
     void agreed(std::uint32_t size);
-    /// Returns the FinishResize for the leader to propose, or nullopt if none is due. It is due
-    /// once the configuration has the new number of seats and every roster member has acknowledged
-    /// both that and the Resize. From then on no member can found with the old size.
+    /// Returns the FinishResize with which the leader completes a growth, or nullopt if none is
+    /// due. It is due once the Raft configuration has the new number of seats, and every roster
+    /// member has acknowledged both that configuration and the Resize entry. From then on, no
+    /// member can found with the old size. Returns it at most once per election_max.
     std::optional<consensus::FinishResize> finish();
-    /// Keeps the largest size that may have taken effect. Called when the incarnation is abandoned.
+    /// Sets this member's size to the largest size that may have taken effect. Called when the
+    /// member abandons its incarnation.
     void keep_largest_size();
 
     // ---- outside an incarnation, based on HelloReplies ----
-    /// Adopts the larger size of a peer that is also in no incarnation, so that the two do not wait
-    /// for each other forever. Applies if the peer grew from this member's size, or if the larger
-    /// size is this member's configured size.
+    /// Adopts the peer's size if it is larger and neither member is in an incarnation, because
+    /// members with different sizes cannot found a group together. The peer must have grown from
+    /// this member's current size, or have the size in Context::configured_size. Does nothing if
+    /// other() is already nonzero.
     void consider_greater(const wire::HelloReply& reply);
-    /// Reverts to a size that this member had before, if a leader under a lease requires it:
-    /// the size before a growth that was never agreed, or the configured size that the data
-    /// directory of an abandoned incarnation has overridden.
+    /// Switches to the size that the sender's group requires of newcomers, so that this member can
+    /// join it. The sender must be a leader that holds a lease, and the size must be one that this
+    /// member had earlier:
+    /// - other(), the size before a growth that may never have taken effect, or
+    /// - Context::configured_size, which recovery replaced with the size in the data directory.
     void consider_former(MemberId from, const wire::HelloReply& reply);
-    /// Returns the size from before an unconfirmed growth, or 0 if there is none.
+    /// Returns this member's previous size if it has adopted a larger size that the group may never
+    /// have agreed on. Returns 0 otherwise, and always in an incarnation.
     std::uint32_t other() const { return former_.value_or(0); }
 
 private:
@@ -72,10 +81,11 @@ private:
     struct Inside {
         /// The earliest time for the leader to propose FinishResize again.
         Nanos finish_again_at = base::long_ago;
-        /// The size that this member was admitted with; 0 once its Join is applied.
+        /// The size that this member was admitted with; 0 once the roster lists this member.
         std::uint32_t came_with = 0;
     } inside_;
-    /// Outside an incarnation: the size from before an unconfirmed growth.
+    /// This member's size before adopt_greater() raised it. Cleared when the member enters an
+    /// incarnation, or adopts the size that a leader requires.
     std::optional<std::uint32_t> former_;
 };
 

@@ -43,8 +43,9 @@ void Timings::started() {
     withhold_for(context_.timing().election_min);
 }
 
-/// Extends the startup wait to cover a promise of length `promise` that this member's previous
-/// process may have made just before this process started.
+/// Extends the startup wait to last at least `promise` from the start of this process, plus a
+/// margin for clock drift. Just before it exited, this member's previous process may have granted a
+/// leader a lease of that length.
 void Timings::withhold_for(Nanos promise) {
     promises_.withhold(started_at_ +
                        base::longer_than(promise, context_.options.member.clock_drift));
@@ -87,8 +88,9 @@ bool Timings::take(const Timing& timing, std::uint32_t retimings) {
 
 void Timings::follow(raft::Index index) {
     const consensus::Founding& agreed = group_.machine->founding();
-    // If the timing was never changed, keep the configured timing, so that a durable member that
-    // restarts with a different timing is refused.
+    // If the timing was never changed at run time, do not adopt the stored timing. A durable member
+    // that was restarted with a different timing must keep it, so that the group refuses the
+    // mismatch.
     if (agreed.retimings == 0 && !context_.retimed.ever) return;
     const Timing& timing = agreed.spec.timing;
     if (take(timing, agreed.retimings)) {
@@ -98,8 +100,8 @@ void Timings::follow(raft::Index index) {
     expect_leases_of(longest_in_log());
 }
 
-/// Every lease under the previous timing began before this member became the leader or before it
-/// applied the Retime. So it is enough to wait one such lease from the later of the two.
+/// The wait lasts for one lease of the previous timing. It starts once this member both leads and
+/// has applied the Retime entry, because no lease under the previous timing can begin after that.
 std::optional<consensus::FinishRetime> Timings::finish() {
     const auto& retiming = group_.machine->retiming();
     if (!retiming || !group_.leads()) return std::nullopt;
@@ -127,7 +129,9 @@ void Timings::consider(MemberId from, const wire::HelloReply& reply, bool is_joi
     const bool later = lateness_of(standing.retimings, reply.spec.timing) >
                        lateness_of(context_.retimed.count, context_.timing());
     withhold_for(reply.spec.timing.election_min);
-    // A unanimous founding ends the startup wait, but observers' locks may still last this long.
+    // Record the peer's lease length separately from the startup wait, which a unanimous founding
+    // ends early. An observer takes no part in a founding, and may hold a lock from an earlier
+    // incarnation for this long.
     Nanos& lease = context_.retimed.configured_lease;
     lease = std::max<Nanos>(lease, reply.spec.timing.election_min);
     if (decides || (later && (standing.quorum || !is_joining))) {

@@ -1,7 +1,7 @@
 // Tracks the timing (heartbeat and timeouts) that this member uses when a group changes it at run
-// time (docs/internals/protocol.md, Retiming). The current value is context.timing(). In an
-// incarnation it comes from the state machine; otherwise it is the latest timing that a peer
-// reported.
+// time (docs/internals/protocol.md, Retiming). The current value is context.timing(). After such a
+// change, a member in an incarnation takes it from the state machine, and any other member takes it
+// from its peers' HelloReplies.
 //
 //   timings.follow(index);            // after a Retime is applied or a snapshot is installed
 //   timings.consider(from, reply);    // outside an incarnation, for each valid HelloReply
@@ -21,8 +21,9 @@
 
 namespace quorate::group {
 
-/// Returns the peer's spec, with this member's timing substituted if the two members will converge
-/// on one timing.
+/// Returns the peer's spec for comparison with this member's. If either member knows of a run-time
+/// timing change and both support such changes, they will converge on one timing. The result then
+/// has this member's timing, so that a difference does not count as a mismatch.
 GroupSpec spec_once_retimed(const Context& context, const wire::HelloReply& reply);
 /// Returns whether this member's state or log contains a timing change, committed or not.
 bool is_retimed(const GroupState& group);
@@ -34,27 +35,33 @@ public:
             std::function<void()> changed)
         : context_(context), group_(group), promises_(promises), changed_(std::move(changed)) {}
 
-    /// Begins the startup wait, during which promises made by this member's previous process
-    /// expire.
+    /// Begins the startup wait: for election_min, this member grants no vote and no lease. Before a
+    /// restart, it may have granted a leader a lease that has not expired yet.
     void started();
 
     // ---- in an incarnation ----
-    /// Adopts the timing of the state machine, which reflects the log up to `index`.
+    /// Adopts the timing of the state machine, which reflects the log up to `index`. Does nothing
+    /// if this member knows of no run-time timing change.
     void follow(raft::Index index);
-    /// Extends the startup wait to the longest election_min in the log, since the previous process
-    /// may have made promises of that length. Call it after joining or after recovering from disk.
+    /// Extends the startup wait to the longest election_min in the log, because this member may
+    /// have granted a lease of that length before a restart. Does nothing if the timing was never
+    /// changed. Call it after joining or after recovering from disk.
     void extend_startup_wait();
-    /// Makes a new leader allow for the longest lease in its log. An earlier leader may have used a
-    /// timing that this member has not applied yet.
+    /// Makes this member, as the new leader, assume that earlier leases may last for the longest
+    /// election_min in its log. An earlier leader may have used a timing that this member has not
+    /// applied yet.
     void begins_to_lead() { expect_leases_of(longest_in_log()); }
     /// Returns the FinishRetime for the leader to propose once all leases granted under the
-    /// previous, slower timing have expired. Returns nullopt otherwise.
+    /// previous, slower timing have expired, and again every election_max until it is applied.
+    /// Returns nullopt otherwise.
     std::optional<consensus::FinishRetime> finish();
 
     // ---- outside an incarnation ----
     /// Adopts the peer's timing if the peer is a leader that holds a lease, or if its timing is
     /// newer. While `is_joining`, a newer timing counts only if the peer has a quorum. Also extends
-    /// the startup wait to the peer's election_min.
+    /// the startup wait to the peer's election_min. Does nothing if neither member knows of a
+    /// timing change, if either does not support one, or if the specs differ in more than size and
+    /// timing.
     void consider(MemberId from, const wire::HelloReply& reply, bool is_joining);
 
 private:
