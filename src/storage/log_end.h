@@ -24,7 +24,7 @@ struct LogEnd {
     MemberId self;
     std::uint64_t run = 0;    ///< how many times the member has been started
     raft::Index applied = 0;  ///< index of the last entry delivered to the component
-    base::Nanos acted{};      ///< scheduled time of the latest executed action
+    base::Nanos acted{};      ///< actions scheduled up to this time must not run again
     std::uint64_t boot = 0;   ///< the machine's boot id when the last run started; 0 if unknown
     std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
 
