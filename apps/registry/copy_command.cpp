@@ -46,7 +46,7 @@ void read_logins(std::istream& input, const std::string& source, std::vector<std
     TextLines lines(input, most_bytes);
     for (std::string line; lines.next(line);) {
         if (lines.bytes_read() >= most_bytes)
-            throw Unusable{source + " exceeds the limit of 64 KiB for credentials"};
+            throw Unusable{source + " is too long: credentials must be shorter than 64 KiB"};
         if (line.empty()) continue;
         if (line.find(':') == std::string::npos) {
             throw Unusable{source + " has an invalid line: expected USER:PASSWORD"};

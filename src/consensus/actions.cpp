@@ -10,8 +10,8 @@ namespace quorate::consensus {
 std::optional<Error> StateMachine::find_problem_in_terms(const OpenPoll& command) const {
     if (!command.action->leaves_time(command.stamp)) {
         return Error{ErrorCode::too_late,
-                     "the action's scheduled time has passed or is closer than its margin: "
-                     "schedule it later"};
+                     "too late for the action: it must be agreed at least its margin (default: one "
+                     "heartbeat) before its scheduled time; schedule it later"};
     }
     const auto open = std::count_if(polls_.begin(), polls_.end(), [](const auto& entry) {
         return entry.second.action.has_value();
@@ -61,9 +61,9 @@ std::optional<Error> StateMachine::find_problem_in(const CancelAction& command) 
                      "cannot cancel the action: no action with this id is known"};
     }
     if (!terms->leaves_time(command.stamp)) {
-        return Error{
-            ErrorCode::too_late,
-            "cannot cancel the action: its scheduled time has passed or is closer than its margin"};
+        return Error{ErrorCode::too_late,
+                     "cannot cancel the action: the deadline for that was its margin (default: one "
+                     "heartbeat) before its scheduled time"};
     }
     return std::nullopt;
 }

@@ -277,7 +277,7 @@ void GroupLoop::Impl::finish() {
     proposer_.finished();
     if (inside_) {
         inside_->own_votes.fail_early(ErrorCode::left,
-                                      "this member left the group before it learned of the poll");
+                                      "this member left the group before it could cast the vote");
         inside_->leadership_transfer.fail(
             "this member left the group before the leadership transfer completed");
     }

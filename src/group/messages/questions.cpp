@@ -36,9 +36,9 @@ void Questions::answer(io::Answer& command) {
     }
     if (!send(question->from, wire::AppMessage::Address::answer, question->number,
               std::move(command.data))) {
-        context_.failed(
-            command.request, ErrorCode::would_block,
-            "the send queue to that member is full: retry when earlier requests have completed");
+        context_.failed(command.request, ErrorCode::would_block,
+                        "cannot answer the question: the send queue to its sender is full; retry "
+                        "when earlier requests have completed");
         return;
     }
     waiting_.erase(question);
