@@ -5,8 +5,8 @@
 
 namespace quorate::apps {
 
-/// Owns a file descriptor. The descriptor stays usable in a child of fork(), because `quorate run`
-/// passes descriptors to its children.
+/// Owns a file descriptor that stays usable in a child of fork(). `quorate run` relies on this to
+/// pass descriptors to its children.
 using Descriptor = support::BasicDescriptor<support::InheritedOnFork>;
 
 }  // namespace quorate::apps

@@ -15,7 +15,7 @@ Error invalid_json(std::string message) {
     return {ErrorCode::bad_argument, std::move(message)};
 }
 
-/// Returns `key` in quotes, shortened, and with invisible characters escaped.
+/// Returns the first 64 bytes of `key` in quotes, with control and non-ASCII characters escaped.
 std::string quoted_key(const std::string& key) {
     constexpr std::size_t max_bytes = 64;
     return Json(key.substr(0, max_bytes)).dump(-1, ' ', true, Json::error_handler_t::replace);
@@ -26,7 +26,8 @@ std::string type_with_article(const Json& value) {
     return std::string(value.is_structured() ? "an " : "a ") + value.type_name();
 }
 
-/// Finds the first syntax error or duplicate key. Json::parse() would keep the last duplicate.
+/// Finds the first syntax error or duplicate key. Json::parse() alone would accept a duplicate key
+/// and keep its last value.
 class JsonChecker final : public Json::json_sax_t {
 public:
     explicit JsonChecker(std::string_view text) : text_(text) {}

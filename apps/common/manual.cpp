@@ -26,7 +26,7 @@ std::string help_text(const Manual& manual) {
     for (std::size_t i = 0; i < manual.usage.size(); ++i) {
         help << (i == 0 ? "usage: " : "       ") << "quorate " << manual.usage[i] << '\n';
     }
-    // Boost prints an empty line before each group of options.
+    // `about` needs no empty line after it, because Boost prints one before each group of options.
     help << '\n' << manual.about << manual.options.together();
     for (const Chapter& chapter : manual.chapters) {
         help << '\n' << chapter.heading << ":\n" << chapter.text;

@@ -9,8 +9,8 @@ namespace {
 
 constexpr std::size_t longest = 64;
 
-/// Returns `word` in lower case and without `-` and `_`, so that comparisons ignore those
-/// differences.
+/// Returns `word` in lower case and without `-` and `_`, so that comparisons ignore case and
+/// separators.
 std::string plain(const std::string& word) {
     std::string letters;
     for (const char c : word) {

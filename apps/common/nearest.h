@@ -7,8 +7,8 @@
 
 namespace quorate::apps {
 
-/// Returns how many insertions, deletions, replacements and swaps of adjacent characters turn `a`
-/// into `b` (optimal string alignment).
+/// Returns the optimal string alignment distance: the fewest insertions, deletions, replacements
+/// and swaps of adjacent characters that turn `a` into `b`, editing no substring twice.
 std::size_t edit_distance(const std::string& a, const std::string& b);
 
 /// Returns "; did you mean WORD?", where WORD is the entry of `known` that is closest to `typed`.

@@ -24,7 +24,7 @@ struct Values {
 /// Returns the value of `option`, which must be an integer from `low` to `high`.
 std::uint64_t number_in(const Values& values, const std::string& option, std::uint64_t low,
                         std::uint64_t high);
-/// Returns the value of `option`, which must be a number of milliseconds from 1 to one year.
+/// Returns the value of `option`, which must be a duration in milliseconds, from 1 ms to one year.
 Duration milliseconds_in(const Values& values, const std::string& option);
 /// Returns the values that `option` accepts, or an empty list if it has no fixed set of values.
 const std::vector<std::string>& choices_of(const std::string& option);

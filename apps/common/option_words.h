@@ -6,7 +6,8 @@
 
 namespace quorate::apps {
 
-/// Returns `message` with each C++ option name replaced by its command-line or zoo.cfg name.
+/// Returns `message` with C++ option names replaced by their command-line or zoo.cfg names. A name
+/// that is not in the table in option_words.cpp is left unchanged.
 std::string translate_option_names(std::string message);
 
 }  // namespace quorate::apps

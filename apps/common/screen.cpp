@@ -16,8 +16,8 @@ std::string_view terminal_setting(const char* name) {
     return value != nullptr ? value : "";
 }
 
-/// Returns the length of the first word of `text`. A number and its unit (ms or s) count as one
-/// word.
+/// Returns the length of the first word of `text`. A number and its unit count as one word if the
+/// unit is "ms", or "s" with a space after it.
 std::size_t end_of_word(std::string_view text) {
     const std::size_t end = std::min(text.find(' '), text.size());
     const bool is_number = end > 0 && std::isdigit(static_cast<unsigned char>(text[end - 1])) != 0;

@@ -7,7 +7,8 @@
 
 namespace quorate::apps {
 
-/// The values are the parameters of ECMA-48's SGR (Select Graphic Rendition) escape sequence.
+/// A text colour or style. Each value is its parameter in ECMA-48's SGR (Select Graphic Rendition)
+/// escape sequence.
 enum class Colour { bold = 1, faint = 2, red = 31, green = 32, yellow = 33, cyan = 36 };
 
 /// The width and colour support of an output stream. The defaults describe a file or a pipe.
@@ -20,9 +21,9 @@ struct Screen {
     static Screen of(int fd);
 
     std::string paint(Colour colour, std::string_view text) const;
-    /// Wraps the ASCII `text` between words, but never between a number and its unit (ms or s). The
-    /// first line is assumed to start at column `margin`, and later lines are indented to that
-    /// column. The result ends with a newline.
+    /// Wraps the ASCII `text` between words. A number stays on the same line as a following "ms",
+    /// or a following "s" that has a space after it. The first line is assumed to start at column
+    /// `margin`, and later lines are indented to that column. The result ends with a newline.
     std::string wrap(std::string_view text, std::size_t margin = 0) const;
 };
 

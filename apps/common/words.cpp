@@ -5,7 +5,8 @@
 namespace quorate::apps {
 
 std::optional<std::string> decode_argument(const std::string& text) {
-    // Only text that begins with {"base64" is parsed. Any other JSON is returned unchanged.
+    // Parse `text` only if it begins like a JSON object whose first key is "base64". Other text,
+    // even valid JSON, is returned unchanged.
     const std::size_t key = text.find_first_not_of(blanks, 1);
     if (!text.starts_with('{') || key == std::string::npos ||
         text.compare(key, 8, "\"base64\"") != 0) {

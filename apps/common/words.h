@@ -35,8 +35,8 @@ public:
         text_.remove_prefix(end + 1);
         return name;
     }
-    /// Returns the rest of the line verbatim, except for the one separator after the last word
-    /// read. A message may therefore contain, or begin with, spaces.
+    /// Returns the rest of the line verbatim, without the one separator that follows the last word
+    /// read. The result may therefore contain, or begin with, spaces.
     std::string remaining_text() const {
         return std::string(text_.empty() ? text_ : text_.substr(1));
     }
@@ -56,9 +56,9 @@ private:
     std::string_view text_;
 };
 
-/// Returns the decoded bytes if `text` has the form {"base64": "…"}, in which events print binary
-/// data. Returns nullopt if the value of "base64" is not a valid base64 string. Any other text is
-/// returned unchanged.
+/// Returns the decoded bytes if `text` has the form {"base64": "…"}, which is how binary data
+/// appears in printed events. Returns nullopt if the value of "base64" is not a valid base64
+/// string. Any other text is returned unchanged.
 std::optional<std::string> decode_argument(const std::string& text);
 /// Decodes the rest of the line as a TEXT or TOPIC argument, using decode_argument(). Returns
 /// nullopt if the argument is missing, empty or invalid.

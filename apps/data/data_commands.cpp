@@ -231,8 +231,9 @@ int recover_command(const Arguments& arguments) {
     return with_options(
         "recover", recover_manual, arguments, [](const DataOptions& options) -> int {
             const auto kept = inspect_data(options.directory);
-            // An interrupted recovery leaves no metadata file, so inspection fails. With --yes,
-            // continue despite the failure, so that such a recovery can be resumed.
+            // An interrupted recovery can leave the directory without its metadata file, which
+            // makes inspect_data() fail. With --yes, continue despite the failure, so that such a
+            // recovery can be resumed.
             if (!kept && !options.yes) return fail("recover", kept.error());
             if (kept) print_recovery_effects(*kept);
             if (!options.yes && !agrees()) {

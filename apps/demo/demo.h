@@ -49,7 +49,8 @@ public:
     const Json* reply() const { return reported({{"event", "reply"}, {"seq", commands_}}); }
 
     void kill();
-    /// Returns true if the process is expected to exit: it was killed or sent `leave`.
+    /// Returns true if the process is expected to exit: kill() was called, or the last command was
+    /// `leave`.
     bool may_end() const { return killed_ || command_ == "leave"; }
     /// Returns how the process ended, such as "exit code 0" or "signal 9". Returns an empty string
     /// until the process has exited and all of its output has been read.
@@ -85,7 +86,8 @@ struct DemoPage {
     page::Board board;
     std::unique_ptr<page::Server> server;
     std::optional<page::Watch> watch;  ///< set once the first member has started
-    Duration pause{};                  ///< the reading time after each narration entry
+    /// How long to pause after each narration entry, so that the user can read it
+    Duration pause{};
     Json sentences = Json::array();
 };
 
@@ -110,7 +112,7 @@ public:
     /// Starts a member. It replaces any earlier member of the same name.
     DemoMember& start(const std::string& name);
     DemoMember& member(const std::string& name) { return members_.at(name); }
-    /// Returns the members that have not been killed or sent `leave`, sorted by name.
+    /// Returns the members that are expected to keep running (may_end() is false), sorted by name.
     MemberList members();
 
     /// Begins a step of the scenario with this heading, and returns members().
@@ -120,8 +122,8 @@ public:
     void narrate(const std::string& text, Colour colour = Colour::cyan);
     /// Prints a paragraph without time or heading. An empty `text` prints an empty line.
     void print_paragraph(const std::string& text);
-    /// Flushes standard output, and gives up once it has accepted nothing for 1 s. Returns the
-    /// errno value of a failed write, or 0.
+    /// Flushes standard output. Gives up if no byte can be written for 1 s, or after 30 s in total.
+    /// Returns the errno value of a failed write, or 0.
     int finish();
 
     /// Waits until `seen` returns true for every member of `targets`. Throws StepFailed after 15 s,

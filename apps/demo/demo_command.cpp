@@ -53,7 +53,9 @@ DemoOptions take_demo_options(const po::variables_map& map) {
 
 int play(const DemoOptions& options) {
     const int signals = take_over_signals({SIGINT, SIGTERM, SIGHUP});
-    signal(SIGCHLD, SIG_DFL);  // the demo needs its members' exit statuses, also as PID 1
+    // Disable automatic reaping, which take_over_signals() enables in PID 1, because the demo needs
+    // its members' exit statuses.
+    signal(SIGCHLD, SIG_DFL);
     DemoPage page;
     if (options.page) {
         auto server = page::Server::start(options.address, page.board);

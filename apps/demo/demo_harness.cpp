@@ -20,7 +20,8 @@ namespace {
 constexpr std::int64_t longest_step_ns = 15'000'000'000;
 constexpr std::int64_t until_asked_again_ns = 50'000'000;
 constexpr Duration until_played_anyway = std::chrono::seconds(30);
-/// The poll() timeout. An awaited condition may depend on the time as well as on events.
+/// The poll() timeout. It is short because an awaited condition can become true as time passes,
+/// without any event.
 constexpr int longest_wait_ms = 25;
 
 /// Returns an unused UDP port below the default ephemeral range (ip_local_port_range). A port

@@ -204,8 +204,9 @@ std::string decide(DemoHarness& demo, const std::string& request, const MemberLi
            milliseconds(took_ns) + " after the vote opened.";
 }
 
-/// Returns the smallest majority of `members`. Only these members vote yes: their votes decide the
-/// poll, and a `vote` command after that would fail.
+/// Returns the smallest majority of `members`. In a majority vote, the demo sends `vote POLL yes`
+/// only to these members, because their votes close the poll and any later `vote` command would
+/// fail.
 MemberList majority_of(const MemberList& members) {
     return {members.begin(), members.begin() + members.size() / 2 + 1};
 }

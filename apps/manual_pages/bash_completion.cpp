@@ -36,8 +36,8 @@ constexpr const char* script_end = R"(            esac
 complete -F _quorate quorate
 )";
 
-/// Returns the shell code that completes the value of `option`: a path, or one of its fixed
-/// choices.
+/// Returns the shell code that completes the value of `option`. The code suggests paths, the
+/// option's fixed choices, or nothing if the value is free-form.
 std::string completion_of(const std::string& option) {
     static const std::map<std::string, std::string> paths = {
         {"authorized-keys", "-d"}, {"config", "-f"}, {"data-dir", "-d"},

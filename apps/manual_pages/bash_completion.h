@@ -5,7 +5,8 @@
 
 namespace quorate::apps {
 
-/// Returns the script, which is installed in /usr/share/bash-completion/completions.
+/// Returns the script. It is installed in share/bash-completion/completions under the install
+/// prefix.
 std::string bash_completion();
 
 }  // namespace quorate::apps

@@ -20,7 +20,7 @@ bool was_started_with(pid_t process, const std::string& variable) {
 }
 
 bool writes_to_standard_input(pid_t process) {
-    ucred creator{};  // the process that created the socket pair
+    ucred creator{};  // if standard input is a socket pair: the process that created it
     socklen_t size = sizeof creator;
     if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_PEERCRED, &creator, &size) == 0)
         return creator.pid == process;
@@ -30,7 +30,7 @@ bool writes_to_standard_input(pid_t process) {
     const std::filesystem::path pipe = std::filesystem::read_symlink("/proc/self/fd/0", gone);
     for (std::filesystem::directory_iterator at("/proc/" + std::to_string(process) + "/fd", gone);
          at != std::filesystem::directory_iterator(); at.increment(gone)) {
-        struct stat link {};  // the link's permission bits show the descriptor's access mode
+        struct stat link {};  // the permission bits of a link in /proc/PID/fd show the access mode
         if (std::filesystem::read_symlink(at->path(), gone) == pipe &&
             lstat(at->path().c_str(), &link) == 0 && (link.st_mode & S_IRUSR) == 0) {
             return true;

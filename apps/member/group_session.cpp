@@ -14,8 +14,8 @@ constexpr std::int64_t vote_again_ms = 10;
 /// The longest time that input is held back while too many requests are outstanding.
 constexpr std::int64_t room_bound_ms = 3000;
 
-/// Returns a notice that explains why a new member prints nothing until its peers appear. Returns
-/// an empty string if the group is not coordinated, or if this member can found it alone.
+/// Returns a notice for the user that the group cannot start until enough members are running.
+/// Returns an empty string if the group is not coordinated, or if this member can found it alone.
 std::string waiting_notice(const GroupOptions& options) {
     const GroupSpec& spec = options.spec;
     const bool observes = options.member.role == Role::observer;

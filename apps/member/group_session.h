@@ -44,7 +44,8 @@ public:
     bool has_capacity();
     /// Returns true while input is held back because too many requests are outstanding.
     bool lines_wait() const { return !is_past(room_deadline_ms_) && room_deadline_ms_ != never_ms; }
-    /// Returns true if a `get` command is waiting for earlier registry changes to complete.
+    /// Returns true if a `get` command is waiting for earlier registry changes or `sync` commands
+    /// to complete.
     bool reads_wait() const { return reads_.size() > 0; }
     /// Parses and executes the command in `line`. Its reply is printed now or when its request
     /// completes.

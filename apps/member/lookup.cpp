@@ -31,8 +31,9 @@ std::string list_of(const std::vector<MemberInfo>& members) {
     return list.empty() ? "none" : list;
 }
 
-/// Returns `written` if it is a complete id, and otherwise the only entry of `ids` with that
-/// prefix. Fails with the code `unknown` if no entry matches, and with bad_argument if several do.
+/// Parses `written` if it is a complete id. Otherwise returns the only entry of `ids` that begins
+/// with `written`. Fails with the error code passed as `unknown` if no entry matches, and with
+/// bad_argument if several do.
 template <class SomeId>
 Result<SomeId> find_one(const std::string& written, const std::deque<SomeId>& ids,
                         ErrorCode unknown, const std::string& what) {

@@ -10,8 +10,8 @@
 namespace quorate::apps {
 
 /// Returns the id of the member that `written` refers to. A complete id is accepted even if it is
-/// not in `members`. A name or an id prefix must match exactly one member; otherwise the result is
-/// bad_argument, with a message that lists the candidates.
+/// not in `members`. A name, or an id prefix of at least four digits, must match exactly one
+/// member; otherwise the result is bad_argument, with a message that lists the candidates.
 Result<MemberId> find_member(const std::string& written, const std::vector<MemberInfo>& members);
 
 /// The polls (votes and actions) that this member most recently saw open or close.
@@ -37,7 +37,8 @@ private:
     std::deque<Known> polls_;
 };
 
-/// The questions that this member most recently received from other members' `ask` commands.
+/// The questions that this member most recently received. Members send them with Group::ask() or
+/// the `ask` command.
 class KnownQuestions {
 public:
     void asked(QuestionId question);

@@ -63,9 +63,9 @@ void MemberGroups::change_to(const MemberCommandOptions& wanted) {
     failure_ = exit_ok;
     for (const auto& session : sessions_) {
         const bool stays = std::ranges::any_of(wanted.groups, [&](const GroupOptions& group) {
-            // The session keeps running if the file's timing is either the timing that it joined
-            // with or the group's current timing. So updating the file to match a `retime` command
-            // causes no restart.
+            // The configured timing counts as unchanged if it equals either the timing that the
+            // session joined with or the group's current timing. So updating the configuration file
+            // to match a `retime` command causes no restart.
             const Timing& timing = group.spec.timing;
             return group.says_the_same(session->options()) &&
                    (timing == session->options().spec.timing ||

@@ -20,7 +20,8 @@ public:
     /// first error, or nullopt.
     std::optional<Error> join_all();
     /// Applies a reloaded configuration. Stops the sessions whose group was removed or whose
-    /// options changed, and joins the new and changed groups. Other sessions are not disturbed.
+    /// options changed, and queues the new and changed groups for join_waiting(). Other sessions
+    /// are not disturbed. A new timing does not count as a change if the group already uses it.
     void change_to(const MemberCommandOptions& wanted);
     /// Joins the groups that change_to() queued, each as soon as its previous session has ended.
     void join_waiting();
@@ -33,8 +34,8 @@ public:
     const std::vector<std::unique_ptr<GroupSession>>& all() const { return sessions_; }
     /// Returns the session of the group called `name`, or nullptr if there is none.
     GroupSession* find(const std::string& name) const;
-    /// Returns the session for commands without an @GROUP prefix, or nullptr if several groups are
-    /// configured.
+    /// Returns the session for commands without an @GROUP prefix. Returns nullptr if several groups
+    /// are configured, or if the only group has no session.
     GroupSession* only_one() const;
     bool started() const;
     bool has_capacity() const;
@@ -53,7 +54,7 @@ private:
     MemberCommandOptions options_;
     Coordinator& coordinator_;
     MemberOutput& output_;
-    LogSink log_;  ///< opened when the first group enables logging
+    LogSink log_;  ///< the log sink that all groups share; opened when a group first needs it
     std::vector<std::unique_ptr<GroupSession>> sessions_;
     std::vector<GroupOptions> waiting_;  ///< groups to join once their old session has ended
     /// The exit status of the latest failed join since the last reload, or exit_ok

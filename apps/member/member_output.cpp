@@ -11,7 +11,7 @@ namespace quorate::apps {
 
 namespace {
 
-/// The delay before writing to standard output is retried after a failure.
+/// How long to wait after a failed write to standard output before trying again.
 constexpr std::chrono::seconds until_tried_again{1};
 /// How long shutdown waits for a stalled reader of standard output and of standard error.
 constexpr int last_events_ms = 1000;

@@ -52,9 +52,9 @@ private:
     const std::string subcommand_;
     LineWriter events_;
     LineWriter errors_;
-    /// How many of the lines that `events_` has dropped need no further `events_lost` report
+    /// The part of events_.dropped() that the next `events_lost` event must not count.
     std::uint64_t accounted_ = 0;
-    /// True from the report of a failure of standard output until writing succeeds again
+    /// Set when a failure of standard output is reported, and cleared when writing succeeds again.
     bool failing_ = false;
     Clock::time_point again_at_;
 };

@@ -11,8 +11,11 @@ MemberCommand parse_set(Words words);
 MemberCommand parse_announce(Words words);
 MemberCommand parse_remove(Words words);
 MemberCommand parse_view(Words words);
-/// Parses a JSON array of operations, each of the form
-/// {"do": "check"|"create"|"set"|"remove", "path": …, "data": …, "version": …}.
+/// Parses a JSON array of operations. Each is an object with a "path" and a "do". The value of "do"
+/// determines the other fields, which are optional unless marked:
+///   "create":           "data", "ephemeral", "sequential", "parents"
+///   "set":              "data" (required), "version"
+///   "check", "remove":  "version"
 MemberCommand parse_transaction(Words words);
 
 /// Returns true if `path` begins with a slash. The library checks the remaining rules for paths.

@@ -36,8 +36,9 @@ Json describe(const Change& change, bool only_changes) {
     return fields;
 }
 
-/// A placeholder as long as the longest name of a node in a lock's queue (the contender's name plus
-/// its sequence number). lock() uses it to check that the path leaves room for such a child.
+/// A placeholder as long as the longest name that the library generates for a node in a lock's
+/// queue, including the sequence number. lock() uses it to check that the lock's path leaves room
+/// for such a child.
 const std::string longest_in_queue(51, 'x');
 
 }  // namespace

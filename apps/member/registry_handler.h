@@ -46,7 +46,8 @@ public:
     Result<> view(const std::string& path, bool only_changes);
     Result<> unview(const std::string& path);
 
-    /// A callback that receives the result of a command. It is called exactly once, within 5 s.
+    /// A callback that receives the result of a command. It is called exactly once, within 5 s. For
+    /// a `withdraw`, the 5 s begin only when the `announce` of its node has completed.
     using OnDone = std::function<void(const Result<>&)>;
     /// Keeps an ephemeral node at `command.path`. `on_done` reports success once the node exists,
     /// or else the first error or a timeout. After a temporary error or a timeout, the member keeps
@@ -54,7 +55,7 @@ public:
     void announce(const command::Announce& command, OnDone on_done);
     /// Removes the node that announce() created. Succeeds once the node is gone.
     void withdraw(const std::string& path, const OnDone& on_done);
-    /// Queues for the lock at `path`, under `name`, which other members can read. The events
+    /// Queues for the lock at `path`. Other members see `name` as this contender's name. The events
     /// `lock_granted` and `lock_lost` report the outcome.
     Result<> lock(const std::string& path, const std::string& name);
     /// Releases the lock. `on_done` reports success once other members can take it. If the lock was
@@ -104,7 +105,7 @@ private:
     std::vector<std::shared_ptr<Announced>> pending_announcements_;
     std::list<PendingRemoval> pending_removals_;
     std::map<std::string, Lock> locks_;
-    std::map<std::string, std::uint64_t> tokens_;  ///< tokens of granted locks, by path
+    std::map<std::string, std::uint64_t> tokens_;  ///< each lock's latest fencing token, by path
 };
 
 /// Returns the `results` array of a transaction's reply, with one object for each operation.

@@ -170,8 +170,9 @@ void ServiceManager::report_alive(const std::vector<const Group*>& groups) {
     (void)!::read(timer_, &expirations, sizeof expirations);
     bool all_live = true;
     for (const Group* group : groups) {
-        // `turns` counts how often the group's worker thread has woken up for a timer. That happens
-        // at least once per heartbeat, so an unchanged count means that the thread is stuck.
+        // `turns` counts how often the group's worker thread has woken up for a timer, which
+        // happens at least once per heartbeat. So an unchanged count means that the thread is
+        // stuck, provided that the keep-alive interval is longer than the heartbeat interval.
         const std::uint64_t turns = group->metrics().loop_lateness.count();
         all_live &= std::exchange(turns_[group], turns) != turns;
     }

@@ -19,9 +19,9 @@
 namespace quorate::apps {
 
 /// A line that this member adds to each keep-alive (WATCHDOG=1) if WATCHDOG_PID is not set. It
-/// matters if the member is part of a program that `quorate run` supervises. If that program sends
-/// its own keep-alives, `quorate run` ignores the tagged ones, which could hide a hang of the
-/// program. Other service managers ignore the line.
+/// matters if the member is a subprocess of a program that `quorate run` supervises. If that
+/// program sends its own keep-alives, `quorate run` ignores the tagged ones, so that they cannot
+/// hide a hang of the program. Other service managers ignore the line.
 inline constexpr std::string_view member_keep_alive_tag = "X_QUORATE_MEMBER=1";
 
 class ServiceManager {

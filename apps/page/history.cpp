@@ -165,7 +165,8 @@ std::vector<const History::Poll*> History::polls_about(Subject subject) const {
         if (poll.record.subject == subject) all.push_back(&poll);
     }
     std::ranges::sort(all, std::greater(), [](const Poll* poll) {
-        // Pending polls sort first, so that newer polls do not displace them.
+        // Pending polls sort first, so that take() does not discard them in favour of newer,
+        // finished polls when it trims the list.
         const bool under_way = !poll->record.outcome || poll->fate() == ActionFate::armed;
         return std::tuple(under_way, poll->record.opened_ns, poll->record.number);
     });
@@ -221,7 +222,7 @@ std::vector<std::string> History::warnings(std::int64_t now_ms) const {
             "The leader timed out " + std::to_string(unheard) +
             " times in the last ten minutes. The network or a machine may be overloaded.");
     }
-    // Warn only about the most recent action that has finished.
+    // Of the finished actions, warn only about the one that was requested last.
     for (const Poll* poll : polls_about(Subject::action)) {
         if (!poll->record.outcome || poll->fate() == ActionFate::armed) continue;
         if (moment_ms(poll->record) < now_ms - warning_window_ms) break;
