@@ -23,9 +23,9 @@ public:
     /// Returns a counter that increases whenever the list of agreed timed actions or the state of
     /// one of them changes. Every member may then have new data to report.
     std::uint64_t actions_version() const { return actions_version_; }
-    /// Returns true if `member` should be queried again about a timed action. Either it last
-    /// reported the vote as open although the action is now agreed, or it was still waiting for an
-    /// action that has ended on another member.
+    /// Returns true if `member` should be queried again about a timed action. That is the case if
+    /// the member last reported an open vote on an action that is now agreed, or was still waiting
+    /// for an action that has ended on another member.
     bool awaits(MemberId member) const;
     /// Returns a counter that increases whenever the result of describe() may have changed.
     std::uint64_t version() const { return version_; }
@@ -33,20 +33,21 @@ public:
     /// Returns the fields `elections`, `votes` and `actions` of /data. Each is sorted newest first,
     /// except that pending polls precede finished ones.
     Json describe() const;
-    /// Returns warnings about the ten minutes before `now_ms` (CLOCK_REALTIME).
+    /// Returns warnings about repeated leader timeouts and about problems with the latest finished
+    /// timed action, in the ten minutes before `now_ms` (CLOCK_REALTIME).
     std::vector<std::string> warnings(std::int64_t now_ms) const;
 
 private:
     struct Election {
         ElectionRecord record;
-        /// How informative `record` is; of all members' records of one election, the highest-ranked
-        /// is kept
+        /// A score for how informative `record` is. Several members report the same election, and
+        /// the record with the highest score is kept.
         int worth = 0;
     };
     /// One member's result for a timed action.
     struct Part {
         std::string name;
-        bool open = false;  ///< the member did not know the vote's outcome yet
+        bool open = false;  ///< true if the member last reported the vote as undecided
         ActionFate fate = ActionFate::none;
         std::optional<Duration> lateness;
         std::string reason;

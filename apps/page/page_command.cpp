@@ -20,7 +20,7 @@ namespace {
 /// Serves the page, and exits the process on a signal. Returns only if startup fails.
 Result<> serve_page(const InspectCommandOptions& options) {
     pollfd signals{take_over_signals({SIGINT, SIGTERM, SIGHUP}), POLLIN, 0};
-    (void)allow_descriptors(4096);  // each member needs a few descriptors
+    (void)allow_descriptors(4096);  // polling takes a few descriptors per member
     // An invalid option is fatal. An unreachable group is not, because it may start later.
     InspectorOptions probe_options = options.inspector;
     probe_options.search_time = std::chrono::milliseconds(1);

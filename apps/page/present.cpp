@@ -10,8 +10,8 @@ namespace quorate::apps::page {
 
 namespace {
 
-/// The maximum age of a leader's response for the page to show its lease state. A lease is short,
-/// so an older response does not show whether the leader still holds it.
+/// The page shows the leader's lease state only if the leader's response is at most this old. A
+/// lease is short, so an older response does not show whether the leader still holds it.
 constexpr Duration lease_is_known = std::chrono::milliseconds(500);
 constexpr std::size_t max_message_length = 400;
 
@@ -63,8 +63,8 @@ struct View {
         const auto at = std::ranges::find(samples, member.endpoint, &StatusSample::endpoint);
         return at == samples.end() || answer_of(member.id) != nullptr ? "" : at->why_not;
     }
-    /// Returns the group's members or, before the group is founded, the responding members that
-    /// wait for it.
+    /// Returns the group's members. If no responding member has joined the group, returns the
+    /// responding members instead.
     std::vector<MemberInfo> members() const {
         if (is_formed()) return status.members;
         std::vector<MemberInfo> waiting;
@@ -76,7 +76,8 @@ struct View {
         }
         return waiting;
     }
-    /// Returns whether the leader holds its lease, or null if it has not responded recently.
+    /// Returns whether the leader holds its lease, or null if there is no recent response from the
+    /// leader.
     Json may_act() const {
         const StatusSample* leader = answer_of(status.leader);
         if (leader == nullptr || leader->age > lease_is_known) return nullptr;
@@ -243,7 +244,8 @@ void Present::remember(const std::vector<MemberInfo>& members, std::size_t missi
 Json Present::describe(const std::string& group, const std::vector<StatusSample>& samples,
                        const std::vector<std::string>& warnings, std::int64_t now_ms) {
     const StatusSample* best = best_of(samples);
-    // Round to whole seconds, so that the data of an idle group changes once per second.
+    // Round the time down to whole seconds, so that the data of an idle group changes only once per
+    // second.
     Json now{{"updated_ms", now_ms / 1000 * 1000},
              {"group", as_text(group)},
              {"live", best != nullptr},

@@ -23,16 +23,17 @@ struct StatusSample {
     std::string why_not;  ///< the error if there is no response; empty during the first query
 };
 
-/// Returns the most authoritative response, preferring a member with a quorum, then the latest
-/// epoch and term, then the leader. Returns null if there is no response. If `with_data` is true,
-/// skips witnesses, which store no data.
+/// Returns the sample with the most authoritative response, or null if there is none. Prefers a
+/// member that has joined the group, then one with a quorum, then the latest epoch and term, then
+/// the leader. If `with_data` is true, skips witnesses, which store no data.
 const StatusSample* best_of(const std::vector<StatusSample>& samples, bool with_data = false);
 
 class Present {
 public:
     /// Returns the fields of the JSON object at /data, except those of the history and the
-    /// registry. The first element of `samples` is for the endpoint that the user specified.
-    /// `warnings` is appended to the problems that are found, unless no member responds.
+    /// registry. The first element of `samples` is for the endpoint that the user specified, or
+    /// else for the member found by discovery. `warnings` is appended to the problems that are
+    /// found, unless no member responds.
     Json describe(const std::string& group, const std::vector<StatusSample>& samples,
                   const std::vector<std::string>& warnings, std::int64_t now_ms);
 
@@ -44,7 +45,7 @@ public:
 private:
     void remember(const std::vector<MemberInfo>& members, std::size_t missing, std::int64_t now_ms);
 
-    std::vector<MemberInfo> members_;  ///< the member list from the latest response
+    std::vector<MemberInfo> members_;  ///< the group's members when a member last responded
     std::vector<Gone> gone_;           ///< departed members not yet replaced, oldest first
     bool coordinated_ = true;
     bool was_formed_ = false;

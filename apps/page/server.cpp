@@ -121,9 +121,10 @@ Server::~Server() {
     if (context_ != nullptr) mg_stop(context_);
 }
 
-/// Returns false if the server listens on loopback and the Host header names another host. This
-/// prevents DNS rebinding, in which a malicious site resolves its own name to 127.0.0.1 and reads
-/// this page through a visitor's browser.
+/// Returns true if a request with this Host header may be served. A server on loopback rejects any
+/// host other than localhost, a loopback address or `host_`. This prevents DNS rebinding, in which
+/// a malicious site resolves its own name to 127.0.0.1 and reads this page through a visitor's
+/// browser.
 bool Server::is_allowed_host(const char* host_header) const {
     if (!on_loopback_ || host_header == nullptr) return true;
     std::string host = host_header;

@@ -29,8 +29,8 @@ bool is_invisible(std::string_view character) {
         return static_cast<unsigned char>(character[1]) == second && first <= third &&
                third <= last;
     };
-    // C0 controls; DEL and C1 controls; line separators and bidirectional controls (U+2028 to
-    // U+202E, U+2066 to U+2069).
+    // Match the C0 controls, DEL, the C1 controls, the line and paragraph separators (U+2028,
+    // U+2029), and the bidirectional controls U+202A to U+202E and U+2066 to U+2069.
     return character < " " || within("\x7f", "\xc2\x9f") || turns(0x80, 0xa8, 0xae) ||
            turns(0x81, 0xa6, 0xa9);
 }

@@ -10,8 +10,9 @@
 
 namespace quorate::apps::page {
 
-/// Returns `bytes` as valid UTF-8, truncated with "…" after `longest` bytes. Invalid UTF-8, control
-/// characters and bidirectional controls are escaped, as in \x1b.
+/// Returns `bytes` as valid UTF-8, truncated with "…" after `longest` bytes of input. Escapes
+/// invalid UTF-8, control characters, line separators, and bidirectional embeddings, overrides and
+/// isolates, as in \x1b.
 std::string as_text(std::string_view bytes, std::size_t longest = 256);
 
 /// Returns a member's name as displayable text, or the first digits of its id if the name is empty.

@@ -16,14 +16,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The polling interval for voters. It is short because the next leader will be a voter.
+/// The polling interval for voters, for the first poller, and for the members that supply the
+/// page's data. Voters are polled often because the next leader will be a voter.
 constexpr Duration fast_interval = 100ms;
 constexpr Duration slow_interval = 1s;
 constexpr Duration compose_interval = 40ms;
 constexpr Duration history_interval = 200ms;
 /// A member's last response is ignored once it is older than the polling interval plus this margin.
 constexpr Duration overdue = 1s;
-/// The most members that are polled directly. Further members are shown as the group reports them.
+/// The maximum number of members that are polled directly. Further members are shown as the group
+/// reports them.
 constexpr std::size_t max_pollers = 128;
 
 /// Sleeps for `time` or until a stop is requested. Returns false if a stop was requested.
@@ -34,7 +36,8 @@ bool rest(const std::stop_token& stop, Duration time) {
     return !stop.stop_requested();
 }
 
-/// Returns the reason why `source` has no registry to read, or null if it has a registry.
+/// Returns the reason why the member in `source` has no registry to read, or null if it has one. A
+/// null `source` means that only witnesses respond.
 const char* find_why_no_registry(const StatusSample* source) {
     if (source == nullptr)
         return "Only a witness is responding, and a witness does not store the registry.";
@@ -241,8 +244,8 @@ Result<> Watch::read_registry(const std::stop_token& stop, const Poller& poller,
     auto excerpt = read_excerpt(*inspector, [&stop] { return !stop.stop_requested(); });
     if (!excerpt) return excerpt.error();
     lock.lock();
-    // If another member has become the source during the read, discard the result, because that
-    // member may already have supplied a newer version.
+    // If another member was chosen to supply the registry during this read, discard the result,
+    // because that member may already have supplied a newer version.
     if (!poller.is_source) return Done{};
     found.state.second = excerpt->changed_at;
     shown_registry_ = found;
@@ -296,9 +299,9 @@ void Watch::assign_pollers(const std::vector<StatusSample>& all) {
         const bool is_wanted = member != wanted.end();
         poller.is_polled_often =
             is_first || &its == best || &its == source || (is_wanted && member->voter);
-        // Keep polling a former member while it responds, so that the page can warn about it,
-        // unless the first poller covers it. Keep polling an unresponsive endpoint while no
-        // responding member is in the group.
+        // An endpoint that is not in the member list is still polled in two cases. If it responds,
+        // the page warns about its member (the first poller's member needs no second poller). If it
+        // does not respond, it is retried as long as no responding member has joined the group.
         const bool is_of_interest =
             its.response ? its.response->status.id != at_first : status.state == State::outside;
         if (!is_first && !is_wanted && !is_of_interest) {

@@ -45,8 +45,8 @@ private:
         StatusSample last;
         Clock::time_point heard_at;
         bool is_polled_often = true;  ///< true if polled at the short interval
-        /// True if this member has the most recent state, and so is the source of the votes and the
-        /// registry.
+        /// True if the page takes the votes and the registry from this member, which has the most
+        /// recent state among the responding members other than witnesses.
         bool is_source = false;
         bool is_retired = false;
         int running = 0;  ///< how many of the two threads below are running

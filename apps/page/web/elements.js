@@ -1,5 +1,5 @@
-// Creates and updates DOM elements. Text from members reaches the page only through el(), which creates text nodes, so
-// it is never parsed as markup.
+// Creates and updates DOM elements. el() stores text from members only in text nodes and attribute values, so that text
+// is never parsed as markup.
 
 function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
@@ -63,7 +63,7 @@ function byIdentity(nodes) {
 function patchChildren(parent, children) {
   const before = byIdentity([...parent.childNodes]);
   const wanted = byIdentity(children);
-  // Remove obsolete nodes first. The remaining nodes then need not be moved, which would make them lose the focus.
+  // Remove obsolete nodes first, so that the remaining nodes need not be moved. A node that is moved loses the focus.
   for (const [identity, node] of before) if (!wanted.has(identity)) node.remove();
   let next = parent.firstChild;
   for (const [identity, fresh] of wanted) {

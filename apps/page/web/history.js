@@ -1,4 +1,4 @@
-// Renders the recent elections, votes and timed actions, newest first.
+// Renders the recent elections, votes and timed actions, in the order in which /data lists them.
 import {bar, el, icon, moment, nothing, span} from "./elements.js";
 
 const leaderless = "Not available in a leaderless group (kind membership).";
@@ -8,7 +8,7 @@ const table = (caption, headings, rows, headed = true) =>
      el(headed ? "thead" : "thead.unseen", el("tr", headings.map((heading) => el("th", {scope: "col"}, heading)))),
      el("tbody", rows));
 
-/** Renders the last four leaders from left to right, with how long each led. The widths are logarithmic. */
+/** Renders the last four leaders from left to right, with how long each led. Widths show that time on a log scale. */
 function timeline(all, leader, now) {
   const steps = all.slice(0, 4).map((election, i) => {
     const until = i > 0 ? all[i - 1].began_ms : now;

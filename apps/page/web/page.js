@@ -4,10 +4,10 @@ import {figures, members, story, verdict} from "./glance.js";
 import {actions, elections, votes} from "./history.js";
 import {registry} from "./registry.js";
 
-const pollInterval = 80;  // the time between two requests, in ms
+const pollInterval = 80;  // ms between requests, unless the page is hidden or requests keep failing
 /** The server's data changes every second, so data that is unchanged for this many ms is stale. */
 const longestSame = 3000;
-/** A state is announced to screen readers only after this many ms, which skips the transient steps of an election. */
+/** A state is announced to screen readers only once it has lasted this many ms, so brief election steps are skipped. */
 const untilSpoken = 1500;
 
 let data = {};
@@ -43,7 +43,7 @@ function notLive() {
 }
 
 const shownFrom = new Map();
-/** Renders `view(...facts)` into element `id`, unless `facts` is unchanged since the last call. */
+/** Renders `view(...facts)` into element `id`, unless that element was last rendered from the same `facts`. */
 function part(id, view, ...facts) {
   const text = JSON.stringify(facts);
   if (shownFrom.get(id) !== text) show(id, view(...facts));
@@ -78,7 +78,7 @@ function render() {
   part("story", story, now.story);
   part("members", members, now.members ?? [], now.leader, now.coordinated);
   part("elections", elections, now.elections ?? [], now.coordinated, now.leader?.id, now.updated_ms);
-  const today = new Date().toDateString();  // forces a render at midnight, when the times need a date
+  const today = new Date().toDateString();  // forces a render at midnight, when yesterday's times gain a date
   part("votes", votes, now.votes ?? [], now.coordinated, today);
   part("actions", actions, now.actions ?? [], now.coordinated, today);
   part("registry", registry, now.registry);
