@@ -1,5 +1,5 @@
-// Detects changes in a group's registry for `quorate watch`, by comparing it with the previous
-// poll.
+// Detects changes in a group's registry for `quorate watch`, by comparing each read of the registry
+// with the previous read.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The start-up code shared by all subcommands that query a running member.
+// Shared start-up code for subcommands that query a running member.
 #pragma once
 
 #include <iostream>
