@@ -40,8 +40,9 @@ private:
     Inspector& inspector_;
     const InspectCommandOptions& options_;
     std::vector<Batch> batches_;
-    std::size_t count_ = 0;                                   ///< changes in all batches
-    std::vector<std::pair<const char*, std::string>> would_;  ///< dry run: each verb and its path
+    std::size_t count_ = 0;  ///< the number of changes in all batches
+    /// The operation name and path of each change, for a dry run to print.
+    std::vector<std::pair<const char*, std::string>> would_;
 };
 
 }  // namespace quorate::apps

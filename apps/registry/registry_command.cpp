@@ -1,4 +1,5 @@
-// quorate registry: reads and changes a group's registry through a running member.
+// quorate registry: reads and changes a group's registry through a running member, or copies nodes
+// between ZooKeeper ensembles.
 #include "apps/query/query_runner.h"
 #include "apps/registry/registry_tool.h"
 

@@ -122,8 +122,8 @@ private:
         return Done{};
     }
     /// Fetches the existing nodes that the import may affect. For a short input without --trim,
-    /// each node is queried separately. Otherwise the whole subtree of their common ancestor is
-    /// fetched.
+    /// queries each input path separately. Otherwise fetches the smallest subtree that contains all
+    /// input paths.
     Result<std::vector<InspectedNode>> find_there() {
         constexpr std::size_t few = 32;
         std::vector<InspectedNode> there;
@@ -165,7 +165,8 @@ private:
         known_[path] = data;
     }
     /// Queues the removal of each node that is below an imported node but is not in the input.
-    /// Ephemeral nodes and their ancestors are kept. `nodes` must list parents before children.
+    /// Keeps ephemeral nodes, and the ancestors of ephemeral and imported nodes. `nodes` must list
+    /// parents before children.
     void trim(const std::vector<InspectedNode>& nodes) {
         for (const auto& [path, data] : nodes_) {
             named_.insert(path);
@@ -194,11 +195,12 @@ private:
     Inspector& inspector_;
     const InspectCommandOptions& options_;
     std::vector<ImportedNode> nodes_;  ///< the parsed input
-    /// The data that each path will have after the import; nullopt if an ACL hides the existing
-    /// data.
+    /// Each known node's data once the changes queued by put() are applied; nullopt if an ACL hides
+    /// the existing data.
     std::map<std::string, std::optional<std::string>> known_;
-    std::set<std::string> named_;   ///< the paths in the input
-    std::set<std::string> needed_;  ///< the input's paths and the ancestors of all kept nodes
+    std::set<std::string> named_;  ///< the paths in the input
+    /// Paths that trim() must keep: input paths and kept nodes' ancestors
+    std::set<std::string> needed_;
     ManyChanges changes_;
     std::size_t changed_ = 0;
     std::size_t removed_ = 0;

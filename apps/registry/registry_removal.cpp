@@ -16,7 +16,7 @@ bool was_overtaken(const Error& error) {
     return error.code == ErrorCode::no_node || error.code == ErrorCode::not_empty;
 }
 
-/// Removes `nodes` in reverse order, except for the root. `nodes` must list parents before
+/// Removes `nodes` in reverse order, but never the root node `/`. `nodes` must list parents before
 /// children.
 Result<> remove_all_of(const std::vector<InspectedNode>& nodes, Inspector& inspector,
                        const InspectCommandOptions& options) {

@@ -117,7 +117,8 @@ Result<> tree(const Tool& tool) {
         // Show only the first line of the data, and at most 60 bytes of it.
         std::string shown = node.data.substr(0, std::min(node.data.find('\n'), std::size_t{60}));
         const bool cut = shown.size() < node.data.size();
-        for (int i = 0; cut && i < 3 && !is_utf8(shown); ++i) shown.pop_back();  // partial UTF-8
+        // Drop the last character if the limit has split its UTF-8 sequence.
+        for (int i = 0; cut && i < 3 && !is_utf8(shown); ++i) shown.pop_back();
         if (!is_utf8(shown)) shown = std::to_string(node.data.size()) + " bytes";
         if (node.withheld) shown = "(withheld)";
         std::cout << without_controls(node.path + (shown.empty() ? "" : "  ") + shown) << '\n';
@@ -186,7 +187,7 @@ struct Operation {
     const char* what;
     std::size_t least;  ///< the minimum number of arguments
     std::size_t most;
-    Result<> (*run)(const Tool&);  ///< null for `copy`, which contacts no member
+    Result<> (*run)(const Tool&);  ///< runs the operation; null for `copy` (see run_copy())
 };
 constexpr Operation operation_table[] = {
     {"ls", "[PATH]", "list a node's children", 0, 1, list},

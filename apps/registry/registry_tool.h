@@ -1,4 +1,5 @@
-// The operations of `quorate registry` (ls, get, set, ...), which are sent to a running member.
+// The operations of `quorate registry` (ls, get, set, ...). All except `copy` are sent to a running
+// member.
 #pragma once
 
 #include <optional>
