@@ -20,7 +20,8 @@ void for_each_tcp_socket(pid_t process, Duration deadline,
     for (std::filesystem::directory_iterator at("/proc/" + std::to_string(process) + "/fd", gone);
          at != std::filesystem::directory_iterator() && boot_time() < deadline;
          at.increment(gone)) {
-        // Read the link first, because following it to a file on a dead file server would block.
+        // Read the link's text to skip non-sockets before calling getxattr(). That call follows the
+        // link, and would block on a file whose file server is down.
         constexpr std::string_view prefix = "socket:[";
         const std::string target = std::filesystem::read_symlink(at->path(), gone);
         if (!target.starts_with(prefix)) continue;
@@ -78,7 +79,7 @@ void Connections::reset_unacknowledged(Duration deadline) {
     for_each(deadline, [&](int socket, ino_t inode) {
         int unacknowledged = 0;
         if (ioctl(socket, SIOCOUTQ, &unacknowledged) == 0 && unacknowledged > 0) {
-            const sockaddr nowhere{AF_UNSPEC, {}};  // connect(2) then aborts the connection
+            const sockaddr nowhere{AF_UNSPEC, {}};  // connecting to AF_UNSPEC aborts the connection
             (void)connect(socket, &nowhere, sizeof nowhere);
         }
         const auto former = former_linger_.find(inode);

@@ -40,10 +40,12 @@ public:
     /// Returns false if the kernel or a seccomp filter denies pidfd_getfd(2).
     static bool are_reachable();
 
-    /// Sets SO_LINGER {1, 0} on each connection, so that closing it discards unsent data.
+    /// Sets SO_LINGER {1, 0} on each connection, so that closing it discards unsent data. Skips the
+    /// remaining connections at `deadline` (a boot_time() value).
     void reset_on_close(Duration deadline);
-    /// Resets the connections that hold unacknowledged data, and undoes reset_on_close() on all
-    /// connections. Used for a program that keeps running as a standby.
+    /// Resets each connection that holds unacknowledged data, and undoes reset_on_close() on each
+    /// connection. Skips the remaining connections at `deadline`. Used for a program that keeps
+    /// running as a standby.
     void reset_unacknowledged(Duration deadline);
 
 private:

@@ -34,8 +34,8 @@ constexpr Duration longest_hook = 10s;
 /// A guard that stalls for this long between activations is killed. The member then starts a new
 /// guard.
 constexpr Duration longest_stall = 1s;
-/// The delay before restarting a --warm program that has exited, so that its startup does not
-/// compete with the leadership transfer for the CPU.
+/// The minimum delay before restarting a --warm program that has exited. Its exit may start a
+/// leadership transfer, and its startup should not compete with that transfer for the CPU.
 constexpr Duration before_warm_restart = 50ms;
 
 /// The guard's main loop, written as sequential code. Every step blocks in wait(), which also
@@ -93,11 +93,13 @@ private:
         activation_ = *std::exchange(next_activation_, std::nullopt);
         if (!may_act()) return report(Report::released);
         resets_connections_ = false;
-        kill_timer_.set_target(0);  // the kernel may have reused an earlier job's process group id
+        // Clear the timer's target, because the kernel may have reused that process group id.
+        kill_timer_.set_target(0);
         set_in_charge(true);
         const bool prepared = prepare();
         if (prepared && may_act()) act();
-        const bool failed = may_act();  // true if the activation ended although the lease was valid
+        // The activation failed if it ended while the program was still allowed to act.
+        const bool failed = may_act();
         if (lease_is_lost() || (failed && !(program_ && program_->status == 0))) reset_on_close();
         if (!prepared || !program_ || program_->status) {
             end_everything();
@@ -263,7 +265,8 @@ private:
         program_->signal(SIGTERM);
         Duration timeout = boot_time() + grace();
         while (!hung_ && program_->signal(0) && boot_time() < std::min(timeout, kill_at())) {
-            // During a planned stop, wake up at stop_at() to check whether the lease was lost.
+            // If the lease can still be lost (as when `quorate run` shuts down while active), wake
+            // up at stop_at() to check it.
             const bool watches_lease = in_charge_ && !hands_over_ && !resets_connections_;
             wait(std::min(timeout, watches_lease ? stop_at() : kill_at()));
             if (lease_is_lost()) reset_on_close();
@@ -277,7 +280,8 @@ private:
         if (program_ && !program_->status) program_->signal(SIGKILL);
         const Duration limit = boot_time() + kill_timeout;
         bool left = descendants_.kill_all();
-        // Relax the kill timers, because killing the guard now would only interrupt the cleanup.
+        // Cancel the kill at the lease deadline, because killing the guard now would only interrupt
+        // the cleanup.
         set_in_charge(false);
         while (left && boot_time() < limit) {
             wait(boot_time() + 1ms);
@@ -410,7 +414,7 @@ private:
     /// The pipe that carries the "active" and "standby" lines to a --warm program
     std::optional<PipeEnds> lines_;
     std::optional<Watchdog> watchdog_;  ///< set while a program with --alive-within runs
-    bool hung_ = false;                 ///< the watchdog expired, and SIGKILL was sent
+    bool hung_ = false;                 ///< true if the watchdog expired and SIGKILL was sent
     Duration restart_at_{};
 };
 
@@ -426,7 +430,8 @@ StartedGuard start_guard(const ProgramPlan& plan, bool quiet) {
              "cannot send the program's arguments to the guard process");
     posix_spawn_file_actions_t actions;
     posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, theirs.get(), theirs.get());  // clears FD_CLOEXEC
+    // Duplicating the socket onto itself clears FD_CLOEXEC, so the guard inherits it.
+    posix_spawn_file_actions_adddup2(&actions, theirs.get(), theirs.get());
     if (quiet) posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
     std::array<std::string, 4> words{guard_name, "run", guard_option, std::to_string(theirs.get())};
     std::array<char*, 5> argv{words[0].data(), words[1].data(), words[2].data(), words[3].data()};
@@ -460,7 +465,8 @@ int guard_main(GuardChannel line) {
     prctl(PR_SET_NAME, guard_name);
     setsid();  // detach from the terminal, so that signals such as Ctrl-Z do not reach the guard
     const int priority = take_highest_priority();
-    // These variables were set for the member, and must not reach the program.
+    // The program must not inherit the member's values of these variables. The guard sets its own
+    // values where they apply.
     for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "QUORATE_FD",
                              "QUORATE_EPOCH", "QUORATE_TERM"}) {
         unsetenv(name);

@@ -28,8 +28,8 @@
 
 namespace quorate::apps {
 
-/// Returns CLOCK_BOOTTIME, which keeps running during system suspend. All deadlines of `quorate
-/// run` use this clock.
+/// Returns CLOCK_BOOTTIME, which keeps running during system suspend. The member and the guard
+/// express their deadlines in this clock.
 inline Duration boot_time() {
     timespec time{};
     clock_gettime(CLOCK_BOOTTIME, &time);
@@ -48,19 +48,21 @@ struct ProgramPlan {
     std::string on_standby;
     Duration alive_within{};  ///< the watchdog timeout; 0 disables the watchdog
     Duration start_within{};  ///< the timeout for the program's first keep-alive
-    Duration stop_within{};   ///< how long before the lease expires SIGTERM is sent
-    Duration kill_within{};   ///< how long before the lease expires SIGKILL is sent
-    Duration exit_within{};   ///< the time from SIGTERM to SIGKILL when `quorate run` shuts down
+    Duration stop_within{};   ///< the time from SIGTERM to the lease's expiry
+    Duration kill_within{};   ///< the time from SIGKILL to the lease's expiry
+    /// The time from SIGTERM to SIGKILL when `quorate run` shuts down. The program can extend it,
+    /// and an expiring lease cuts it short.
+    Duration exit_within{};
     Inheritance inheritance;
     // The member process fills in the following fields before it starts a guard:
     std::string group;
     std::string member;
     std::string endpoint;
-    /// True if the previous guard died before --on-standby finished, so this guard must run it
-    /// first
+    /// True if the previous guard died during an activation or the --on-standby command after it,
+    /// so this guard must first run --on-standby.
     bool owes_standby = false;
-    /// If true, the guard first runs --on-standby and ignores its exit status, because an earlier
-    /// `quorate run` may have died while active.
+    /// If true, the guard first runs --on-standby, because an earlier `quorate run` may have died
+    /// while active. The command's exit status is ignored unless `owes_standby` is also true.
     bool cleans_up = true;
 };
 
@@ -97,7 +99,7 @@ struct GuardReport {
         started,  ///< the program was started; `number` is its process id
         active,
         standby,
-        ended,     ///< the program exited; `number` is its waitpid(2) status
+        ended,     ///< the program exited; `number` is its waitpid(2) status, or SIGKILL if unknown
         stopped,   ///< the program has stopped acting in this activation
         released,  ///< the activation is over; `number` is 1 if it failed
         ready,     ///< the guard can begin an activation; any --on-standby command has finished

@@ -12,8 +12,9 @@ namespace quorate::apps {
 
 namespace {
 
-/// Returns the real-time priority that a guard would get, or 0. The probe runs in a child process,
-/// because a seccomp filter may kill the process that makes the call.
+/// Returns the real-time priority that a guard would get, or 0 if it would get none. The probe runs
+/// in a child process, because a seccomp filter may kill a process that tries to raise its
+/// priority.
 int probe_guard_priority() {
     std::signal(SIGCHLD, SIG_DFL);  // an ignored SIGCHLD would discard the exit status
     const pid_t child = fork();

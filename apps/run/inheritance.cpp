@@ -79,8 +79,9 @@ Inheritance Inheritance::capture() {
 }
 
 void Inheritance::restore() const {
-    // Every member needs sched_setscheduler(), but a seccomp filter may kill the process on other
-    // scheduling calls. So call setpriority() and sched_setattr() only if they are needed.
+    // Call setpriority() and sched_setattr() only if they are needed, because a seccomp filter may
+    // kill the process for them. A filter has to allow sched_setscheduler(), which every member
+    // uses.
     if (getpriority(PRIO_PROCESS, 0) != nice) setpriority(PRIO_PROCESS, 0, nice);
     const SchedulingAttributes deadline{
         .policy = policy, .flags = scheduling_flags, .nice = nice, .reservation = reservation};
@@ -126,8 +127,8 @@ bool raise_priority_to(int priority) {
 }
 
 int take_highest_priority() {
-    // Raise the soft limits to the hard limits. The supervised program could do the same, and would
-    // otherwise get a higher priority than the guard.
+    // Raise the soft limits to the hard limits. Otherwise the supervised program could raise its
+    // own soft limits and get a higher priority than the guard.
     for (const auto resource : {RLIMIT_RTPRIO, RLIMIT_NICE}) {
         rlimit limit{};
         getrlimit(resource, &limit);

@@ -1,7 +1,6 @@
-// Saves and restores the process attributes that the member and the guard change, such as
-// scheduling and signal masks. They are captured at startup and restored in the program and the
-// hooks, which then run as they would without `quorate run`. All other attributes reach the
-// children unchanged.
+// Saves and restores process attributes that the member and the guard change for their own use:
+// scheduling, timer slack, signal handling and resource limits. The attributes are captured at
+// startup and restored in the program and the hooks, so that those changes do not affect them.
 #pragma once
 
 #include <array>
@@ -21,14 +20,16 @@ struct Inheritance {
 
     std::uint32_t policy = 0;
     std::uint64_t scheduling_flags = 0;
-    int priority = 0;  ///< real-time priority; 0 for the other policies
+    int priority = 0;  ///< the real-time priority; 0 unless `policy` is SCHED_FIFO or SCHED_RR
     int nice = 0;
-    std::array<std::uint64_t, 3> reservation{};  ///< SCHED_DEADLINE: runtime, deadline, period
+    /// The runtime, deadline and period in ns, if `policy` is SCHED_DEADLINE.
+    std::array<std::uint64_t, 3> reservation{};
     std::uint64_t timer_slack = 0;
-    std::uint64_t blocked_signals = 0;  ///< bit N-1 stands for signal N
+    std::uint64_t blocked_signals = 0;  ///< the signal mask; bit N-1 stands for signal N
     std::uint64_t ignored_signals = 0;
-    std::array<std::uint64_t, 3> soft_limits{};  ///< RLIMIT_NOFILE, RLIMIT_RTPRIO, RLIMIT_NICE
-    bool socket_activated = false;               ///< true if LISTEN_PID named this process
+    /// The soft limits of RLIMIT_NOFILE, RLIMIT_RTPRIO and RLIMIT_NICE, in this order.
+    std::array<std::uint64_t, 3> soft_limits{};
+    bool socket_activated = false;  ///< true if systemd's LISTEN_PID named this process
 };
 
 /// Raises the calling thread to SCHED_FIFO at `priority`, unless its priority is already that high.
