@@ -40,7 +40,7 @@ bool may_propose(MemberId sender, const consensus::Command& command) {
     return std::visit(Visitor{sender}, command);
 }
 
-/// The size limit of a command. A larger command would not fit into one Append frame.
+/// The size limit of a forwarded command. It ensures that the command fits into one Append frame.
 constexpr std::size_t max_command_bytes = std::size_t{48} << 20;
 
 /// Returns the entry kind for `command`. Ordered messages, registry changes and client sessions are
@@ -55,10 +55,10 @@ raft::EntryKind kind_of(const consensus::Command& command) {
 
 }  // namespace
 
-/// Returns whether `command` must wait for the first commit of a durable incarnation. Once such an
-/// incarnation's log holds a command other than Join or Leave, it is never abandoned. So those
-/// commands wait until a commit shows that the founding has succeeded. To preserve their order,
-/// they also wait while earlier ones are still queued.
+/// Returns whether `command` must wait for the first commit of a durable incarnation. Join and
+/// Leave never wait. Any other command waits until a commit shows that the founding has succeeded,
+/// because a durable incarnation is never abandoned once its log holds such a command. To preserve
+/// the order, the command also waits while earlier commands are still queued.
 bool Appender::is_too_early(const consensus::Command& command) const {
     return context_.options.spec.durable && (group_.raft->commit_index() == 0 || !early_.empty()) &&
            !consensus::is_of_the_roster(command);
@@ -145,7 +145,7 @@ void Appender::take_early() {
     while (!early_.empty() && !context_.copy_budget.is_spent()) {
         Payload bytes = std::move(early_.front());
         early_.pop_front();
-        // Ignore errors: the requester sees the entry in the log, or reports unknown_outcome.
+        // Ignore errors. If the command is rejected, its request later ends as unknown_outcome.
         if (auto command = consensus::decode(bytes)) (void)take_now(*command, bytes);
     }
 }

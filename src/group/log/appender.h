@@ -45,8 +45,9 @@ public:
     /// Appends a command as it is, without adding a timestamp. The command may be rejected or lost
     /// without notice.
     void append(const consensus::Command& command);
-    /// Appends the commands that a durable group's leader held back until the incarnation's first
-    /// commit, once that commit has happened. Call it in every loop iteration.
+    /// Appends the commands that a durable group's leader held back, as far as the copy budget
+    /// allows. Appends nothing before the incarnation's first commit. Call it in every loop
+    /// iteration.
     void take_early();
 
 private:
@@ -76,7 +77,8 @@ public:
     Forwarder(const GroupState& group, FrameSender& sender, Stuck stuck)
         : group_(group), sender_(sender), stuck_(std::move(stuck)) {}
 
-    /// Queues `command`. If the leader rejects it, the ProposalReply carries `request`.
+    /// Queues `command`. If the leader rejects it, the leader sends a ProposalReply that carries
+    /// `request`, unless `request` is 0.
     void add(std::uint64_t request, Payload command);
     /// Calls flush() if the queued commands fill at least one frame. Returns false if that flush
     /// fails.

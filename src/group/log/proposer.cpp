@@ -65,16 +65,18 @@ void Proposer::send_ordered(io::SendOrdered& message, base::Nanos deadline, Stag
     if (error) context_.failed(serial, *error);
 }
 
-/// Returns the lowest request number that is still pending or may be retried, at most `serial`. The
-/// state machine may discard its deduplication records below this number.
+/// Returns the lowest number of a request that is queued, is pending, or is kept for a retry with
+/// an unknown outcome. Returns `serial` if that is lower or there is no such request. The state
+/// machine may discard this member's deduplication records below the returned number.
 RequestId Proposer::settled_below(RequestId serial) {
     const RequestId lowest = requests_.lowest(inside_.retries.lowest(serial));
     return changes_.empty() ? lowest : std::min(lowest, changes_.front().change.request);
 }
 
-/// Returns whether a registry change must be queued until a leader can accept it. A change does not
-/// wait for a lost quorum, which may never return. It also never waits for a later incarnation, in
-/// which the same path may name a different node.
+/// Returns whether a registry change must be queued until a leader can accept it. Once this member
+/// has joined, a change fails instead of waiting if the quorum is lost, because the quorum may
+/// never return. It also fails if the group is reset, because the same path may name a different
+/// node in the next incarnation.
 bool Proposer::has_to_wait() const {
     if (!group_.raft || !context_.joined) return !context_.was_joined && !context_.leaving;
     if (const auto why = check_can_commit()) return why->code == ErrorCode::no_leader;
@@ -230,10 +232,10 @@ void Proposer::refused(const wire::ProposalReply& reply) {
                   "leader_elected event");
 }
 
-/// Fails a request whose latest attempt was rejected. If that attempt was a retry, the request can
-/// be retried again, because the outcome of the original attempt is still unknown. A registry
-/// change can always be retried under its original number, so that it is applied only once even if
-/// a copy of it still reaches the leader.
+/// Fails a request whose latest attempt was rejected, and keeps it for a retry in two cases. A
+/// rejected retry is kept because the outcome of the original attempt is still unknown. A registry
+/// change is kept so that a retry reuses its number. The change is then applied only once, even if
+/// a duplicate of the rejected attempt still reaches the leader.
 void Proposer::refuse(RequestId serial, const Requests::Pending& request, ErrorCode code,
                       const std::string& why) {
     const auto command = consensus::decode(request.command);

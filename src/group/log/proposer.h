@@ -59,7 +59,8 @@ public:
     /// outcome has become known meanwhile, reports that instead. `staged` is null, or a copy of
     /// message_to_retry() with header space as for send_ordered().
     void retry(const io::RetryOrdered& again, StagedCopy* staged = nullptr);
-    /// Returns the data that a retry of `request` would send; empty if no ordered message is kept.
+    /// Returns the data that a retry of `request` would send. Returns an empty payload unless
+    /// `request` is an ordered message that can still be retried.
     Payload message_to_retry(RequestId request) const;
     /// Returns an error if this member has not joined, or has no quorum or no leader; else nullopt.
     std::optional<Error> check_can_commit() const;
@@ -71,7 +72,7 @@ public:
 
     // ---- failures of forwarding ----
     void refused(const wire::ProposalReply& reply);
-    /// Fails the request with would_block, because the link to the leader is full.
+    /// Fails the request with would_block. Called when the Forwarder could not send its command.
     void stuck(RequestId serial);
 
     // ---- outcomes from the log ----
@@ -129,8 +130,9 @@ private:
         Retries retries;                 ///< Requests that can be retried in this incarnation.
         /// The term of the last command that the leader rejected as no_leader.
         raft::Term refused_in = 0;
-        /// The time until which registry changes are queued while the term is still refused_in. The
-        /// wait is bounded, because that term's leader may stay in office.
+        /// After that rejection, registry changes are queued until this time or until the term
+        /// changes. The time limit is needed because the same leader may resume accepting commands
+        /// in the same term.
         base::Nanos refused_until{};
     } inside_;
 };

@@ -1,6 +1,5 @@
-// Replays a durable member's log after a restart. The result is the state machine at the last entry
-// that was delivered to the component, and the ordered messages that the component wants
-// redelivered.
+// Replays a durable member's log after a restart. The result is the state machine at the applied
+// index that was last persisted, and the ordered messages that the component wants redelivered.
 //
 //   ReplayedLog again = replay_log(stored, role, options.replay_from);
 #pragma once
@@ -21,11 +20,13 @@ struct ReplayedLog {
     };
     std::unique_ptr<consensus::StateMachine> machine;
     std::deque<ReplayedMessage> messages;
-    raft::Index from = 0;  ///< `messages` contains every ordered message from this log index on.
+    /// The log index at which replay_log() starts to collect `messages`, if it collects any.
+    raft::Index from = 0;
 };
 
-/// Replays `stored`. Collects the ordered messages from index `wanted` on, or none if `wanted` is
-/// nullopt.
+/// Replays `stored` up to its applied index. Collects the ordered messages from index `wanted` on,
+/// or from the oldest stored entry if that is later. Collects none if `wanted` is nullopt or `role`
+/// is witness.
 ReplayedLog replay_log(const io::LogStore::Stored& stored, Role role,
                        std::optional<raft::Index> wanted);
 

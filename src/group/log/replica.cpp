@@ -106,8 +106,8 @@ void Replica::compact_log(raft::Index applied) {
     const bool writes = context_.options.spec.durable;
     const std::size_t snapshot_threshold =
         writes ? group_.machine->registry().tree().bytes() / 4 : 0;
-    // The byte limit on the entries kept for lagging followers. It grows with the snapshot, because
-    // more entries accumulate while a larger snapshot is transferred.
+    // The byte limit on the entries kept for lagging followers. In a durable group it grows with
+    // the registry, because more entries accumulate while a larger snapshot is transferred.
     const std::size_t most_needed = std::max(limits.keep_bytes_needed, 2 * snapshot_threshold);
     const bool is_long = applied - log.snapshot()->index >= limits.after_entries;
     if (!is_long && applied_bytes_ < limits.after_bytes) return;

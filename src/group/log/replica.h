@@ -39,7 +39,8 @@ public:
     Writes(raft::Raft& raft, io::LogStore* store, std::uint64_t& number, Send send)
         : raft_(raft), store_(store), number_(number), send_(std::move(send)) {}
 
-    /// Writes this member's id and the initial snapshot. Call it first in a new incarnation.
+    /// Writes this member's id and the initial snapshot. Call it first after founding or joining an
+    /// incarnation, but not after recovering one from disk.
     void begin(base::Moment now, MemberId self);
 
     void add(base::Moment now, raft::Output& output);
@@ -49,7 +50,7 @@ public:
     /// scheduled up to that time do not run after a restart.
     void note_act(base::Nanos moment, raft::Index applied);
     void done(base::Moment now, const io::Written& written);
-    /// Passes the store the snapshot that replaces the compacted entries.
+    /// Passes `state`, the snapshot that replaces the compacted entries, to the store.
     void compact(std::shared_ptr<const raft::Snapshot> state) {
         if (store_ != nullptr) store_->compact(std::move(state));
     }
@@ -106,7 +107,8 @@ public:
     Replica(Context& context, const GroupState& group, Proposer& proposer,
             SyncHandler& sync_handler, io::LogStore* store, std::uint64_t& last_write, Steps steps);
 
-    /// Persists the initial state. Call it first in a new incarnation.
+    /// Persists the initial state. Call it first after founding or joining an incarnation, but not
+    /// after recovering one from disk.
     void begin() { writes_.begin(context_.time, context_.self); }
     void note_reboot() { first_term_ = ~raft::Term{0}; }
 
@@ -128,7 +130,8 @@ public:
     void note_act(Nanos moment) { writes_.note_act(moment, group_.machine->applied()); }
 
     raft::Index applied_index() const { return applied_index_; }
-    /// Returns the term of the entry at applied_index().
+    /// Returns the term of the last entry that this Replica applied, or 0 if it has applied none.
+    /// Installing a snapshot does not change it.
     raft::Term applied_term() const { return applied_term_; }
     /// Returns whether the entry that is being applied may predate the host's last reboot.
     bool is_before_start() const { return applied_term_ < first_term_; }
@@ -151,8 +154,9 @@ private:
     std::size_t may_send_ = 0;
     raft::Index applied_index_ = 0;
     raft::Term applied_term_ = 0;
-    /// The current term at the time when this member applied its first entry after a host reboot.
-    /// Until then it is the maximum Term value. It is 0 if the host has not rebooted.
+    /// Entries with a lower term than this may predate the host's last reboot. It is 0 unless
+    /// note_reboot() was called. That call sets it to the maximum value, and applying the next
+    /// entry lowers it to Raft's current term.
     raft::Term first_term_ = 0;
     std::size_t applied_bytes_ = 0;  ///< The bytes applied since the last compaction.
     /// Entries that compaction has removed from the log but that are not freed yet. Freeing 200,000

@@ -1,8 +1,12 @@
 // Tracks the component's requests that wait for a log entry, so that each completes exactly once.
 //
-// A request ends when its entry is applied here, when it is rejected, when its deadline passes, or
-// when an entry of a later term is applied first. In the last case the request is not in the log
-// before that entry, and could be appended later only if a delayed copy reached the new leader.
+// A request ends when its entry is applied here, when it is rejected, or when its deadline passes.
+// All requests end when this member installs a snapshot, abandons its incarnation or stops.
+//
+// A request also ends when an entry of a later term is applied first. The request is then not in
+// the log before that entry, and could be appended later only if a delayed copy reached the new
+// leader.
+//
 // Owned by a single GroupLoop.
 #pragma once
 
@@ -69,11 +73,11 @@ private:
     base::Numbered<Pending> pending_;
 };
 
-/// Keeps ordered messages and registry changes whose outcome is unknown, so that the component can
-/// retry them. A retry reuses the original request number (its serial) and is applied at most once
-/// (Raft thesis, section 6.3). Every member must keep deduplication records back to the oldest
-/// serial that may be retried, so this set is bounded in count, bytes and age. The oldest requests
-/// are dropped first.
+/// Keeps requests so that the component can retry them: ordered messages and registry changes whose
+/// outcome is unknown, and registry changes whose forwarding failed. A retry reuses the original
+/// request number (its serial) and is applied at most once (Raft thesis, section 6.3). Every member
+/// must keep deduplication records back to the oldest serial that may be retried, so this set is
+/// bounded in count, bytes and age. The oldest requests are dropped first.
 class Retries {
 public:
     static constexpr std::size_t most = 1024;
@@ -82,7 +86,7 @@ public:
     static constexpr base::Nanos max_age = std::chrono::seconds(30);
 
     struct Unknown {
-        /// The component's number for the latest attempt.
+        /// The request number under which the component made the latest attempt that was proposed.
         RequestId component_request = 0;
         Payload command;  ///< The encoded command, as it was proposed.
         base::Nanos since{};
@@ -100,7 +104,8 @@ public:
             forget(unknown_.begin()->first);
         }
     }
-    /// Records the outcome of a kept request whose entry was applied before any retry.
+    /// Records the outcome of a kept request whose entry has been applied, so that a later retry
+    /// can report it. Does nothing if the request is not kept.
     void settled(RequestId serial, RequestDone outcome) {
         const auto found = unknown_.find(serial);
         if (found != unknown_.end()) found->second.outcome = std::move(outcome);

@@ -30,7 +30,8 @@ public:
     Syncs(Context& context, AskLeader ask_leader)
         : context_(context), ask_leader_(std::move(ask_leader)) {}
 
-    /// Queues a sync request. It fails at `deadline`, or after request_timeout if that is earlier.
+    /// Queues a sync request. The request times out at `deadline`, or after request_timeout if that
+    /// is earlier.
     void ask(RequestId request, Nanos deadline = base::never);
     void on_turn();
     void answered(std::uint64_t round, std::uint64_t index);

@@ -13,12 +13,13 @@ namespace {
 constexpr Nanos refusal_timeout = std::chrono::seconds(5);
 /// A rejection is forgotten if it is not repeated within this time.
 constexpr Nanos refusal_memory = std::chrono::seconds(2);
-/// The rate limit for notices. In each interval, a text is posted at most once, and at most 10
-/// different texts are posted.
+/// The rate limit for SecurityNotice events. Within notice_interval, at most 10 notices are posted,
+/// and no two of them have the same text.
 constexpr Nanos notice_interval = std::chrono::minutes(1);
 constexpr std::size_t notices_an_interval = 10;
 
-/// Returns whether an attacker who tries a million tokens per second might find `token`.
+/// Returns whether `token` is short or has few distinct characters. An attacker who tries a million
+/// tokens per second might find such a token.
 bool is_guessable(const std::string& token) {
     constexpr std::size_t characters = 20;
     constexpr std::size_t different_ones = 8;

@@ -23,8 +23,8 @@ public:
     /// Drops a frame whose sender has an authorized key but a different deployment token. A Hello
     /// is answered with OtherDeployment, so that both sides can report the mismatch.
     void met_other_deployment(const io::FrameArrived& arrived, const wire::Frame& frame);
-    /// Warns the component if the deployment token is easy to guess. Groups that use the same token
-    /// one after another in a process produce only one warning.
+    /// Warns the component if the deployment token is easy to guess. Skips the warning if the
+    /// previous such warning in this process, for any group, was about the same token.
     void warn_if_token_is_weak();
     /// Records and reports that another member rejected this member's key or token.
     void refused(const std::string& reason);
@@ -41,7 +41,8 @@ private:
     const Peers& peers_;
     FrameSender& sender_;
     io::Transport& transport_;
-    /// The start of the current series of rejections; never if there is none.
+    /// The start of the latest series of rejections. It is base::never if there has been no
+    /// rejection, or if an authenticated frame has arrived since the last one.
     Nanos refused_since_ = base::never;
     Nanos refused_at_ = base::long_ago;  ///< The time of the latest rejection.
     std::string reason_;

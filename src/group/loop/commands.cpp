@@ -33,10 +33,10 @@ bool needs_a_leader(const io::Command& command) {
            !std::holds_alternative<io::LeaveGroup>(command);
 }
 
-/// Returns whether `command` must be queued while this member joins its first group. That applies
-/// to all commands that need a leader, with these exceptions: registry changes have their own queue
-/// in the Proposer, a retry refers to a request made after joining, and Resign and SetPriority are
-/// local.
+/// Returns whether `command` must be queued while this member joins the group for the first time.
+/// That applies to all commands that need a leader, with these exceptions: registry changes have
+/// their own queue in the Proposer, a retry refers to a request made after joining, and Resign and
+/// SetPriority are local.
 bool waits_for_join(const io::Command& command) {
     return needs_a_leader(command) && !std::holds_alternative<io::SendTransaction>(command) &&
            !std::holds_alternative<io::RetryOrdered>(command) &&
@@ -56,7 +56,7 @@ Payload* unencoded_data_of(io::Command& command) {
 }
 }  // namespace
 
-/// Handles each kind of command. Group has already checked the commands' sizes.
+/// Handles each kind of command. The public Group class has already checked the size limits.
 struct GroupLoop::Impl::Commands {
     Impl& loop;
     StagedCopy* staged = nullptr;  ///< The copy of a large command's data, or null.
@@ -352,10 +352,11 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
     std::visit(Commands{*this, staged.get()}, command);
 }
 
-/// Returns whether this member is likely to join its first group soon, so that requests should wait
-/// instead of failing. Outside an incarnation, that is assumed while any peer answers Hellos, and
-/// during the wait after startup in which this member supports no leader. Inside an incarnation, it
-/// is assumed only with a quorum, because the peers of a restarted durable member may stay down.
+/// Returns whether this member is likely to join the group soon for the first time, so that
+/// requests should wait instead of failing. Outside an incarnation, joining is likely while any
+/// peer answers Hellos, and during the wait after startup in which this member supports no leader.
+/// Inside an incarnation, it is likely only with a quorum, because the peers of a restarted durable
+/// member may stay down.
 bool GroupLoop::Impl::is_joining_first_group() const {
     if (came_in_ || context_.leaving) return false;
     if (inside_) return watch_.has_quorum();
@@ -366,9 +367,10 @@ bool GroupLoop::Impl::is_joining_first_group() const {
            });
 }
 
-/// Handles the requests that were queued while this member was joining its first group, in order. A
-/// request leaves the queue when the joining ends or its deadline passes. It is then handled like a
-/// new request, and so fails if this member has not joined.
+/// Handles, in order, the requests that were queued while this member was joining the group for the
+/// first time. A request leaves the queue when its deadline passes or is_joining_first_group()
+/// becomes false. It is then handled like a new request, and so fails if this member has not
+/// joined.
 void GroupLoop::Impl::go_on_with_requests() {
     if (!came_in_) came_in_ = !proposer_.check_can_commit();
     while (!early_requests_.empty() && !context_.copy_budget.is_spent()) {

@@ -71,7 +71,7 @@ struct GroupLoop::Impl::Effects {
             context.outbox.post(MemberLeft{member.id, member.name, effect.reason});
         }
         // Close the link to the departed member. The transport still sends the frames that are
-        // queued on it, such as the one that reports that its Leave has committed.
+        // queued on the link, so the member can learn that its Leave has committed.
         loop.sender_.close_unless_reused(member.endpoint);
     }
 
@@ -80,9 +80,9 @@ struct GroupLoop::Impl::Effects {
         if (message.from == context.self) {
             loop.proposer_.applied(RequestDone{message.request, {}, effect.index, {}});
         }
-        // Deliver the message if this member's Join precedes it in the log. With replay_from, also
-        // deliver the messages that were committed while this member was evicted. A witness
-        // delivers none.
+        // Deliver the message if this member is in the roster at this point of the log. With
+        // replay_from, deliver it even if this member is not, for example after an eviction. A
+        // witness delivers no messages.
         const bool wants_all = context.options.member.replay_from.has_value();
         if (!(context.joined || wants_all) || context.options.member.role == Role::witness) return;
         // This entry is the last applied entry, so applied_term() is its term.
@@ -132,7 +132,7 @@ struct GroupLoop::Impl::Effects {
     }
 
     void operator()(const consensus::VoteRejected& effect) const {
-        // The poll had closed, or this member was no longer in it. Stop resending the vote.
+        // Stop resending this member's vote once it is rejected, for example by a closed poll.
         if (effect.voter == context.self) loop.inside_->own_votes.settled(effect.poll);
     }
 
@@ -247,8 +247,8 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     std::set<PollId> already_asked;
     for (const auto& [id, poll] : machine.open_polls()) {
         already_asked.insert(id);
-        // If the snapshot has neither the poll nor its result, report the poll as lost: so many
-        // polls have closed since that its result was discarded.
+        // If the snapshot has neither the poll nor its result, the result was discarded to make
+        // room for newer results. Report the poll as lost.
         if (!restored.find_poll(id) && !restored.find_result(id)) own_votes.report_lost(poll);
     }
     std::set<PollId> known_actions;

@@ -81,8 +81,8 @@ bool FrameGate::lets_in(const wire::Header& header, const wire::Body& body) {
         if (header.incarnation) ++drops.other_incarnation;
         return !header.incarnation;
     }
-    // Before entering an incarnation, accept frames only from the incarnation that this member is
-    // joining or whose founding it accepted.
+    // The frame must come from this member's incarnation. If this member is in none yet, the frame
+    // must come from the incarnation that it is joining or whose founding it accepted.
     const bool ours = group_.machine ? header.incarnation == group_.incarnation()
                                      : joining_.asks(header.incarnation) ||
                                            promises_.has_accepted(header.incarnation);

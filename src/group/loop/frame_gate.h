@@ -1,7 +1,7 @@
 // Filters incoming frames. A frame must belong to this group, and any receiver that it names must
 // be this member. Raft messages, proposals and other frames that are specific to an incarnation
 // must come from the incarnation that this member is in or is joining. Dropped frames are counted
-// by cause.
+// by cause, except those that this member sent itself.
 //
 //   if (const auto frame = gate.read(bytes); frame && gate.lets_in(frame->header, frame->body)) …
 //

@@ -1,5 +1,5 @@
-// Handles incoming frames, which are untrusted. Each is checked once here, then counted as dropped
-// or dispatched to the responsible part. This file also sends Raft's messages.
+// Handles incoming frames, which are untrusted. Each frame is checked here, and is then either
+// dropped or dispatched to the responsible part of the loop. This file also sends Raft's messages.
 #include <algorithm>
 
 #include "group/loop/loop_impl.h"
@@ -8,8 +8,9 @@ namespace quorate::group {
 
 namespace {
 
-/// If a peer was silent for this long, messages to it may have been lost with a connection. The
-/// transport does not drop a stalled connection any earlier (net/transport/dead_connection.h).
+/// If a peer was silent for this long, the transport may have closed the stalled connection to it
+/// and lost the messages in transit. The transport never does so after a shorter stall
+/// (net/transport/dead_connection.h).
 constexpr Nanos partition_silence = std::chrono::milliseconds(1500);
 
 /// Returns whether a commit waits for `outgoing`: an acknowledgement, or the Append that ends a
@@ -49,9 +50,10 @@ void GroupLoop::Impl::take_frame(const io::FrameArrived& arrived) {
     // Ignore this member's own frames, which arrive if its seed list contains its own endpoint.
     // Also ignore frames whose key does not match their sender.
     if (header.sender == context_.self || !access_.may_speak_for(arrived, header)) return;
-    // Drop frames that were sent before the sender's latest restart. An application message or
-    // Farewell must never be attributed to the restarted process, so these are checked against
-    // addressed_run_of(), which also works if this member has no data directory.
+    // Drop frames that were sent before the sender's latest restart. If this member has no data
+    // directory, run_of() returns 0 and so lets such frames pass. Application messages and
+    // Farewells must never be attributed to the restarted process, so they are checked against
+    // addressed_run_of(), which works without a data directory.
     const bool is_of_one_run = std::holds_alternative<wire::AppMessages>(frame->body) ||
                                std::holds_alternative<wire::Farewell>(frame->body);
     if (header.run <
@@ -92,23 +94,24 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     const wire::Standing& theirs = reply.standing;
     const Peer* peer = peers_.find(from.sender);
     if (!inside_ || theirs.incarnation != group_.incarnation()) return;
-    // Require a recently heard leader as well as a quorum. The followers of a leader that was
-    // restored from a backup still answer this member's pre-votes, which looks like a quorum.
+    // This member counts as having a leader only if it has a quorum and has heard a leader
+    // recently. A quorum alone is not enough, because followers still answer this member's
+    // pre-votes when their leader was restored from a backup.
     const bool is_led = watch_.has_quorum() && watch_.is_led();
     const Nanos asked_at = introductions_.asked_at(reply);
     if ((is_led && group_.leader()) || peer == nullptr || asked_at == base::long_ago) return;
     if (!is_led && asked_at > peer->run_known_at && theirs.leader == from.sender && theirs.lease) {
         return give_way_to(from.sender);
     }
-    // Contact the leader that the reply names. The sender is about to exit because its data is
-    // outdated, and it may be this member's only seed.
+    // Contact the leader that the reply names. The sender may be this member's only seed, and it is
+    // about to exit if its data is outdated.
     if (!theirs.leader_endpoint.empty()) peers_.greet(theirs.leader_endpoint, now());
 }
 
 /// Returns whether the sender claims to know a later run of this member, which would mean that this
 /// member's data directory is an old copy. The sender must be in the roster or in the Raft
-/// configuration. The latter suffices because a voter that was evicted when the copy was made may
-/// be the leader by now.
+/// configuration. A sender that is only in the configuration counts too, because a voter that the
+/// old copy lists as evicted may be the leader by now.
 bool GroupLoop::Impl::is_outdated_copy(const wire::Header& from) const {
     return context_.options.spec.durable && inside_ && group_.counts(from.sender) &&
            from.receiver_run > context_.run;
@@ -240,7 +243,9 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     if (!inside_ || !theirs.incarnation || theirs.incarnation == group_.incarnation()) return;
     if (const auto why = watch_.met_other_incarnation(from.sender, *peer)) {
         give_up(*why);
-        sizes_.consider_former(from.sender, reply);  // The JoinRequest must carry the right size.
+        // If the other incarnation has this member's former or configured group size, revert to it
+        // first, because the leader refuses a JoinRequest with a different size.
+        sizes_.consider_former(from.sender, reply);
         joining_.ask(theirs.incarnation, theirs.leader_endpoint);
     }
 }
@@ -300,7 +305,7 @@ void GroupLoop::Impl::take_raft(const wire::Header& from, const raft::Message& m
     }
     group_.raft->receive(context_.time, from.sender, message);
     observation_.on_raft_step();
-    // The candidate claims that the leader is dead. Probe the leader instead of trusting the claim.
+    // If a candidate claims that the leader is dead, probe the leader to verify the claim.
     const auto* request = std::get_if<raft::ElectionRequest>(&message);
     if (request && request->dead_leader && request->dead_leader == group_.leader() &&
         request->dead_leader != context_.self) {

@@ -6,7 +6,8 @@
 //   longer-lived parts also read them.
 // - Proposer, QuorumWatch and Sizes survive. Each keeps its per-incarnation state in one struct,
 //   which it resets.
-// - ClientProxy survives, because the server that holds the clients' connections does. It is reset.
+// - ClientProxy survives, because the server that holds the clients' connections keeps running.
+//   The proxy's state is reset.
 // - ArmedActions survives, so that an action that has already fired is still reported.
 // - The group clock survives, because pending actions depend on it.
 // - Questions survives, because questions do not use the log. Pending questions fail.

@@ -55,7 +55,8 @@ void GroupLoop::Impl::enter(std::shared_ptr<const raft::Snapshot> snapshot,
 }
 
 void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
-    // Events delivered before the restart are not redelivered, except as requested by replay_from.
+    // Events up to the persisted applied index are not redelivered, except as requested by
+    // replay_from.
     const MemberOptions& member = context_.options.member;
     ReplayedLog again = replay_log(stored, member.role, member.replay_from);
     context_.log_info("recovered from the data directory: run " + std::to_string(context_.run) +
@@ -162,8 +163,8 @@ void GroupLoop::Impl::report_joined() {
     messages_.admit_waiting();
 }
 
-/// This member takes a new id, but stays bound by the leases that it has granted: it supports no
-/// leader of another incarnation until they have expired.
+/// Abandons the incarnation. This member takes a new id, but stays bound by the leases that it has
+/// granted: it supports no leader of another incarnation until they have expired.
 void GroupLoop::Impl::give_up(const std::string& why) {
     if (context_.options.probe.gives_up) context_.options.probe.gives_up();
     context_.log_info("resetting the group (abandoning its incarnation): " + why);
@@ -213,7 +214,8 @@ void GroupLoop::Impl::leave_incarnation() {
     client_proxy_.reset();
 }
 
-/// Takes a new id, which no peer knows yet, and resets all state that is keyed by member id.
+/// Takes a new id, which no peer knows yet, and resets the per-peer state of FrameSender, Links,
+/// Messages and Detection.
 void GroupLoop::Impl::reset_identity() {
     context_.take_another_id();
     sender_.forget_all();
@@ -248,9 +250,9 @@ bool GroupLoop::Impl::is_overruled() {
     return now() - std::max(not_overruled_at_, context_.stall_ended_at) >= 2 * election_max;
 }
 
-/// Handles a group that continues without entries that this member knows to be committed. That
-/// happens only in a durable group, after a data directory was restored from a backup. A member
-/// with a data directory stops, and a member without one abandons its incarnation.
+/// Handles a group that continues without entries that this member knows to be committed. That can
+/// happen in a durable group after a data directory was restored from a backup. A member with a
+/// data directory stops, and a member without one abandons its incarnation.
 void GroupLoop::Impl::give_way_to(MemberId leader) {
     if (context_.run == 0) return give_up("the leader's log conflicts with committed entries");
     refuse(
@@ -306,8 +308,8 @@ void GroupLoop::Impl::send_farewell() {
     if (!inside_ || leadership_.is_kept()) return;
     const raft::Configuration& configuration = group_.raft->configuration();
     const wire::Farewell farewell{group_.term(), context_.leaving};
-    // If this member's Leave is committed, all members learn of it from the log. Then send Farewell
-    // only to the voters, so that the next election is not delayed.
+    // If this member's Leave is committed, all members learn of it from the log. Then only the
+    // voters need a Farewell, which lets them hold the next election without delay.
     const bool leave_committed = !group_.has(context_.self);
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;

@@ -39,8 +39,8 @@ public:
     /// every peer_timeout / 2. Each such retry closes the old link first, so that frames do not
     /// accumulate.
     bool reaches(MemberId id);
-    /// Forgets when each evicted member is to be retried. Called when this member abandons its
-    /// incarnation.
+    /// Clears the retry times that reaches() keeps for evicted members. Called when this member
+    /// abandons its incarnation.
     void reset() { retry_at_.clear(); }
 
 private:
@@ -58,7 +58,7 @@ private:
     Inspections& inspections_;
     Nanos tidied_at_{};
     std::vector<std::string_view> in_use_;  ///< Scratch space for on_heartbeat().
-    /// For each evicted member, when reaches() next returns true.
+    /// For each silent evicted member, the earliest time at which reaches() allows another retry.
     std::map<MemberId, Nanos> retry_at_;
 };
 

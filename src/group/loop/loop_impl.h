@@ -53,7 +53,8 @@ private:
 
     // ---- group_loop.cpp ----
     void notice_lateness();
-    /// Runs timers, processes Raft's output and publishes the results, after the inputs.
+    /// Runs timers, processes Raft's output and publishes the results. Called after the loop
+    /// iteration's inputs have been handled.
     void settle();
     void on_heartbeat();  ///< Runs the periodic work that needs no exact deadline.
     void notice_leader();
@@ -114,9 +115,9 @@ private:
     /// and this resets the state that is kept about it.
     void notice_run(MemberId id, std::uint64_t run);
     void report_joined();
-    /// Abandons the incarnation, in this order: withdraws the leases, sends Farewell, posts
-    /// LeaderLost, fails all pending requests, destroys the replica, takes a new id, and restarts
-    /// discovery.
+    /// Abandons the incarnation, in this order: withdraws the leases, sends Farewell if that is
+    /// safe, reports the loss of the leader, fails all pending requests, destroys the replica,
+    /// takes a new id, restarts discovery, and posts GroupReset.
     void give_up(const std::string& why);
     bool is_overruled();
     void give_way_to(MemberId leader);
@@ -176,8 +177,8 @@ private:
     /// The unfinished copy of the first backlog command's data, which the next loop iteration
     /// continues; null if no copy is in progress.
     std::unique_ptr<StagedCopy> staged_;
-    /// A request that needs a leader and was made while this member was still joining its first
-    /// group.
+    /// A request that needs a leader and was made while this member was still joining the group for
+    /// the first time.
     struct EarlyRequest {
         io::Command command;
         Nanos deadline{};
@@ -186,8 +187,9 @@ private:
     std::deque<EarlyRequest> early_requests_;
     /// True from the first time that this member is in the group with a quorum and a leader.
     bool came_in_ = false;
-    /// The last time at which is_overruled() found no lease-holding leader whose log conflicts with
-    /// this member's committed entries.
+    /// The time from which is_overruled() measures how long a lease-holding leader's log has
+    /// conflicted with this member's committed entries. Each call that cannot confirm such a
+    /// conflict sets it to the current time.
     Nanos not_overruled_at_{};
 
     // ---- status and diagnostics ----

@@ -86,8 +86,8 @@ void Admission::admit_self() {
 /// Returns how a newcomer's spec differs from the required spec, or nullopt if it matches.
 ///
 /// While the group is growing, the required size is the new one. That way no member is admitted
-/// without knowing the new size. It also lets a member rejoin that was already restarted with the
-/// new size, which matters because the resize may need that member to complete.
+/// without knowing the new size. Also, a member that was already restarted with the new size can
+/// rejoin, which matters because the resize may be unable to complete without that member.
 ///
 /// Once the group has changed its timing, any timing is accepted, and the newcomer adopts the
 /// group's timing from the log.
@@ -179,8 +179,9 @@ void Admission::on_heartbeat() {
     if (!group_.leads() || !group_.raft->established() || group_.raft->handing_on()) return;
     for (const MemberRecord& member : group_.roster()) {
         if (member.id == context_.self) continue;
-        // Measure silence only from when this leader was elected and the member entered the roster.
-        // is_silent() also ignores the time before this leader's own last stall.
+        // Measure silence from this leader's election or from the member's entry into the roster,
+        // whichever is later. is_silent() also ignores the time before this leader's own last
+        // stall.
         const auto entered = entered_at_.find(member.id);
         const Nanos since = entered != entered_at_.end() ? entered->second : context_.now();
         const bool silent = detection_.is_silent(member.id, std::max(watch_.led_since(), since));
@@ -199,8 +200,8 @@ void Admission::on_heartbeat() {
 }
 
 /// Proposes a Join that updates the roster if `member` has a new endpoint. Does nothing while a
-/// Join or Leave for the member is pending. The former would be redundant, and a Join after a Leave
-/// would readmit the member.
+/// Join or Leave for the member is pending: a second Join would be redundant, and a Join after a
+/// Leave would readmit the member.
 void Admission::note_move(const MemberRecord& member) {
     const std::string& endpoint =
         member.id == context_.self ? sender_.own_endpoint() : sender_.endpoint_of(member);

@@ -71,7 +71,8 @@ private:
     std::map<MemberId, Newcomer> newcomers_;
     /// For each member being evicted, the earliest time to propose its Leave again.
     std::map<MemberId, Nanos> evicting_;
-    /// The time when this member first saw each member in the roster.
+    /// For each roster member, when it was first seen in the roster. Its peer timeout starts no
+    /// earlier.
     std::map<MemberId, Nanos> entered_at_;
 };
 

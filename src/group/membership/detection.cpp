@@ -42,8 +42,9 @@ void Detection::probe_answered(const io::ProbeAnswered& answer) {
         suspicion.asked = false;
         suspicion.probe_at = context_.now() + suspicion.pause;
         suspicion.pause = std::min(2 * suspicion.pause, context_.timing().heartbeat);
-        // A refusal is evidence only if the peer was known to listen at this endpoint before the
-        // probe started. Otherwise the probe may predate the peer's process.
+        // A refused connection is evidence of death only if the peer was known to listen at this
+        // endpoint before the probe started. Otherwise the peer may have started listening after
+        // the probe.
         const Peer* peer = peers_.find(id);
         const bool known =
             peer == nullptr || (peer->known_at < suspicion.probed_at && peer->located);
@@ -75,8 +76,8 @@ void Detection::speaks(MemberId id) {
     const Peer* peer = peers_.find(id);
     if (peer == nullptr || !peer->dead) return;
     // A volatile member never reuses its id after a Farewell, so it stays dead. A durable member
-    // can return, and must be revived here if it was restored from a backup: its run number has
-    // then not increased, so starts_again() ignores it.
+    // can return, and starts_again() normally revives it. But the run number of a member that was
+    // restored from a backup may not have increased, so that member must be revived here.
     if (peer->sent_farewell && !context_.options.spec.durable) return;
     if (peer->dead_at + 4 * context_.timing().election_max < context_.now()) lift(id);
 }
@@ -104,7 +105,8 @@ void Detection::lift(MemberId id) {
 
 bool Detection::is_silent(MemberId id, Nanos since) {
     const Nanos timeout = context_.timing().peer_timeout;
-    // Restart the count at a timing change, so that a shorter timeout does not apply retroactively.
+    // Measure silence from no earlier than the last timing change, so that a shorter timeout does
+    // not apply retroactively.
     const Nanos sign =
         std::max({last_heard_at(id), since, context_.stall_ended_at, context_.retimed.at});
     if (sign + timeout <= context_.now()) return true;
