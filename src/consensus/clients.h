@@ -3,7 +3,7 @@
 // order, even across leader changes.
 //
 //   clients.open(session, {…, .link = index});
-//   if (clients.take_turn({session, link, 1})) …            // true only the first time
+//   if (clients.take_turn({session, index, 1})) …           // true only the first time
 //
 // A deterministic value type. Not thread-safe.
 #pragma once

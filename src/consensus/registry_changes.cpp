@@ -73,7 +73,7 @@ void StateMachine::take(std::uint64_t index, const ChangeRegistry& command, Effe
         RegistryChanged{command.from, command.request, index, std::move(outcome), command.visit});
 }
 
-/// Applies the transaction on behalf of `session`, which is 0 if the caller has no session.
+/// Applies the transaction on behalf of `session`, which is 0 if the requester has no session.
 registry::Outcome StateMachine::change_registry(std::uint64_t index, const ChangeRegistry& command,
                                                 std::uint64_t session) {
     const std::vector<std::string_view> identities(command.identities.begin(),
@@ -104,11 +104,14 @@ bool StateMachine::is_repeated(std::uint64_t index, const ChangeRegistry& comman
     return false;
 }
 
-/// Returns the registry's change number (ZooKeeper's zxid) for log index `index`: the epoch shifted
-/// left by 22 bits, plus the index. The result increases across incarnations, because the epoch
-/// grows by at least the number of seconds between two foundings, and no group commits 2^22 entries
-/// per second. Subtracting first_epoch (July 2017) keeps the result below 2^53 until 2085, so
-/// programs that store all numbers as doubles can compare it exactly.
+/// Returns the registry's change number (ZooKeeper's zxid) for log index `index`:
+///   ((epoch - first_epoch) << 22) + index
+/// An epoch at or below first_epoch is used without the subtraction.
+///
+/// If the founders' wall clocks are correct, the result increases across incarnations: the epoch
+/// then grows by about one per second between two foundings, and no group commits 2^22 entries per
+/// second. Subtracting first_epoch (July 2017) keeps the result below 2^53 until 2085, so programs
+/// that store all numbers as doubles can compare it exactly.
 std::uint64_t StateMachine::change_number(std::uint64_t index) const {
     constexpr std::uint64_t first_epoch = 1'500'000'000;
     constexpr int bits_a_second = 22;
@@ -136,7 +139,7 @@ void StateMachine::end_session(std::uint64_t index, MemberId member, Departure r
 }
 
 void StateMachine::take(std::uint64_t index, const EndLocks& command, Effects& /*effects*/) {
-    if (orphaned_locks_.erase(command.session) == 0) return;  // a duplicate proposal
+    if (orphaned_locks_.erase(command.session) == 0) return;  // the session's locks are gone
     registry_.end_locks(command.session, change_number(index));
 }
 

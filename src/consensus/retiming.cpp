@@ -33,8 +33,8 @@ void StateMachine::take(std::uint64_t index, const Retime& command, Effects& eff
         return;
     }
     const bool same = wanted == spec();
-    // If a pending change already set this timing, keep its log index, so that the wait for the
-    // leases of the former timing to expire does not restart.
+    // If a pending change already set this timing, keep that change's log index. A new index would
+    // restart the wait for the former timing's leases to expire.
     const Retiming next{command.requester, command.request,
                         same && retiming_ ? retiming_->since : index, longest_lease()};
     if (retiming_) {

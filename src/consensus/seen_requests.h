@@ -51,9 +51,9 @@ public:
     /// Marks the request just recorded as rejected, so that a duplicate is reported as rejected
     /// too.
     void was_refused(MemberId member, std::uint64_t serial);
-    /// Discards the windows of members until at most `most` remain. Discards first those of members
-    /// that are not in the group (`is_in` returns false), and within each class the least recently
-    /// active.
+    /// Discards members' windows until at most `most` remain. Members that are not in the group
+    /// (`is_in` returns false) lose theirs first, then the other members. In both cases the least
+    /// recently active member goes first.
     void bound(std::size_t most, const std::function<bool(MemberId)>& is_in);
 
     const std::map<MemberId, OfMember>& all() const { return members_; }

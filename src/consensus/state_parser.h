@@ -21,7 +21,9 @@ public:
     /// Parses the next piece. Returns false if the snapshot is invalid, after which add() must not
     /// be called again.
     bool add(std::string_view piece);
-    /// Returns the restored state machine, or nullopt if the snapshot is incomplete or invalid.
+    /// Returns the restored state machine, or nullopt if the snapshot is incomplete or invalid. A
+    /// snapshot counts as complete if it omits the whole client section or the whole registry tree,
+    /// as a witness's snapshot does.
     std::optional<StateMachine> take();
 
 private:
