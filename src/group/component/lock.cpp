@@ -121,10 +121,10 @@ private:
     bool is_confirmed(std::uint64_t session) const {
         const group::PublishedSession& shown = backend_->session();
         const base::Nanos until = shown.until(session);
-        // Read the clock after the session's lease, so that a preemption in between cannot make an
-        // expired lease look valid. If the lease looks expired, read it again: the worker may just
-        // have renewed it, and does not wake the component for a timely renewal
-        // (InprocMailbox::publish_session()).
+        // Read the lease's expiry first and the clock second, so that a preemption in between
+        // cannot make an expired lease look valid. If the lease looks expired, read its expiry
+        // again. The worker may just have renewed the lease, and does not wake the component for a
+        // timely renewal (InprocMailbox::publish_session()).
         const base::Nanos now = backend_->elapsed();
         return now < until || now < shown.until(session);
     }
@@ -147,8 +147,8 @@ private:
     std::string blocker_;  ///< the name of the nearest conflicting node ahead, as of the last check
     /// The path that watched() returns: the blocker's or the queue's; empty if not blocked
     std::string waits_for_;
-    /// The id of the session that owns this contender's node, or 0 unless it is this contender's
-    /// turn to hold the lock.
+    /// While it is this contender's turn to hold the lock, the id of the session that owns the
+    /// contender's node. Otherwise 0.
     std::atomic<std::uint64_t> session_{0};
     std::uint64_t token_ = 0;
     /// The token last reported to `granted`; 0 after a loss or release.

@@ -1,6 +1,7 @@
 // Tracks a component's requests from their acceptance until their outcome is dispatched. It holds
-// their callbacks and a copy of each short topic and message. The constructor reserves the memory,
-// so that neither a request nor its outcome calls the allocator. The class is not thread-safe.
+// their callbacks and a copy of each short topic and message. The constructor reserves memory, so
+// that requests and their outcomes call the allocator only if that reservation runs out. The class
+// is not thread-safe.
 #pragma once
 
 #include <cstddef>

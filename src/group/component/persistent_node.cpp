@@ -48,8 +48,8 @@ void PersistentNode::set(std::string data) {
 }
 
 /// Clears any permanent error, so that creation is tried again and a new failure is reported. Then
-/// schedules follow() for the next dispatch instead of calling it, because it may call user
-/// handlers, which may only run in a dispatch.
+/// schedules follow() for the next dispatch. A direct call is not allowed, because follow() may
+/// call user handlers, which must run only in a dispatch.
 void PersistentNode::restart() {
     if (std::exchange(failed_permanently_, false)) reason_.reset();
     if (backend_->usable()) backend_->recheck(weak_from_this());
@@ -76,9 +76,9 @@ void PersistentNode::reconcile() {
         const registry::Node* node = backend_->tree().find(path_);
         const bool own = node->session == backend_->session().session();
         // A lock's node outlives its session for a while, and its former owner may remove it early.
-        // Any other node of an old session must not be removed: the group may have deleted it
-        // already, and another component may have created a node at that path that this member
-        // cannot see yet.
+        // Any other node of an old session must not be removed, because this member's tree may be
+        // stale. The group may have deleted the node already, and another component may have
+        // created a new one at the same path.
         const bool may_remove = own || how_.lifetime == registry::Lifetime::lock;
         if (may_remove && (!wanted_ || removal_requested_ || !own)) return remove();
         if (own && to_write_) write();
@@ -107,9 +107,9 @@ bool PersistentNode::can_be_made() {
     return !taken;
 }
 
-/// Searches for a node that an earlier, unconfirmed request may have created: one that belongs to
-/// the current session and has this object's name, apart from any sequence number. If it exists,
-/// records it as this object's node and returns true.
+/// Searches for a node that an earlier, unconfirmed request may have created. The node must belong
+/// to the current session and have the path `how_.path`, apart from any sequence number. If there
+/// is one, records it as this object's node and returns true.
 bool PersistentNode::adopt() {
     may_be_there_ = false;
     const registry::Node* parent = backend_->tree().find(registry::parent_of(how_.path));
@@ -160,8 +160,8 @@ void PersistentNode::made(const RequestDone& done) {
         stage_ = Stage::absent;  // another component created the parent concurrently
         return try_later();
     }
-    // A retry of a request that was already applied may succeed without parts, or fail with
-    // too_late. The node may then exist at an unknown path.
+    // If the request was already applied, its retry may succeed with an empty `done.parts`, or fail
+    // with too_late. The node may then exist at an unknown path.
     may_be_there_ = !done.error || done.error->code == ErrorCode::too_late;
     stage_ = Stage::absent;
     if (done.error) refuse(*done.error);

@@ -2,7 +2,7 @@
 // again in each new session, and removes it when it is no longer wanted. Lock and Presence are
 // built on it.
 //
-//   auto node = std::make_shared<PersistentNode>(backend, how, told);
+//   auto node = std::make_shared<PersistentNode>(backend, create, callback);
 //   node->want();        // schedules the creation for the next dispatch
 //   node->follow();      // call when the tree or the session has changed
 //   if (const registry::Node* own = node->find()) …
@@ -34,8 +34,9 @@ namespace quorate::group {
 class PersistentNode final : public TreeListener,
                              public std::enable_shared_from_this<PersistentNode> {
 public:
-    /// A callback that receives the node's path once it exists, or the error that prevented its
-    /// creation or a change of its data. A repeated creation error is reported once.
+    /// A callback that receives the node's path each time the node is created. It also receives
+    /// node_exists, and any permanent error in creating the node or changing its data. A repeated
+    /// creation error is reported once.
     using StatusCallback = std::function<void(const PartDone&)>;
 
     PersistentNode(std::shared_ptr<const RegistryBackend> backend, registry::Create how,
@@ -100,7 +101,7 @@ private:
     /// searches for it.
     bool may_be_there_ = false;
     bool to_write_ = false;            ///< true if new data has yet to be written to the node
-    bool removal_requested_ = false;   ///< true once removal was requested, whatever the outcome
+    bool removal_requested_ = false;   ///< true once removal of the current node was attempted
     bool in_flight_ = false;           ///< true while a request is in flight
     RequestId open_ = 0;               ///< the request with an unknown outcome; 0 if none
     base::Nanos again_at_{};           ///< the earliest time for the next request (CLOCK_MONOTONIC)

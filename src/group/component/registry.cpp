@@ -354,7 +354,7 @@ void Registry::Impl::follow() {
 
 std::size_t Registry::Impl::dispatch() {
     published_.take_news();
-    struct WakeOnExit {  // schedules another dispatch, also if a handler throws
+    struct WakeOnExit {  // schedules another dispatch if `wanted` is true or a handler throws
         const group::RegistryBackend& backend;
         bool wanted = true;
         ~WakeOnExit() {
@@ -373,9 +373,9 @@ std::size_t Registry::Impl::dispatch() {
     const bool others = published_.is_watched() && publish_watched_paths();
     follow();  // a handler may have awaited a request, whose change must now be visible
     // If a newer tree arrived during this dispatch, the listeners and views may not have seen it.
-    // The worker compared it with the old watched paths, so it may not wake the component for it.
-    // Dispatch again if the paths have changed, or if this call only resumed an interrupted round
-    // of notifications.
+    // The worker checked that tree against the old watched paths, and so might not wake the
+    // component. Therefore dispatch again if the paths have changed, or if this call only resumed
+    // an interrupted round of notifications.
     wake_on_exit.wanted = (others || resumes) && trees_read_ != read;
     return handled;
 }
@@ -383,7 +383,7 @@ std::size_t Registry::Impl::dispatch() {
 Session Registry::Impl::session() const {
     if (!backend_->usable() || published_.session().session() == 0) return Session::lost;
     const bool quorum = published_.summary().quorum;
-    if (published_.session().session() == 0) return Session::lost;  // ended between the reads
+    if (published_.session().session() == 0) return Session::lost;  // it has just ended
     return quorum ? Session::connected : Session::suspended;
 }
 

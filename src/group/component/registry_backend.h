@@ -1,6 +1,6 @@
 // Defines the interface between a component's Registry and its group: the state that the worker
-// publishes, and functions that submit requests. Locks and presences share the backend and may
-// outlive the group, in which case `open` is false.
+// publishes, and functions that submit requests. Lock and Presence objects share this
+// RegistryBackend and may outlive the group. Once the group is destroyed, `open` is false.
 #pragma once
 
 #include <algorithm>
@@ -24,7 +24,8 @@ namespace quorate::group {
 class TreeListener {
 public:
     virtual ~TreeListener() = default;
-    /// Rechecks the registry. Returns the number of user handlers that ran.
+    /// Rechecks the registry. Returns the number of user handlers that ran, not counting
+    /// PersistentNode's status callback.
     virtual std::size_t recheck() = 0;
     /// Returns the path whose changes matter to this listener, as of the last recheck(), or an
     /// empty string if there is none.

@@ -30,7 +30,7 @@ struct QUORATE_HIDDEN View::Watching {
     std::function<void(const Change&)> changed;
     /// The handler of a session watch. It is empty for a watch on `path`.
     std::function<void(Session)> session = {};
-    /// The value of round_ when this view was last checked; 0 if never
+    /// The value of Registry::Impl::round_ when this view was last checked; 0 if never
     std::uint64_t notified_round = 0;
     bool whole_tree = false;
     Session notified_session = Session::lost;
@@ -126,7 +126,9 @@ private:
     std::size_t next_ = 0;
     bool fresh_ = false;  ///< true if a view has not had its first notification
     std::uint64_t trees_read_ = 0;
-    std::uint64_t checked_tree_ = 0;  ///< the value of trees_read_ when all listeners last ran
+    /// The value of trees_read_ when all listeners last ran. It is not_by_all while listeners are
+    /// running, and after a listener has thrown.
+    std::uint64_t checked_tree_ = 0;
     /// The session id, and whether the session's lease was valid, at the last
     /// session_has_changed().
     std::pair<std::uint64_t, bool> checked_session_{};
@@ -135,7 +137,7 @@ private:
 };
 
 /// Exposes Registry::Impl to code that has a registry without a Group: the ZooKeeper ensemble
-/// client and the simulator.
+/// client, the simulator and tests.
 struct RegistryAlone {
     using Impl = Registry::Impl;
 };
