@@ -1,8 +1,8 @@
 // The `core` module holds the facilities that every part of a member uses: its identity, the time,
 // the table of peers, and the senders of frames and events. It contains no protocol logic.
 //
-// Context is the state that the parts of one GroupLoop share: this member's id, the latest clock
-// reading, the event outbox and the logger. The loop owns it and passes it to each part's
+// Context is the state that the parts of one GroupLoop share, such as this member's id, the latest
+// clock reading, the event outbox and the logger. The loop owns it and passes it to each part's
 // constructor.
 #pragma once
 
@@ -65,8 +65,8 @@ struct Context {
     /// detection ignores the silence of peers before this time.
     Nanos stall_ended_at = base::long_ago;
 
-    /// The state of run-time changes to the heartbeat interval and timeouts. Timings maintains it
-    /// (membership/timings.h).
+    /// The state of run-time changes to the heartbeat interval and timeouts. The Timings class
+    /// (membership/timings.h) maintains it.
     struct Retimed {
         /// The longest lease that the leader of an earlier incarnation may have granted. It starts
         /// as this member's configured election_min. Timings::consider() raises it to the
@@ -93,8 +93,8 @@ struct Context {
 
     /// Sets the group size that is currently in effect. Called by Sizes.
     void set_size(std::uint32_t size) { options.spec.size = size; }
-    /// Adopts the group's durability setting. Introductions calls it for an observer without a data
-    /// directory, which may join both durable and volatile groups.
+    /// Adopts the group's durability setting. Called only on an observer without a data directory,
+    /// because such an observer may join both durable and volatile groups.
     void set_durable(bool durable) { options.spec.durable = durable; }
 
     // ---- work that a part schedules for the loop ----
@@ -102,7 +102,8 @@ struct Context {
     void status_changed() { status_is_new_ = true; }
     bool status_is_new() const { return status_is_new_; }
     void status_shown() { status_is_new_ = false; }
-    /// Republishes the status and makes the leader check evictions and seats at once (Admission).
+    /// Republishes the status. If this member is the leader, also makes Admission check at once
+    /// whether to evict members or reassign seats.
     void membership_changed() {
         status_changed();
         request_seat_check();

@@ -6,8 +6,8 @@ namespace quorate::group {
 
 namespace {
 
-/// Returns whether `body` may overtake queued frames: a timeout depends on its arrival, and its
-/// meaning does not depend on earlier frames.
+/// Returns whether `body` may overtake queued frames. That is allowed for frames that must arrive
+/// before a timeout expires and whose meaning does not depend on earlier frames.
 bool is_sign_of_life(const wire::Body& body) {
     const auto* raft = std::get_if<wire::RaftFrame>(&body);
     if (raft != nullptr) return raft::is_sign_of_life(raft->message);

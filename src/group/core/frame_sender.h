@@ -44,8 +44,9 @@ public:
     /// in a volatile group, or if no run is known.
     ///
     /// This differs from run_of() only at an observer that has no data directory. Such an observer
-    /// names the receiver's run in application messages only. In other frames, a higher run would
-    /// make a receiver that was restored from a backup exit.
+    /// names the receiver's run in application messages only. A receiver exits if any other frame
+    /// names a run higher than its own, which could happen after the receiver is restored from a
+    /// backup.
     std::uint64_t addressed_run_of(MemberId id) const;
     /// Returns whether a durable member has restarted since its roster record `member` was written.
     /// If so, the endpoint in the record may be outdated.
@@ -60,7 +61,7 @@ public:
     /// is still a Raft voter.
     void remember(const MemberRecord& member);
     /// Records that a running member replied from a new endpoint. This overrides the roster until
-    /// the next remember() for that member.
+    /// remember() is called for that member or its endpoint is forgotten.
     void found_elsewhere(MemberId id, const std::string& endpoint) { moved_[id] = endpoint; }
     /// Forgets the endpoints of members that are in neither the roster nor the Raft configuration.
     void forget_former();
@@ -70,7 +71,8 @@ public:
     void forget_all();
     const std::map<MemberId, std::string>& remembered() const { return endpoints_; }
 
-    /// Returns the member's name from the roster or from its introduction; empty if it is unknown.
+    /// Returns the member's name from the roster or, failing that, from the peer table. Returns an
+    /// empty string if the name is unknown.
     std::string name_of(MemberId id) const;
     /// Returns this member's name, endpoint, role and protocol level.
     wire::Introduction introduction() const;

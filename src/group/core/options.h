@@ -24,16 +24,16 @@ struct LoopProbe {
     std::function<void(const std::string&)> log_info;
 };
 
-/// Limits for compacting the in-memory log. Compaction runs once after_entries entries or
-/// after_bytes bytes have been applied since the previous compaction. It keeps the newest entries,
-/// up to keep_entries and keep_bytes, for followers that were briefly disconnected.
+/// Limits for compacting the in-memory log. Compaction runs when `after_entries` entries or
+/// `after_bytes` bytes have been applied since the previous compaction. It keeps the newest
+/// entries, up to keep_entries and keep_bytes, for followers that were briefly disconnected.
 ///
 /// keep_entries_needed and keep_bytes_needed are larger limits. They apply to entries that a
 /// responsive follower still lacks, or will lack after installing a snapshot that is in transit.
 /// Without them, such a follower could need one snapshot after another and never catch up.
 ///
-/// In a durable group, the byte limits may be exceeded if the registry is large
-/// (Replica::compact_log).
+/// In a durable group with a large registry, compaction may run later than these limits specify,
+/// and may keep more than keep_bytes_needed (Replica::compact_log).
 struct CompactionLimits {
     std::size_t after_entries = 200000;
     std::size_t after_bytes = 64 << 20;
@@ -103,7 +103,8 @@ struct DropCounters {
     std::uint64_t wrong_receiver = 0;
     /// Application messages that expired while their sender or this member was not in the roster.
     std::uint64_t unknown_sender = 0;
-    std::uint64_t other_deployment = 0;  ///< Frames from authenticated senders with another token.
+    /// Frames from authenticated senders whose Security::token differs from this member's.
+    std::uint64_t other_deployment = 0;
     /// Frames that were not authenticated with the claimed sender's key.
     std::uint64_t forged_sender = 0;
     /// Frames that are out of date, such as unexpected responses and frames from a member that was

@@ -31,8 +31,10 @@ struct Peer {
     bool same_spec = false;
     /// Like `same_spec`, but the sizes may differ. True whenever `same_spec` is true.
     bool same_but_size = false;
-    std::uint32_t size = 0;           ///< The group size in the peer's spec.
-    Nanos heard_at = base::long_ago;  ///< The time of the last frame accepted from the peer.
+    std::uint32_t size = 0;  ///< The group size in the peer's spec.
+    /// The time of the last frame accepted from the peer. Until the first frame, the time when this
+    /// entry was created.
+    Nanos heard_at = base::long_ago;
     /// The time of the last Raft frame accepted from the peer.
     Nanos raft_heard_at = base::long_ago;
     /// The time of the peer's last valid HelloReply. `standing`, `same_spec`, `same_but_size` and
@@ -40,7 +42,7 @@ struct Peer {
     Nanos answered_at = base::long_ago;
     /// The time of the last application message sent to this peer alone.
     Nanos sent_at = base::long_ago;
-    Nanos known_at{};  ///< The time since which the peer is known at intro.endpoint.
+    Nanos known_at{};  ///< The time when intro.endpoint was first set or last changed.
     /// The send time of the last Hello that the peer answered at its advertised endpoint.
     Nanos found_at = base::long_ago;
     Nanos round_trip{};  ///< The smoothed round-trip time; zero if not measured.
@@ -50,11 +52,11 @@ struct Peer {
     /// True if the peer sent a Farewell (leave message). A volatile peer never uses its id again
     /// after that.
     bool sent_farewell = false;
-    /// True if the peer left voluntarily, or abandoned the incarnation in order to carry its
-    /// registry over to the next one.
+    /// True if the peer left the roster voluntarily, or saved its registry for the next incarnation
+    /// when it abandoned the current one. Not set in a leaderless group.
     bool left_cleanly = false;
-    /// The time when this member learned of the durable peer's latest run (start); never if it has
-    /// learned of none.
+    /// The time when this member learned the durable peer's latest run (start number), or
+    /// base::never if it has learned none.
     Nanos run_known_at = base::never;
     /// False if intro.endpoint may be outdated, because the peer or this member has restarted since
     /// it was recorded. The next introduce() sets it to true.
@@ -69,7 +71,9 @@ struct Peer {
 struct HelloTarget {
     bool seed = false;
     bool answered = false;  ///< True if the endpoint has ever replied.
-    bool urgent = false;    ///< True if a Hello must be sent now, regardless of the interval.
+    /// True if the next Hello must be sent even if the member at this endpoint is believed to be
+    /// alive.
+    bool urgent = false;
     /// True if the endpoint is known only from beacon announcements. It gets no periodic Hellos,
     /// and each announcement causes at most one connection attempt.
     bool hinted = false;
@@ -79,7 +83,7 @@ struct HelloTarget {
     Nanos next_at{};
     Nanos interval{};
     /// The member that last replied from this endpoint. Before the first reply, it is the member
-    /// that a Hello or contact list placed here, or an empty id.
+    /// that has this endpoint according to a Hello or a contact list, or else an empty id.
     MemberId owner;
 };
 
@@ -166,8 +170,9 @@ public:
         std::erase_if(connections_, [&](const auto& entry) { return !find(entry.second); });
     }
 
-    /// Returns the latest known run (start number) of a durable member, or 0 if none is known. Runs
-    /// are remembered even after the Peer is removed.
+    /// Returns the latest known run (start number) of a durable member, or 0 if none is known. A
+    /// run is remembered even after the Peer is removed, until the table of runs overflows or
+    /// forget_runs() is called.
     std::uint64_t run_of(MemberId id) const {
         const auto known = runs_.find(id);
         return known == runs_.end() ? 0 : known->second;
