@@ -156,7 +156,7 @@ class Groups:
         raise coordination.GroupNotCreated(group_id)
 
     def _catch_up(self, deadline: float) -> None:
-        """Syncs with the group. If the registry was reset, recreates the groups that this coordinator has used."""
+        """Syncs with the Quorate group. After a registry reset, recreates the tooz groups this coordinator has used."""
         self.session.sync(deadline)
         if self._registry.find(GROUPS).created_ms() != self._since:
             for path in self._used:

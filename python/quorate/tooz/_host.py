@@ -1,4 +1,4 @@
-"""Coordinates the processes of one host without the Quorate group.
+"""Coordinates the processes on one host through the kernel, independently of the Quorate group.
 
 This module decides which processes may run a member, and detects locks that are still held from an earlier incarnation
 of the group. Both use abstract Unix socket names: the kernel grants a name to one socket at a time, and frees it when
@@ -33,7 +33,7 @@ os.register_at_fork(after_in_child=_close_in_child)
 
 
 def _name(settings: Settings, *parts: object) -> str:
-    """Returns a socket name for `parts`. It hashes the group's name and beacon too, to keep different groups apart."""
+    """Returns a socket name: a hash of `parts` and, to keep groups apart, of the group's name and beacon address."""
     whole = repr((settings.type, settings.instance, settings.options.beacon, *parts))
     return "quorate/" + hashlib.sha256(whole.encode()).hexdigest()[:24]
 
@@ -95,10 +95,10 @@ def take_place(settings: Settings) -> Place | None:
 
 
 class Mark:
-    """A host-wide marker that a process acquired a lock in a given incarnation of the group and has not released it.
+    """A host-wide record of a lock acquisition in one incarnation of the group. It lasts until the holder releases.
 
-    A new incarnation starts without locks, so the group alone cannot exclude earlier holders. With size 1, a new
-    incarnation starts whenever the member's process exits.
+    A new incarnation starts without locks, so the group alone cannot exclude holders from earlier incarnations. In a
+    group of size 1, the incarnation ends whenever the member's process exits.
     """
 
     def __init__(self, settings: Settings, path: str, incarnation: str, shared: bool) -> None:
@@ -113,10 +113,10 @@ class Mark:
     def prevails(self) -> bool:
         """Returns whether no conflicting mark from another incarnation exists on this host.
 
-        The caller must have just been granted the distributed lock. So the owner of a conflicting mark from the same
-        incarnation has lost that lock, but may not notice before the incarnation ends. This method notifies it with a
-        datagram (see is_overtaken()). It then scans the marks a second time, because that owner may have replaced its
-        mark with one for a new incarnation before the datagram was sent.
+        The caller must have just been granted the distributed lock. The owner of a conflicting mark from the same
+        incarnation has therefore lost that lock, but might not notice before the incarnation ends. This method notifies
+        that owner with a datagram (see is_overtaken()). It then scans the marks again, because the owner may have
+        replaced its mark with one for a new incarnation before the datagram was sent.
         """
         if not (rivals := self._rivals()):
             return True

@@ -1,4 +1,4 @@
-"""Connects a process to the Quorate group: runs its members, and the thread that dispatches their events.
+"""Connects a process to the Quorate group: runs the process's members, and the threads that dispatch their events.
 
 Each tooz coordinator runs a member if the host has a free slot (see Place in _host.py). Otherwise it shares an existing
 Link of its process or joins as an observer. In that case the Link starts a member later, when a slot becomes free,
@@ -70,7 +70,7 @@ class _Member:
 
 
 class Link:
-    """One session in the Quorate group, shared by one or more tooz coordinators. Thread-safe."""
+    """A connection to the Quorate group, as a member or an observer. Tooz coordinators may share it. Thread-safe."""
 
     def __init__(self, settings: Settings, name: str, place: Place | None) -> None:
         self.settings = settings
@@ -82,8 +82,8 @@ class Link:
         self._own = _Member(settings, name, place)
         self.group = self._own.group
         self.registry = self.group.registry()
-        # Extra members that this link starts when host slots become free. They only help to form a quorum. `_own` is
-        # not turned from an observer into a member instead, because rejoining would lose its locks.
+        # Extra members that this link starts when host slots become free. They only help to form a quorum. Promoting
+        # `_own` from observer to member is not an option: it would have to rejoin, and would lose its locks.
         self._spares: list[_Member] = []
         self._was_refused = False
         self._closing = False

@@ -37,7 +37,7 @@ class Turn:
         """Queues for the lock, and returns whether it was acquired.
 
         Returns False if the deadline passes, if another contender is ahead and `waits` is false, if this acquisition is
-        closed meanwhile, or if a holder from another incarnation of the group still has the lock.
+        closed meanwhile, or if a Mark on this host shows that a holder from another incarnation still has the lock.
         """
         self._lock.acquire()
 
@@ -79,7 +79,7 @@ class Turn:
     def close(self) -> None:
         self._closed = True
         self._view.close()
-        # This waits for any running handler, so _granted_again() cannot replace `_mark` after it is closed below.
+        # _lock.close() waits for any running handler, so _granted_again() cannot replace `_mark` afterwards.
         self._lock.close()
         if self._mark:
             self._mark.close()

@@ -29,7 +29,7 @@ _NO_EFFECT = (ErrorCode.lost, ErrorCode.left, ErrorCode.too_late, ErrorCode.roll
 
 
 def to_name(id_: bytes | str) -> str:
-    """Encodes an arbitrary tooz id as a valid node name."""
+    """Encodes a tooz id as a valid registry node name. Raises ToozError if the id is empty."""
     if not id_:
         raise coordination.ToozError("a group, member or lock id cannot be empty")
     name = urllib.parse.quote(id_, safe=":@")
@@ -43,7 +43,7 @@ def to_id(name: bytes | str) -> bytes:
 class Holding(Protocol):
     """A resource to release when the session ends: a group membership, or a position in a lock's queue."""
 
-    path: str  # the path of the resource's node, or of that node's parent
+    path: str  # the registry path to watch for the release: the membership's node, or the lock's node
 
     def close(self) -> None: ...
 
@@ -90,7 +90,7 @@ class Session:
             raise coordination.ToozError(str(error), cause=error) from error
 
     def submit(self, job: Callable[[float], object]) -> Any:
-        """Queues `job` to run after all earlier jobs, with its deadline as argument. Returns a tooz async result."""
+        """Queues the call job(deadline) to run after all earlier jobs. Returns a tooz async result."""
         self.check()
         future: futures.Future[object] = futures.Future()
         deadline = self.deadline()
@@ -103,7 +103,7 @@ class Session:
                 future.set_exception(error)
 
         self._jobs.put(run)
-        if self._stopped:  # The worker may have exited before the job was queued.
+        if self._stopped:  # If close() ran concurrently, the worker may have exited and would never run the job.
             self.check()
         return coordination.CoordinatorResult(future)
 
@@ -138,9 +138,10 @@ class Session:
             f"group {self.group.name()} has no quorum: {needed} must be running and able to reach each other")
 
     def ask(self, deadline: float, request: Callable[..., int], *arguments: object, **options: object) -> None:
-        """Executes `request` exactly once, retrying across elections and new incarnations of the group.
+        """Submits `request` and waits for the result. Retries across elections and incarnations never apply it twice.
 
-        Raises quorate.Error if the request is rejected, and a tooz exception if the deadline passes.
+        Raises quorate.Error if the request is rejected. Raises a tooz exception if the deadline passes or the session
+        becomes unusable; the request may then still take effect.
         """
         unknown = 0  # id of an earlier attempt whose outcome is unknown; 0 if there is none
         while True:

@@ -93,7 +93,7 @@ def read_url(url: urllib.parse.SplitResult, given: Mapping[str, Sequence[object]
         beacon_interface=text("beacon_interface"),
         beacon_hops=count("beacon_hops"),
         data_dir=text("data_dir"),
-        # Compact the log early: the default length costs over 100 MB per process, and tooz's snapshots are small.
+        # Compact the log early: the default kept_entries costs over 100 MB per process, and tooz's snapshots are small.
         kept_entries=50_000,
         security=quorate.Security(
             secret_key=quorate.load_secret_key(text("key")) if "key" in given else "",
