@@ -91,7 +91,8 @@ struct Founding {
   epoch @2 :UInt64;
   spec @3 :GroupSpec;
   roster @4 :List(MemberRecord);
-  retimings @5 :UInt32;     # number of timing changes, including those of earlier incarnations; level 3 and later
+  # Number of timing changes, including those of earlier incarnations; requires protocol level 3.
+  retimings @5 :UInt32;
 }
 
 # The payload of a log entry that carries a command.
@@ -109,14 +110,19 @@ struct Command {
     resize @9 :Resize;
     finishResize @10 :FinishResize;
     changeRegistry @11 :ChangeRegistry;
-    endLocks @12 :UInt64;     # leader only: removes the locks of this ended registry session
+    # Proposed only by the leader. Removes the locks of the registry session with this id, which has
+    # ended.
+    endLocks @12 :UInt64;
     setProperties @13 :SetProperties;
     expire @14 :Expire;
     openSession @15 :OpenSession;
     closeSession @16 :CloseSession;
-    moveOn @17 :UInt16;       # leader only: raises the group's protocol level to this value
-    retime @18 :Retime;       # requires protocol level 3
-    finishRetime @19 :UInt64; # leader only: all leases granted before the Retime at this log index have expired
+    # Proposed only by the leader. Raises the group's protocol level to this value.
+    moveOn @17 :UInt16;
+    retime @18 :Retime;  # changes the group's timing; requires protocol level 3
+    # Proposed only by the leader, once the leases granted under the former timing have expired.
+    # Holds the log index of the Retime entry.
+    finishRetime @19 :UInt64;
   }
 }
 
@@ -176,7 +182,7 @@ struct OpenSession {
   request @2 :UInt64;
   session @3 :UInt64;       # the session to resume; 0 opens a new session
   timeoutMs @4 :UInt32;
-  password @5 :Data;        # 16 bytes
+  password @5 :Data;  # the 16-byte secret that the client must present to resume the session
 }
 
 struct CloseSession {
@@ -187,7 +193,8 @@ struct CloseSession {
   turn @2 :Turn;
 }
 
-# Leader only: removes an expired node, unless the node or its list of children has changed since.
+# Proposed only by the leader. Removes an expired node, unless the node has children, or its
+# changedAt or childrenAt no longer matches the value given here.
 struct Expire {
   path @0 :Text;
   changedAt @1 :UInt64;
@@ -203,7 +210,7 @@ struct RegistryPart {
     set @4 :Data;
     setAccess @5 :List(Access);
     remove @6 :Void;
-    setStat @8 :SetStat;    # requires protocol level 2
+    setStat @8 :SetStat;  # overwrites the node's counters and timestamps; requires protocol level 2
   }
   lacksData @7 :Bool;       # for create and set: the data is null, which ZooKeeper distinguishes from empty
 }
@@ -228,7 +235,7 @@ struct CreateNode {
 }
 
 struct Access {
-  who @0 :Text;             # SCHEME:ID
+  who @0 :Text;  # the identity that is granted `rights`, as SCHEME:ID
   rights @1 :UInt8;
 }
 
@@ -245,16 +252,17 @@ struct OpenPoll {
   timeoutNs @5 :Int64;
   kind @6 :Voting;
   subject @7 :Subject;
-  topic @8 :Data;   # arbitrary application data
-  action @9 :ActionTerms;  # set if `subject` is action
+  topic @8 :Data;  # the question to vote on; arbitrary application data
+  action @9 :ActionTerms;  # when to act, and how precisely; set only if `subject` is `action`
   stamp @10 :Stamp;        # for an action: the leader's timestamp, on the action's clock
 }
 
-# A timestamp from the leader: its clock reading minus and plus the bound on the clock's error.
+# A timestamp from the leader, as an interval: the clock reading, widened on both sides by the
+# clock's error bound. The interval is infinite if that bound is unknown.
 struct Stamp {
   earliestNs @0 :Int64;
   latestNs @1 :Int64;
-  # For the group clock: the error that changes of leader had accumulated by the time of this
+  # For the group clock: the total clock error that leader changes may have introduced up to this
   # timestamp (Tick.strayedNs in wire.capnp).
   strayedNs @2 :Int64;
 }
@@ -264,12 +272,14 @@ struct ActionTerms {
   toleranceNs @1 :Int64;
   marginNs @2 :Int64;
   clock @3 :ActionClock;
-  # For the group clock: Stamp.strayedNs of the CloseAction that agreed on the action.
+  # For the group clock: the Stamp.strayedNs of the CloseAction that closed the action's poll with
+  # the outcome yes; 0 until then.
   strayedNs @4 :Int64;
 }
 
-# Leader only: closes an action's poll once it has enough yes votes. The outcome is yes if `stamp`
-# is certainly earlier than the action's time minus its margin, and timeout otherwise.
+# Proposed only by the leader, to close an action's poll once it has enough yes votes. The outcome
+# is yes if stamp.latestNs is earlier than the action's time minus its margin, and timeout
+# otherwise.
 struct CloseAction {
   poll :group {
     high @0 :UInt64;
@@ -300,8 +310,9 @@ struct Resize {
   size @3 :UInt32;
 }
 
-# Leader only: completes an increase of the group's size. Every member that was in the roster at log
-# index `judged` has acknowledged the Resize entry at index `since`.
+# Proposed only by the leader, to complete an increase of the group's size. It asserts that the
+# Resize entry at log index `since` was acknowledged by every member in the roster as of index
+# `judged`.
 struct FinishResize {
   since @0 :UInt64;
   judged @1 :UInt64;
@@ -326,8 +337,8 @@ struct CastVote {
     low @3 :UInt64;
   }
   yes @4 :Bool;
-  # True for a no vote that the library cast automatically, because the voter uses another clock
-  # than the action, or its clock error is unknown or exceeds the action's tolerance.
+  # True for a no vote that the library cast automatically. It does so if the voter does not use the
+  # action's clock, or if the voter's clock error is unknown or exceeds the action's tolerance.
   unsynchronised @5 :Bool;
 }
 
@@ -347,12 +358,13 @@ struct State {
   polls @4 :List(Poll);           # open polls, sorted by id
   results @5 :List(PollResult);   # results of closed polls, in closing order
   seenRequests @6 :List(SeenRequests);  # sorted by member id
-  actions @7 :List(Action);       # agreed actions that may not be due yet, sorted by id
+  actions @7 :List(Action);  # agreed actions that are not yet known to be in the past, sorted by id
   growing @8 :Growing;            # a pending increase of the group's size; its `size` is 0 if there is none
   registrySessions @9 :List(UInt64);  # for each roster member, the session that owns its ephemeral nodes
   sessionsEver @10 :UInt32;       # number of member sessions created so far
   clients @11 :UInt32;            # number of ZooKeeper client sessions that follow this message
-  registryChangedAt @12 :UInt64;  # change number of the last registry change
+  # Change number (like ZooKeeper's zxid) of the last registry change.
+  registryChangedAt @12 :UInt64;
   level @13 :UInt16 = 1;          # the group's current protocol level
   retiming @14 :Retiming;         # set while leases granted under an earlier, slower timing may be unexpired
 }
@@ -396,7 +408,9 @@ struct SeenRequests {
   }
   base @2 :UInt64;                # request number that corresponds to applied[0]
   lastIndex @3 :UInt64;
-  applied @4 :List(UInt64);       # log index of each request; 0 if it was not applied
+  # For each request, the log index at which it was applied, or 0 if it was not. Bit 63 is set if
+  # the request was rejected.
+  applied @4 :List(UInt64);
 }
 
 struct Poll {
@@ -440,5 +454,5 @@ struct PollResult {
   voters @7 :List(Id);
   unsynchronised @8 :List(Id);
   cancelled @9 :Bool;
-  action @10 :ActionTerms;        # null unless the poll agreed on an action
+  action @10 :ActionTerms;  # the terms of the agreed action; null if the poll agreed on none
 }

@@ -26,7 +26,7 @@ $Cxx.namespace("quorate::schema::wire");
 using Log = import "log.capnp";
 
 struct Frame {
-  group @0 :Text;               # TYPE.INSTANCE
+  group @0 :Text;  # the group's name, TYPE.INSTANCE
   incarnation :group {
     high @1 :UInt64;
     low @2 :UInt64;
@@ -65,17 +65,19 @@ struct Frame {
     proposals @29 :List(Proposal);  # two or more proposals; a single one is sent as `proposal`
     inspect @30 :Inspect;
     inspection @31 :Inspection;
-    # Asks the leader to confirm the sender's session; holds the sender's clock, which the response
-    # echoes.
+    # Asks the leader to confirm the sender's registry session, which owns the sender's locks. The
+    # value is the sender's clock reading, which the response echoes.
     keepSession @32 :Int64;
     sessionKept @33 :SessionKept;
     properties @34 :List(Log.Property);  # for leaderless groups: all properties of the sender
-    # Asks the leader to keep the sessions of the ZooKeeper clients that the sender has heard from.
+    # Lists the ZooKeeper client sessions that the sender has heard from, and asks the leader to
+    # keep them alive.
     keepClients @37 :Clients;
     clientsKept @38 :Clients;       # the response to keepClients: the sessions that the leader confirms
   }
   run @35 :UInt64;              # the sender's start count if it is durable; 0 if it is volatile
-  receiverRun @36 :UInt64;      # the receiver's start count, as known to the sender
+  # The receiver's start count as the sender knows it; 0 if volatile or unknown.
+  receiverRun @36 :UInt64;
 }
 
 # ---- peer discovery ----
@@ -112,7 +114,8 @@ struct Standing {
   # The end of the sender's log. Set only if the sender has no quorum and offers to carry its
   # registry over to the next incarnation.
   inheritance @12 :LogEnd;
-  # The version of the sender's timing: the number of the group's timing changes that led to it.
+  # The number of times that the group's timing had changed when the sender's current timing was
+  # set. It serves as that timing's version.
   retimings @13 :UInt32;
 }
 
@@ -239,8 +242,9 @@ struct Configuration {
   voters @0 :List(Log.Id);
   outgoing @1 :List(Log.Id);
   learners @2 :List(Log.Id);
-  witnesses @3 :List(Log.Id);   # each witness is also listed as a voter
-  seats @4 :UInt32;             # at least 1
+  # The members of `voters` or `outgoing` that store no application data.
+  witnesses @3 :List(Log.Id);
+  seats @4 :UInt32;  # number of seats for `voters`; at least 1
   outgoingSeats @5 :UInt32;     # number of seats for `outgoing`; 0 if `outgoing` is empty
 }
 
@@ -251,7 +255,8 @@ struct Entry {
     noop @1 :Void;
     configuration @2 :Configuration;
     command @3 :Data;           # an encoded Log.Command
-    application @4 :Data;       # an encoded Log.Command with application data; empty when sent to a witness
+    # An encoded Log.Command with application data. Empty when sent to a witness that holds a seat.
+    application @4 :Data;
   }
 }
 
@@ -301,7 +306,7 @@ struct InstallSnapshot {
   index @2 :UInt64;
   snapshotTerm @3 :UInt64;
   configuration @4 :Configuration;
-  state @5 :Data;               # the chunk of the serialized Log.State that starts at `offset`
+  state @5 :Data;  # the chunk of the serialized snapshot (see Log.State) that starts at `offset`
   offset @6 :UInt64;
   done @7 :Bool;                # this is the last chunk
 }
@@ -402,7 +407,8 @@ struct AppMessage {
   address @1 :Address;
   data @2 :Data;
 
-  # For addresses `question` and `answer`: the id that the asking member gave the question.
+  # If `address` is `question` or `answer`: the question's id, chosen by the member that sent the
+  # question.
   question @3 :UInt32;
   enum Address { group @0; leader @1; member @2; question @3; answer @4; news @5; }
 }
@@ -452,7 +458,8 @@ struct Inspection {
 struct RegistryPage {
   nodes @0 :List(RegistryNode);
   more @1 :Bool;
-  changedAt @2 :UInt64;         # change number of the last change anywhere in the registry
+  # Change number (like ZooKeeper's zxid) of the last change anywhere in the registry.
+  changedAt @2 :UInt64;
 }
 
 struct RegistryNode {
@@ -466,7 +473,8 @@ struct RegistryNode {
   changedMs @7 :Int64;
   children @8 :UInt64;
   withheld @9 :Bool;            # `data` is omitted because the node's ACL restricts reading
-  childrenAt @10 :UInt64;       # change number of the last creation or removal of a child
+  # Change number of the last creation or removal of a child; initially createdAt.
+  childrenAt @10 :UInt64;
 }
 
 struct ChangeDone {
@@ -506,10 +514,10 @@ struct Status {
   members @12 :List(MemberInfo);
   size @13 :UInt32;
   mayFail @14 :UInt32;          # number of voters that can fail now before the group loses its quorum
-  lastLatenessNs @15 :Int64;    # how late the member's worker thread last woke up
+  lastLatenessNs @15 :Int64;  # delay between the worker thread's latest deadline and its wake-up
   greatestLatenessNs @16 :Int64;
   diskFull @17 :Bool;
-  timing @18 :Log.Timing;       # null if the member does not report it
+  timing @18 :Log.Timing;  # the member's current timing; null if not reported
 
   enum State {
     follower @0; candidate @1; leader @2; learner @3; standby @4; observer @5; witness @6; outside @7;
@@ -539,7 +547,7 @@ struct PollRecord {
   topicBytes @6 :UInt32;
   kind @7 :Log.Voting;
   subject @8 :Log.Subject;
-  openedNs @9 :Int64;           # CLOCK_REALTIME
+  openedNs @9 :Int64;  # when the poll was opened (CLOCK_REALTIME)
   tookNs @10 :Int64;
   closed @11 :Bool;
   outcome @12 :Log.Outcome;     # valid only if `closed` is true
@@ -552,7 +560,7 @@ struct PollRecord {
   toleranceNs @19 :Int64;
   fate @20 :Fate;
   woke @21 :Bool;
-  latenessNs @22 :Int64;        # valid only if `woke` is true
+  latenessNs @22 :Int64;  # how late the member woke up to act; valid only if `woke` is true
   reason @23 :Text;
 
   enum Fate { none @0; armed @1; done @2; missed @3; cancelled @4; }
@@ -577,7 +585,7 @@ struct Election {
     high @4 :UInt64;
     low @5 :UInt64;
   }
-  beganNs @6 :Int64;            # CLOCK_REALTIME
+  beganNs @6 :Int64;  # when the election began (CLOCK_REALTIME)
   tookNs @7 :Int64;
   trigger @8 :Trigger;
   outcome @9 :Outcome;
