@@ -18,8 +18,9 @@ struct ReturnStack {
     ReturnStack* next = nullptr;  ///< the next stack in the all_return_stacks list
 };
 
-/// Identifies a block's owner, and is stored directly after the block. It costs no memory, because
-/// glibc pads a power-of-two allocation by one word anyway.
+/// Identifies a block's owner, and is stored directly after the block. The tag costs no extra
+/// memory if the block's length is a power of two, because glibc pads such an allocation by one
+/// word anyway.
 struct OwnerTag {
     ReturnStack* stack = nullptr;
 };

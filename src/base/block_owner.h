@@ -15,9 +15,10 @@
 
 namespace quorate::base {
 
-/// While a BlockOwner exists, its thread owns the blocks that it allocates and must call
-/// reclaim_returned_blocks() (recycling.h) regularly. After the BlockOwner is destroyed, any thread
-/// frees those blocks directly. A thread may have at most one BlockOwner.
+/// While a BlockOwner exists, its thread owns the blocks that it gets from allocate_block(), and
+/// must call reclaim_returned_blocks() (recycling.h) regularly. After the BlockOwner is destroyed,
+/// free_block() frees those blocks directly, unless a later BlockOwner has inherited them. A thread
+/// may have at most one BlockOwner.
 class BlockOwner {
 public:
     BlockOwner();

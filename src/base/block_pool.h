@@ -1,4 +1,4 @@
-// A pool of fixed-size memory blocks, for threads that must not call malloc.
+// A pool of fixed-size memory blocks, which lets a thread avoid malloc while the reserve lasts.
 //
 //   base::BlockPool pool(512, 4096);     // reserves 4,096 blocks of 512 bytes
 //   void* block = pool.take();

@@ -1,5 +1,6 @@
-// Clock drift bounds, and conversion of a duration between two machines' clocks. `drift` is the
-// maximum relative difference between their rates (0.01 means 1%).
+// Clock drift bounds, and conversion of a duration between two machines' clocks. The `drift`
+// parameter of each function is the maximum relative difference between the two clocks' rates (0.01
+// means 1%).
 #pragma once
 
 #include "base/time.h"

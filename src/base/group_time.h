@@ -43,8 +43,8 @@ struct GroupTime {
         return strayed > then ? strayed - then : then - strayed;
     }
 
-    /// Returns an upper bound on the drift between two clocks over `time` at `ppm`. The computation
-    /// rounds up and avoids overflow.
+    /// Returns an upper bound on how far two clocks drift apart during `time` if their rates differ
+    /// by `ppm` parts per million. The computation rounds up and avoids overflow.
     static Nanos grown(Nanos time, std::int64_t ppm) {
         if (time <= Nanos{0} || ppm == 0) return Nanos{0};
         return Nanos(time.count() / 1000 * ppm / 1000 + ppm / 1000 + 1);

@@ -7,8 +7,8 @@
 //   give_large_block_back(block, 100'000);            // any thread
 //   let_go_of_idle_blocks(now);                       // periodically
 //
-// The cache is bounded, and shrinks to the demand of the last second. It never blocks: a thread
-// that finds the cache locked falls back to malloc.
+// The cache is bounded, and shrinks to the demand of the last second. No thread waits for the
+// cache's lock: a thread that finds it locked falls back to malloc.
 #pragma once
 
 #include <cstddef>
@@ -35,11 +35,12 @@ void let_go_of_idle_blocks(Nanos now);
 /// Returns the number of cached bytes, or 0 if another thread has the cache locked.
 std::size_t large_bytes_kept();
 
-/// While a GradualRelease exists, blocks of 256 KiB or more that its thread gives back are queued
-/// if the cache does not take them, and release_some() frees them gradually. This avoids a long
-/// pause: unmapping takes time proportional to the size, and a log compaction frees hundreds of MiB
-/// at once. Before the thread allocates a new large block, it releases as many queued bytes, so the
-/// delay does not raise peak memory use. A thread may have at most one GradualRelease.
+/// Spreads the freeing of large blocks over time. This avoids a long pause: unmapping takes time
+/// proportional to the size, and a log compaction can free hundreds of MiB at once. While a
+/// GradualRelease exists, give_large_block_back() on its thread queues each block of 256 KiB or
+/// more that is not cached, and release_some() frees the queued blocks. Before allocating new
+/// memory, take_large_block() on that thread releases the same amount from the queue, so the delay
+/// does not raise peak memory use. A thread may have at most one GradualRelease.
 class GradualRelease {
 public:
     GradualRelease();

@@ -6,7 +6,8 @@
 
 namespace quorate::base {
 
-/// Calls the check handler, prints `what` and aborts. `where` names the misused part of the API.
+/// Calls the handler installed by set_check_handler(), if any, then prints `what` and aborts.
+/// `where` names the misused part of the API.
 [[noreturn]] void misused(const std::string& where, const std::string& what);
 
 }  // namespace quorate::base

@@ -206,7 +206,7 @@ private:
     std::size_t dropped_ = 0;
     std::size_t size_ = 0;
     std::size_t room_ = 0;    ///< free slots in the last chunk that only this sequence may fill
-    std::size_t next_ = 1;    ///< capacity of the next chunk to allocate
+    std::size_t next_ = 1;    ///< capacity of the next chunk, unless `wanted_` is larger
     std::size_t wanted_ = 0;  ///< minimum capacity of the next chunk, from reserve()
 };
 

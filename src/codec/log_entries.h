@@ -2,9 +2,9 @@
 // uses the same encoding for configurations (stored.h), but has its own for entries
 // (storage/stored_entries.h).
 //
-// The read functions treat their input as untrusted: they return false if it exceeds the limits,
-// and may throw kj::Exception. This header includes Cap'n Proto, so include it only from source
-// files that encode or decode, not from other headers.
+// The read functions treat their input as untrusted. They return false if a list of member ids is
+// too long or an entry's kind is unknown, and may throw kj::Exception. This header includes Cap'n
+// Proto, so include it only from source files that encode or decode, not from other headers.
 #pragma once
 
 #include <wire.capnp.h>
