@@ -69,9 +69,10 @@ std::shared_ptr<Component> Component::make() {
     auto* const made = new Component;
     all_components().insert(made);
     return {made, [](Component* component) {
-                // A forked child must not touch its parent's component, and at exit close_all()
-                // closes it. On an actuator thread, destruction would wait for that same thread to
-                // exit, so the component is left to close_all() too.
+                // Skip the deletion in three cases. A forked child must not touch its parent's
+                // component. During interpreter exit, close_all() closes the component. On an
+                // actuator thread, the destructor would join its own thread, so the component is
+                // left for close_all().
                 if (component->forked_ || in_actuator || exiting_thread != std::thread::id())
                     return;
                 all_components().erase(component);
@@ -83,8 +84,8 @@ std::shared_ptr<Component> Component::make() {
 void Component::close_all() {
     // From now on, no component is created or deleted.
     exiting_thread = std::this_thread::get_id();
-    // The wait is bounded because a daemon thread may be stuck in a handler. That component's
-    // groups then end with the process.
+    // The wait is bounded because a daemon thread may be stuck in a handler, holding a component's
+    // lock. The groups of such a component end with the process.
     for (Component* each : all_components()) each->close(1s);
 }
 
@@ -219,8 +220,8 @@ Handle::~Handle() {
     warn_if_unused();
     component_->handles_.erase(number_);
     component_->dropped_.push_back(std::move(object_));
-    // The garbage collector can run this destructor at any point, so only try the component's lock,
-    // without waiting. Otherwise a later leave() destroys the object.
+    // The garbage collector can run this destructor at any point, so never wait for the component's
+    // lock. If the lock cannot be taken now, a later leave() destroys the object.
     const bool may_enter = !component_->forked_ && !Component::in_actuator;
     if (may_enter && component_->enter(Duration::zero())) component_->leave();
 }

@@ -1,13 +1,14 @@
 // Lets any Python thread use C++ objects that are not thread-safe, and destroy them in any order.
 //
 // A Component is a Coordinator (or an Inspector) together with all objects that depend on it. Its
-// "turn" is a reentrant, first-come-first-served lock: the thread that holds the turn acts as the
+// "turn" is a reentrant lock with a queue of waiters: the thread that holds the turn acts as the
 // component's thread. Python objects refer to C++ objects through a Handle.
 //
 // Invariants:
-//   - The GIL guards all state here.
-//   - A component's objects are used and destroyed only while the turn is held. Thread-safe C++
-//     calls are the exception: they hold the GIL from the check of `closed_` until they return.
+//   - The GIL guards all state here, except that LogQueue has its own mutex.
+//   - A component's objects are used and destroyed only while the turn is held, with two
+//     exceptions. A thread-safe C++ call instead holds the GIL from the check of `closed_` until it
+//     returns. A component whose last reference is gone is destroyed without the turn.
 //   - The component's first object (the Coordinator or Inspector) is destroyed last, when no call
 //     is in progress. The GIL is released meanwhile, because the destructor joins threads, and an
 //     actuator on such a thread may be waiting for the GIL.
@@ -72,12 +73,14 @@ private:
     struct Waiter;
 
     static std::shared_ptr<Component> make();
-    /// Acquires the turn (the component's reentrant lock); waiting threads get it in FIFO order.
-    /// Returns false on timeout, or if waiting would deadlock.
+    /// Acquires the turn (the component's reentrant lock). Returns false on timeout, or if waiting
+    /// would deadlock. Waiters are served in FIFO order, but each one checks for signals every 100
+    /// ms and then rejoins the queue at the back.
     bool enter(Duration timeout = Duration::max());
     void leave();
-    /// Returns whether the calling thread holds this component's lock, or the lock's holder waits,
-    /// directly or through other threads, for a component's lock that the calling thread holds.
+    /// Returns true if the calling thread holds this component's lock. Also returns true if the
+    /// lock's holder is waiting for the calling thread, directly or through a chain of other
+    /// components' locks.
     bool waits_for_this_thread() const;
     void close(Duration timeout = Duration::max());
     void destroy_objects();
@@ -99,13 +102,16 @@ private:
 };
 
 /// Scope guard for one call from Python into a component. With `needed`, it holds the component's
-/// turn (its lock). The constructor raises the error `left` if the component is closed or was
-/// inherited through fork().
+/// turn (its lock).
+///
+/// The constructor raises the error `left` if the component is closed or was inherited through
+/// fork(); a daemon thread gets SystemExit instead during interpreter exit. With `needed`, it also
+/// raises an error on an actuator thread, or if waiting for the lock would deadlock.
 class Turn {
 public:
     enum Need : std::uint8_t { needed, not_needed };
-    /// Uses the component of the first of `objects` that has a component, or else creates a new
-    /// component.
+    /// Uses the first component found among `objects`, or creates a component if none is found. For
+    /// a list or tuple, only its first item is checked.
     Turn(Need need, std::initializer_list<py::handle> objects);
     ~Turn();
     Turn(const Turn&) = delete;
@@ -120,7 +126,7 @@ private:
     Need need_;
 };
 
-/// Owns the C++ object behind a Python object. It is stored in the attribute `_handle`.
+/// Owns the C++ object behind a Python object, which stores the Handle in its attribute `_handle`.
 class Handle {
 public:
     /// If `plain` is true, the object belongs to no component. Otherwise it belongs to
@@ -136,7 +142,8 @@ public:
     const std::type_info& type() const { return type_; }
     const std::shared_ptr<Component>& component() const { return component_; }
     bool has_ended() const { return !object_ || (component_ && component_->has_ended()); }
-    /// Returns the C++ object. Throws if it is closed or does not belong to the current component.
+    /// Returns the C++ object. Throws if the object is closed, or belongs to a component other than
+    /// Component::current().
     std::shared_ptr<void> object() const;
     /// Destroys the C++ object, or defers that if the calling thread cannot take the component's
     /// lock. Closing a component's first object (such as the Coordinator) closes the whole
@@ -151,7 +158,9 @@ private:
     const std::type_info& type_;
     std::shared_ptr<Component> component_;
     std::uint64_t number_ = 0;
-    std::uint64_t made_after_ = 0;  ///< the component's dispatch count when this handle was created
+    /// The component's dispatch count when this handle was created. warn_if_unused() uses it to
+    /// detect that no dispatch has run since then.
+    std::uint64_t made_after_ = 0;
 };
 
 }  // namespace quorate::python

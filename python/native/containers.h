@@ -56,8 +56,8 @@ template <class T>
 py::object to_python(const std::optional<T>& value) {
     return value ? to_python(*value) : py::none();
 }
-/// Returns None. Only default options are converted with this overload, and their functions are
-/// empty.
+/// Returns None. This overload is used only to convert the default values of options, in which
+/// every std::function is empty.
 template <class Signature>
 py::object to_python(const std::function<Signature>&) {
     return py::none();

@@ -35,7 +35,7 @@ void attach(py::handle to, std::shared_ptr<T> object, bool plain) {
 }
 std::shared_ptr<void> object_of(py::handle from, const std::type_info& type, const char* what);
 /// Returns the C++ object that `from` wraps. The pointer keeps the object alive even if Python
-/// closes it.
+/// closes it, unless the wrapper only borrows the object, as it does a Group or a Registry.
 template <class T>
 std::shared_ptr<T> object_of(py::handle from, const char* what) {
     return std::static_pointer_cast<T>(object_of(from, typeid(T), what));
@@ -159,8 +159,9 @@ class Asking {
 public:
     explicit Asking(py::handle done) : done_(read_function(done, "done")) {}
     Completion completion() const;
-    /// Returns the Python Request for `request`, or raises its error. `of` is the Group, or an
-    /// object whose `_group` attribute is the Group.
+    /// Returns the Python Request for `request`, or raises the error if the submission failed. `of`
+    /// is the Python Group to which the request was submitted, or an object with that Group in its
+    /// `_group` attribute.
     py::object asked(py::handle of, const Request& request) const;
 
 private:

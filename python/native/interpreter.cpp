@@ -8,8 +8,9 @@ namespace quorate::python {
 
 namespace {
 
-/// Runs `step` and returns its result. `step` calls only C code, so the only possible exception is
-/// the unwind with which Python terminates this thread at shutdown. The thread then blocks forever.
+/// Runs `step` and returns its result, or blocks forever if Python terminates this thread at
+/// shutdown by unwinding its stack. `step` must call only the Python C API, so that no other
+/// exception can occur.
 template <class Step>
 auto block_if_terminated(Step step) {
     try {

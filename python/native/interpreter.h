@@ -1,8 +1,9 @@
 // Helpers for the GIL, and for Python objects that C++ holds references to.
 //
-// During interpreter shutdown, Python terminates any other thread that tries to acquire the GIL, by
-// unwinding its stack. That is not safe for C++ frames. So every call that may acquire the GIL
-// catches the unwind and blocks the thread until the process exits.
+// While one thread shuts down the interpreter, Python terminates any other thread that tries to
+// acquire the GIL, by unwinding its stack. That is not safe for C++ frames. So WithGil, WithoutGil,
+// call() and the release of a SharedObject catch the unwind, and block the thread until the process
+// exits.
 #pragma once
 
 #include <pybind11/pybind11.h>

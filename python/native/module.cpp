@@ -1,6 +1,7 @@
 // Defines the extension module quorate._native: the generated bindings, and the hand-written
-// blocking calls. The blocking calls sleep in short intervals with the GIL released. Between
-// intervals they check for signals and let other threads use the component.
+// blocking calls. These release the GIL while they sleep, and check for signals after each sleep.
+// To let other threads use the component, dispatch() sleeps without the component's lock, and
+// wait() releases that lock at short intervals.
 #include <poll.h>
 #include <pthread.h>
 
@@ -42,7 +43,7 @@ bool is_in_handler(py::handle object) {
 }
 
 /// Implements Coordinator.dispatch(), and returns the number of events handled. If `until_woken` is
-/// true, it returns after the first wake-up by the descriptor, even if no handler ran.
+/// true, it returns once the Coordinator's descriptor has become readable, even if no handler ran.
 std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
                      py::handle longest_sleep, bool until_woken) {
     const Clock::time_point deadline = Clock::now() + read_as<Duration>(timeout, "timeout");

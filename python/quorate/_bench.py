@@ -1,7 +1,7 @@
 """The Python member process that `quorate bench python` starts.
 
-It takes the same arguments as the C++ member process, and supports its commands status, echo, events and ordered (see
-bench/member/member_worker.h). It handles the same events, so that both do the same work.
+It takes the same arguments as the C++ member process, but ignores the mode. It supports that process's commands status,
+echo, events and ordered (see bench/member/member_worker.h), and handles the same events, so that both do the same work.
 """
 
 import select
@@ -52,7 +52,7 @@ class Component:
         return ["samples", *samples]
 
     def events(self, count: int, size: int) -> list[object]:
-        for _ in range(count):  # wait() consumes only the outcomes, so the messages stay queued
+        for _ in range(count):  # wait() consumes only each send's outcome, so the messages stay queued
             self.group.wait(self.group.send_to_member(self.group.id(), bytes(size)))
         self.echoes = 0
         begin = monotonic_ns()

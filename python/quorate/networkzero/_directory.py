@@ -20,7 +20,8 @@ _FACTS_WAIT = 2.0  # maximum seconds after start-up to wait for the running prog
 class Facts:
     adverts: dict[str, tuple[float, str]] = field(default_factory=dict)  # name -> (creation time, address)
     listens: set[str] = field(default_factory=set)  # addresses that receive messages, as returned by place_of()
-    reads: dict[str, set[str]] = field(default_factory=dict)  # publisher's address -> subscribed topic prefixes
+    # News subscriptions: the publisher's address, as returned by place_of() -> topic prefixes.
+    reads: dict[str, set[str]] = field(default_factory=dict)
 
 
 class Directory:
@@ -56,7 +57,7 @@ class Directory:
     def settle(self) -> None:
         """Waits until this program has received the adverts and other facts of all programs that it has found.
 
-        Returns no earlier than _BEACON_WAIT seconds after start-up, and never waits past _FACTS_WAIT seconds after it.
+        Measured from start-up, the wait ends no earlier than _BEACON_WAIT seconds and no later than _FACTS_WAIT.
         """
         self._post.wait(lambda: False, self._began + _BEACON_WAIT - time.monotonic())
         self._post.wait(lambda: self._post.others <= self.programs.keys(), self._began + _FACTS_WAIT - time.monotonic())

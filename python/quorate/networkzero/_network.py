@@ -39,14 +39,17 @@ def _machine() -> str:
 
 
 def place_of(address: str) -> str:
-    """Returns the group-wide name (the "place") of IP:PORT. A loopback address is qualified with the machine's id."""
+    """Returns the "place" of IP:PORT, which is the address plus, for a loopback address, this machine's id.
+
+    Unlike a loopback address, a place identifies the same endpoint on every machine.
+    """
     if address.startswith("0.0.0.0:"):
         address = address.replace("0.0.0.0", "127.0.0.1")
     return f"{address}@{_machine()}" if address.startswith("127.") else address
 
 
 def places_served_at(address: str) -> list[str]:
-    """Returns the group-wide names of all addresses on which a socket bound to IP:PORT would be reachable.
+    """Returns the places (see place_of()) of all addresses at which a socket bound to IP:PORT would be reachable.
 
     Raises InvalidAddressError if the IP address does not belong to this machine.
     """

@@ -38,7 +38,7 @@ class Post:
         self.lock = threading.Condition()
         # Letter handlers, keyed by the letter's kind. Each is called with the sender, the body and the arguments.
         self.readers: dict[str, Callable[..., None]] = {}
-        # Callbacks that are called with a member's id when it is new, or when data to or from it may have been lost.
+        # Each is called with a member's id when that member joins, or when data to or from it may have been lost.
         self.on_met: list[Callable[[str], None]] = []
         self.on_left: list[Callable[[str], None]] = []  # callbacks for a member that has left
         self._outbox: deque[tuple[str, bytes, bool]] = deque()
@@ -95,8 +95,8 @@ class Post:
     def wait(self, find: Callable[[], T | None], seconds: float) -> T | None:
         """Waits until `find` returns a true value, and returns that value, or None after `seconds`.
 
-        Raises NetworkZeroError if the transport has failed or been closed. The caller must hold the lock, which is
-        released during the wait.
+        Raises NetworkZeroError if the transport has failed or been closed, except that closing raises SystemExit in a
+        daemon thread. The caller must hold the lock, which is released during the wait.
         """
         deadline = time.monotonic() + seconds
         while not (found := find()):

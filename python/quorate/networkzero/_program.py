@@ -88,16 +88,16 @@ class Program:
     def __init__(self) -> None:
         self.post = post = Post()
         self.directory = Directory(post)
-        self.discovered: set[str] = set()  # addresses that discover() has returned
+        self.discovered: set[str] = set()  # addresses that discover() has returned; only these can be aliased
         self.claims: list[socket.socket] = []
         self._ttls: dict[str, float] = {}
         self._advertised_at = -math.inf
-        self._served: dict[str, _Served] = {}  # keyed by address
-        self._inboxes: dict[str, _Served] = {}  # keyed by the address's group-wide name (see place_of())
+        self._served: dict[str, _Served] = {}  # the addresses that this program serves, keyed by IP:PORT
+        self._inboxes: dict[str, _Served] = {}  # where to queue a received message, keyed by place_of(destination)
         # Addresses that this program advertises and that other programs have aliased (see _alias_master()).
         self._followed: set[str] = set()
         self._sent: dict[int, _Sent] = {}
-        self._got: dict[str, dict[int, _Received]] = {}  # keyed by sender, then by message number
+        self._got: dict[str, dict[int, _Received]] = {}  # received messages, keyed by sender, then by message number
         self._numbers = itertools.count()
         self._written_to: set[str] = set()
         self._of_thread = threading.local()
@@ -198,8 +198,8 @@ class Program:
 
         Does nothing unless discover() returned `address` and another program, the master, advertises it. This supports
         networkzero's cluster example, whose nodes wait for messages "from" the master's address but expect the messages
-        sent to their own address. The master never listens, yet it sends to every node, including itself. The `follows`
-        notification makes that send return at once instead of blocking.
+        sent to their own address. The master never listens, yet it sends to every node, including itself. This method
+        therefore sends the master a `follows` letter, after which the master's send to itself returns without blocking.
         """
         master = self.directory.advertiser(address) if address in self.discovered else None
         idle = [own for _, own in self.directory.own.adverts.values() if own not in self._served]
@@ -301,7 +301,7 @@ class Program:
     # ---- shutdown ----
 
     def end(self) -> None:
-        """Shuts down after the other programs have confirmed receipt of this program's replies, news and kept adverts.
+        """Shuts down after the peers confirm receipt of this program's replies, news and any adverts that outlive it.
 
         Waits at most _LONGEST_END seconds for the confirmations, and stops waiting at Ctrl-C. Unlike the other methods,
         this one acquires the lock itself.

@@ -1,4 +1,4 @@
-"""Exceptions, address parsing and conversions. No function in this module joins the group."""
+"""Exceptions, address parsing and conversions. No function in this module creates or joins a Quorate group."""
 
 import base64
 import re

@@ -28,10 +28,10 @@ def advertise(
 ) -> str | None:
     """Advertises `name` at `address` to all programs, and returns the full address as completed by address().
 
-    The advert replaces any earlier advert of that name. With `fail_if_exists`, the call instead returns None if a
-    running program advertises the name. The advert is removed when this program exits. However, if this program has
-    neither waited for messages nor sent news, and exits normally, the other programs keep the advert for another
-    `ttl_s` seconds.
+    The advert overrides any earlier advert of that name. With `fail_if_exists`, the call instead returns None if a
+    running program advertises the name. The advert is removed when this program exits, and an overridden advert of a
+    running program then applies again. However, if this program has neither waited for messages nor sent news, and
+    exits normally, the other programs keep the advert as a fallback for another `ttl_s` seconds.
     """
     whole, ttl = core.address(address), seconds_in(ttl_s)
     with program() as me:
@@ -40,7 +40,7 @@ def advertise(
             if me.directory.living(str(name)):
                 return None
         if me.directory.advertiser(whole):
-            whole = core.address(address)  # already advertised: pick another port, if the port was random
+            whole = core.address(address)  # the address is already advertised: if its port was random, pick another
         me.advertise(str(name), whole, ttl)
     return whole
 

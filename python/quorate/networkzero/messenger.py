@@ -1,4 +1,4 @@
-"""Request-reply messages and published news. Both are encoded as JSON, so a tuple arrives as a list.
+"""Request-reply messages and published news. Data is sent as JSON, so a tuple arrives as a list; news may be raw bytes.
 
 The first thread that waits for messages at an address, or sends news from it, owns that address. Other threads and
 processes that try to do either get SocketAlreadyExistsError. Any thread may send messages and read news.
@@ -35,7 +35,7 @@ def _one(address: core.Address | None) -> str:
 def send_message_to(
     address: core.Address | None, message: Any = EMPTY, wait_for_reply_s: float | None = FOREVER
 ) -> Any:
-    """Sends a message once a program listens at `address`, and returns the reply. Delivery is at most once.
+    """Waits until a program listens at `address`, sends it `message` at most once, and returns the reply.
 
     Raises SocketTimedOutError after `wait_for_reply_s` seconds, or if the receiver is lost before it replies.
     """
@@ -74,7 +74,7 @@ def send_news_to(address: core.Address | None, topic: str, data: Any = None) -> 
     """Publishes news from `address` to the current subscribers whose prefix matches `topic`.
 
     `data` is encoded as JSON, except that bytes are sent unchanged, to be read with `is_raw`. The first call for an
-    address waits half a second for subscribers that are still starting.
+    address waits at least half a second for subscribers that are still starting.
     """
     here, body = _one(address), data if isinstance(data, bytes) else json.dumps(data).encode()
     with program() as me:

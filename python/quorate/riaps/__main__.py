@@ -147,6 +147,6 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    # Ctrl-C during start-up or shutdown; the atexit handler stops the remaining components.
+    # Exit quietly on Ctrl-C during start-up or shutdown. The atexit handler stops the remaining components.
     with suppress(KeyboardInterrupt):
         sys.exit(main())

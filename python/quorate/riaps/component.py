@@ -75,7 +75,7 @@ class _Runtime:
         self.groups: dict[tuple[str, str], Group] = {}
         self.active = False
         whole_name = f"{self.settings.actor}.{self.name}"
-        # Assume no clock error: RIAPS does not check clocks before an action vote, and this package runs no actuator.
+        # clock_error defaults to 0: RIAPS does not check clocks before an action vote, and no actuator runs here.
         options = {"component": whole_name[-64:], "clock_error": 0.0, **self.settings.options}
         self.loop = Loop(options, _Logger(whole_name), self.end)
 
@@ -165,10 +165,10 @@ class Component(GroupHandlers, metaclass=_Threaded):
             return life.groups[groupName, instName]
 
     def leaveGroup(self, group: Group) -> bool:
-        """Leaves `group` and returns True. No handler is called for the group afterwards.
+        """Leaves `group` and returns True. No handler is called for it afterwards, unless a call is already underway.
 
-        Blocks until this member has left, which takes at most about 2 s. The call can return at once, for example if
-        the group has not formed yet or can no longer reach a quorum.
+        Blocks until this member has left, which takes at most about 2 s. Leaving can be immediate, for example if the
+        group has not formed yet or can no longer reach a quorum.
         """
         life = self._riaps
         with life.loop.lock:
@@ -210,7 +210,7 @@ def start(component: Component, *, timers: Mapping[str, float | None] | None = N
 
 
 def stop(component: Component) -> None:
-    """Calls handleDeactivate() and __destroy__(), and leaves all groups.
+    """Calls handleDeactivate() if the component was started, then calls __destroy__() and leaves all groups.
 
     Blocks until the component has stopped, unless it is called from a handler of this or any other component.
     """

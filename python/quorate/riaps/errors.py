@@ -12,7 +12,7 @@ class RIAPSError(Exception):
 
 
 class BuildError(RIAPSError):
-    """A component cannot be started as configured, or a group has refused to admit it."""
+    """A component cannot be started as configured, cannot join a group, or has been refused by a group."""
 
 
 class OperationError(RIAPSError):
@@ -23,7 +23,7 @@ class PortError(RIAPSError):
     """A message cannot be sent, or there is no message to receive. `errno` is one of the class constants."""
 
     EAGAIN = codes.EAGAIN  # too many requests are outstanding
-    EFAULT = codes.EFAULT  # there is no message to receive, or a failure that has no other code here
+    EFAULT = codes.EFAULT  # no message to receive; also used for any failure that has no other code here
     EPROTO = codes.EPROTO  # this kind of group does not support the operation
     ETERM = codes.ESHUTDOWN  # the component has left the group
     EROUTE = codes.EHOSTUNREACH  # never raised; defined because components compare errno with it

@@ -18,8 +18,8 @@ class _Transition(NamedTuple):
     then: Enum | None
 
 
-# These tables are global because the decorators run before their class exists. The keys are members of each machine's
-# own enums, so different machines do not collide.
+# These tables are global because the decorators run before their class exists. The keys are enum members, so machines
+# do not collide as long as each defines its own plain Enum classes.
 _transitions: dict[Enum, list[_Transition]] = {}
 _entries: dict[Enum, Callable[[Any], object]] = {}
 _exits: dict[Enum, Callable[[Any], object]] = {}
@@ -56,14 +56,18 @@ class FSM(Component):
            then: Enum | None = None) -> Callable[[Method], Method]:
         """Decorates a method to run when `event` occurs in `state` and `guard` passes.
 
-        `then` is the next state. If it is None, the state stays the same unless the method assigns self.state.
+        `then` is the next state. If it is None, the state stays the same unless the method assigns self.state. If
+        several transitions are enabled, only the one defined first is taken.
         """
         return _noting(lambda action: _transitions.setdefault(event, []).append(
             _Transition(state, guard, action, then)))
 
     @staticmethod
     def entry(state: Enum) -> Callable[[Method], Method]:
-        """Decorates a method to run after each transition into `state`, including self-transitions."""
+        """Decorates a method to run on each transition into `state`, including self-transitions.
+
+        It runs after the transition's method, but before self.state is set to `then` (see on()).
+        """
         return _noting(partial(_entries.__setitem__, state))
 
     @staticmethod

@@ -36,7 +36,7 @@ class GroupHandlers:
         """Called when `leaderId`, which may be this member, becomes the leader."""
 
     def handleLeaderExited(self, group: Group, leaderId: bytes) -> None:
-        """Called when `leaderId` is no longer the leader."""
+        """Called when this member no longer regards `leaderId` as the leader."""
 
     def handleGroupMessage(self, group: Group) -> None:
         """Called when a member has sent a message to the whole group."""
@@ -48,10 +48,10 @@ class GroupHandlers:
         """Called when the leader has sent a message to this member."""
 
     def handleVoteRequest(self, group: Group, rfvId: str) -> None:
-        """Called when a member requests a vote. Respond with group.sendVote()."""
+        """Called when a member requests a vote with requestVote(). Respond with group.sendVote()."""
 
     def handleActionVoteRequest(self, group: Group, rfvId: str, when: float) -> None:
-        """Called for a vote on an action at `when`, a time.time() value. Respond with group.sendVote()."""
+        """Called when a member proposes to act at `when`, a time.time() value. Respond with group.sendVote()."""
 
     def handleVoteResult(self, group: Group, rfvId: str, vote: str) -> None:
         """Called when a vote ends. `vote` is "yes", "no" or "timeout"; Quorate's outcome `lost` becomes "timeout"."""
@@ -68,7 +68,9 @@ class Group(Inbox):
         super().__init__()
         self.core = core
         self.coordinated = core.spec().kind == "coordinated"
-        self.identity: bytes | None = None  # the sender of the last message to the leader
+        # The default recipient of sendToMember(): the last member that sent a message to this leader, or the last
+        # explicit recipient if that is more recent.
+        self.identity: bytes | None = None
         self._name = core.name()
         self._component = component
         self._loop = loop
@@ -88,7 +90,7 @@ class Group(Inbox):
         return self._last_id or bytes.fromhex(self.core.id())
 
     def groupSize(self) -> int:
-        """Returns the current number of members, including this one. Returns 1 before joining and after leaving."""
+        """Returns the number of members, including this one, or 1 if this member is not yet admitted or has left."""
         return 1 if self._last_id else max(1, self.core.size())
 
     def getLeaderId(self) -> bytes | None:
@@ -163,7 +165,7 @@ class Group(Inbox):
         return self.requestActionVote(pickle.dumps(action), when, kind, timeout)
 
     def sendVote(self, rfvId: str, vote: bool) -> bool:
-        """Casts this member's vote. Only True counts as yes.
+        """Casts this member's vote. Only a value equal to True counts as yes.
 
         Returns False if there is no leader. The vote still counts if a leader is elected in time.
         """

@@ -119,7 +119,7 @@ class Loop:
             endings.notify_all()
 
     def leave_to_parent(self) -> None:
-        """Marks the loop as ended in a forked child, where its thread does not exist and may have held the lock."""
+        """Marks the loop as ended in a forked child. Replaces the lock, which may have been held during the fork."""
         self.lock = threading.RLock()
         self._stopping = self.ended = True
         self._wakeup.close()

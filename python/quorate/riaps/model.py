@@ -25,7 +25,7 @@ _TIMING = {"heartbeat": "heartbeat", "electionMin": "election_min", "electionMax
 
 @dataclass
 class Instance:
-    """One component of an actor. Its class is defined in the file TYPE.py."""
+    """One component of an actor. Its class is named `type`, and is defined in the .py file of the same name."""
 
     name: str
     type: str
@@ -83,7 +83,7 @@ class Model:
         return instance
 
     def _mask(self, found: re.Match[str]) -> str:
-        """Returns the replacement for a matched comment (a space) or string literal ($INDEX into `_strings`).
+        """Returns a space for a matched comment, or "$N" for a string literal, which it stores as `_strings[N]`.
 
         Masking keeps later patterns from matching inside comments and strings.
         """

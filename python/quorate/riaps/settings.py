@@ -13,7 +13,8 @@ from .errors import BuildError
 class GroupType:
     """The settings of one `group` declaration in a model.
 
-    All members must use the same size, kind and timing. A field that is None takes the default set by configure().
+    All members must use the same `size`, `coordinated` and `timing`. A field that is None takes the default set by
+    configure().
     """
 
     size: int | None = None

@@ -21,7 +21,7 @@ from ._url import read_url
 
 __all__ = ["Driver", "Lock"]
 
-Result = Any  # tooz.coordination.CoordAsyncResult
+Result = Any  # stands for tooz.coordination.CoordAsyncResult
 
 
 def _election(group_id: Id) -> str:
@@ -78,7 +78,7 @@ class Driver(coordination.CoordinationDriverCachedRunWatchers):  # type: ignore[
         return self._groups().session
 
     def heartbeat(self) -> float:
-        """Returns the number of seconds until the next call is due. This driver does not need heartbeats.
+        """Returns the interval, in seconds, that tooz expects between calls. The session stays alive even without them.
 
         Raises ToozConnectionError if the session has failed, for example because the group refused this coordinator.
         """
