@@ -15,13 +15,13 @@
 // as long as the group's incarnation. If the incarnation is abandoned, the registry starts empty
 // again.
 //
-// A path starts with "/" and does not end with "/". As an exception, a sequential node may be
-// created at a path such as "/queue/"; its name is then just the number.
+// A path starts with "/". Apart from the root, it does not end with "/", except that a sequential
+// node may be created at a path such as "/queue/"; its name is then just the number.
 //
 // Any thread may make requests, and requests do not block. As in group.h, a request either returns
 // an error immediately or completes with a RequestDone, which has one PartDone per operation. A
-// change that is requested before this member has joined, or during an election, is queued until
-// there is a leader. The handlers of views run in dispatch() or next_event().
+// change that is requested before this member has first joined, or during an election, waits up to
+// 5 s for a leader. The handlers of views (see watch()) run in dispatch() or next_event().
 #pragma once
 
 #include <cstddef>
@@ -46,13 +46,13 @@ struct Node;
 /// Matches any version.
 inline constexpr std::int64_t any_version = -1;
 
-/// An access list (ACL) entry: the permissions of one identity on a node. Access lists restrict
-/// only changes. Every member that holds the registry can read all of it.
+/// An access list (ACL) entry: the permissions of one identity on a node. Access lists do not
+/// restrict a member's local reads: every member that holds the registry can read all of it.
 struct Access {
-    /// The identity: SCHEME:ID as passed to Registry::identify(), world:anyone, or session:own for
-    /// the component that created this ephemeral node.
+    /// The identity: SCHEME:ID as passed to Registry::identify(), world:anyone, or session:own. On
+    /// an ephemeral node, session:own matches the component that created the node.
     std::string who;
-    bool read = false;  ///< may check the node's version in a transaction
+    bool read = false;  ///< may check the node in a transaction, or read it as a ZooKeeper client
     bool write = false;  ///< may change the node's data
     bool create = false;  ///< may create children
     bool remove = false;  ///< may remove children
@@ -71,7 +71,9 @@ struct NodeOptions {
     /// parent so far. If that name is taken, the next free number is used.
     bool sequential = false;
     bool make_parents = false;  ///< if true, missing parents are created as persistent nodes
-    bool container = false;  ///< if true, the node is removed when its last child is removed
+    /// If true, the node is removed after it has lost its last child and has stayed childless for
+    /// MemberOptions::container_grace.
+    bool container = false;
     /// The node's time to live, or 0 for none. The node is removed once it has no children and has
     /// not been changed for this long. The leader measures the time and a new leader restarts the
     /// timer, so a node may expire late but never early. As in ZooKeeper, only persistent nodes can
@@ -96,8 +98,8 @@ public:
     std::string_view name() const { return name_; }
     std::string_view data() const;     ///< Returns the node's data, which may be binary.
     std::uint32_t version() const;     ///< Returns the number of times that the data was changed.
-    /// Returns the number of the registry change that created the node. Change numbers only
-    /// increase.
+    /// Returns the number of the registry change that created the node. Later changes have greater
+    /// numbers. Across incarnations of the group, this relies on correct wall clocks.
     std::uint64_t created_at() const;
     std::uint64_t changed_at() const;  ///< Returns the number of the change that last set the data.
     /// Returns the creation time in milliseconds since 1970, by the clock of the leader at that
@@ -251,12 +253,13 @@ public:
     /// Adds an operation that removes a node, like Registry::remove().
     Transaction& remove(std::string path, std::int64_t version = any_version);
     /// Adds a check that fails the transaction with no_node unless this component holds `lock`
-    /// (lock.h).
+    /// (lock.h), both now and when the transaction is applied.
     Transaction& held(const Lock& lock);
 
     /// Returns an error if the group would reject the transaction regardless of the registry's
-    /// contents, because a path is invalid or a limit is exceeded (docs/reference/limits.md).
-    /// Otherwise returns an empty optional.
+    /// contents, because a path is invalid, options conflict or a limit is exceeded
+    /// (docs/reference/limits.md). Otherwise returns an empty optional. Does not check the limit on
+    /// the transaction's total size.
     std::optional<Error> problem() const;
 
 private:
@@ -293,7 +296,8 @@ public:
     /// Applies a transaction atomically. The request succeeds only if every part succeeds.
     Request commit(Transaction parts, Completion done = {});
     /// Retries a change that failed with unknown_outcome or no_leader, like Group::retry(). The
-    /// change is applied at most once. Fails with rolled_back if the first attempt was rejected.
+    /// change is applied at most once. Fails with rolled_back if the first attempt reached the log
+    /// but one of its operations failed, for example with bad_version.
     Request retry(RequestId request, Completion done = {});
     /// Replaces a node's access list. An empty list lets anyone do anything. Like the other
     /// changes, it fails with no_access if the current access list forbids it.

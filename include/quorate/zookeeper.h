@@ -27,15 +27,15 @@ struct ServeTls {
     std::uint16_t port = 0;  ///< the TLS port; 0 disables TLS [secureClientPort]
     /// The address to listen on, as in ServeOptions [secureClientPortAddress]
     std::string host = {};
-    bool alone = false;  ///< if true, only TLS clients are served
+    bool alone = false;  ///< if true and `port` is set, only TLS clients are served
     /// The file with the server's certificate and private key. The format is PKCS #12 if the name
     /// ends in .p12 or .pfx, and PEM otherwise [ssl.keyStore.location].
     std::string key_file = {};
-    std::string key_password = {};  ///< [ssl.keyStore.password]
+    std::string key_password = {};  ///< the password of key_file [ssl.keyStore.password]
     /// The file with the trusted certificates that sign client certificates, in the same formats as
     /// key_file [ssl.trustStore.location].
     std::string trust_file = {};
-    std::string trust_password = {};  ///< [ssl.trustStore.password]
+    std::string trust_password = {};  ///< the password of trust_file [ssl.trustStore.password]
     /// Whether a client certificate is required, optional or not requested. A client that presents
     /// one has the identity x509:SUBJECT in access lists [ssl.clientAuth: need, want, none].
     enum class Certificates : std::uint8_t { needed, asked, none } certificates = Certificates::needed;
@@ -44,7 +44,9 @@ struct ServeTls {
 /// A server metric, with the name and unit that Apache's server uses. docs/how-to/observability.md
 /// lists the metrics.
 struct ServerMetric {
-    std::string name;  ///< the name that `mntr` prints, without the zk_ prefix
+    /// The name that `mntr` prints after its prefix: zk_, or for a summary zk_avg_, zk_cnt_ and
+    /// zk_sum_.
+    std::string name;
     std::string meaning;  ///< a one-sentence description
     /// The metric type. A counter only increases. For a summary, `value` is the sum of `count`
     /// measured durations.
@@ -83,7 +85,8 @@ struct ServeOptions {
     /// The data that clients read at /zookeeper/config. Curator connects to the addresses listed
     /// there. If it is empty, Curator keeps its configured addresses.
     std::string ensemble = {};
-    /// The settings, as names and values, that the four-letter command `conf` prints.
+    /// The settings, as names and values, that the four-letter command `conf` prints in addition to
+    /// the tick and the session timeouts.
     std::vector<std::pair<std::string, std::string>> shown = {};
     ServeTls tls = {};
     /// The maximum size of a client request, from 64 bytes to 16 MiB, which also limits a node's

@@ -23,7 +23,8 @@ namespace [[gnu::visibility("default")]] quorate {
 struct EnsembleServer {
     std::string host = {};
     std::uint16_t port = 0;  ///< the port for connections from the other servers
-    std::uint16_t election_port = 0;  ///< reported to clients, but not listened on
+    /// ZooKeeper's leader election port. Quorate reports it to clients, but does not listen on it.
+    std::uint16_t election_port = 0;
     bool observes = false;  ///< true if the role is `observer`, false if `participant`
     std::string client_host = {};  ///< the host for clients; empty if not specified
     std::uint16_t client_port = 0;  ///< the port for clients; 0 if not specified
@@ -40,8 +41,8 @@ struct EnsembleConfig {
     bool has_participant(std::uint64_t id) const;
 };
 
-/// Parses `server.N=…` and `version=HEX` entries, separated by newlines or commas. Fails with
-/// bad_argument and a message that names the invalid line.
+/// Parses `server.N=…` and `version=HEX` entries, separated by newlines or commas. If an entry is
+/// invalid, fails with bad_argument and a message that names the entry.
 Result<EnsembleConfig> parse_ensemble(std::string_view text);
 /// Returns `ensemble` in the format of /zookeeper/config, or an empty string if it has no servers.
 std::string to_string(const EnsembleConfig& ensemble);
@@ -49,8 +50,8 @@ std::string to_string(const EnsembleConfig& ensemble);
 /// The member property that holds the server id (the N of `server.N`) of a member that is not named
 /// `server-N`.
 inline constexpr const char* server_id_property = "server";
-/// Returns the server id from the member's property or name, or an empty optional if the member is
-/// not a server.
+/// Returns the member's server id: the value of its server_id_property if it has one, and otherwise
+/// the N of the name `server-N`. Returns an empty optional if that yields no number.
 std::optional<std::uint64_t> server_id_of(const MemberInfo& member);
 
 }  // namespace quorate

@@ -33,13 +33,13 @@ public:
     void enter();  ///< Marks this component as having arrived at the barrier.
     void leave();  ///< Marks this component as having finished its task.
     /// Sets the handler that is called once after each enter(), when all participants have been in
-    /// the barrier at the same time. It is called even if some participants have already left by
-    /// the time this component dispatches.
+    /// the barrier at the same time. It is called even if other participants have already left by
+    /// the time this component dispatches, but not if this component has called leave().
     void on_all_there(std::function<void()> handler);
-    /// Sets the handler that is called once after each leave(), when all participants of this
-    /// component's round have left the barrier or the group. If leave() was called before the
-    /// on_all_there() handler ran, there is no such round, and the handler is called in the next
-    /// dispatch.
+    /// Sets the handler that is called once after each leave(), when all participants that entered
+    /// together with this component have left the barrier or the group. If leave() was called
+    /// before the on_all_there() handler ran, there are no participants to wait for, and the
+    /// handler is called in the next dispatch.
     void on_all_gone(std::function<void()> handler);
     /// Sets the handler that is called if this component cannot enter the barrier, like
     /// Lock::on_refused().

@@ -21,7 +21,7 @@ struct Contender {
     std::string name;  ///< LockOptions::name, or the node data written by a ZooKeeper client
     std::uint64_t token = 0;  ///< the fencing token that the contender has while it holds the lock
     bool shared = false;
-    /// True if the contenders ahead in the queue let this one hold the lock
+    /// True if no contender ahead in the queue blocks this one, so that it may hold the lock
     bool has_turn = false;
 };
 

@@ -7,11 +7,11 @@
 //                            if (lease) clean_up();  // otherwise it is another machine's job
 //                        });
 //
-// A lease never becomes free before its holder considers it expired, even if the wall clocks are
-// changed. The holder measures the lease from the time of its request. The group's leader measures
-// it from the grant, and adds 1% to allow for clock drift. Both use clocks that cannot be set. A
-// new leader restarts the timer. A lease that is not renewed may therefore become free late, by up
-// to its length for each change of leader, but never early.
+// Within one incarnation of the group, a lease never becomes free before the holder's latest Lease
+// expires, even if the wall clocks are changed. The holder measures the lease from the time of its
+// request. The group's leader measures it from the grant, and adds 1% to allow for clock drift.
+// Both use clocks that cannot be set. A new leader restarts the timer. A lease that is not renewed
+// may therefore become free late, by up to its length for each change of leader.
 //
 // Leases last only as long as the rest of the registry. If the group's incarnation is abandoned,
 // another holder may get the lease early. To guard against that, pass the token to the protected
@@ -42,18 +42,19 @@ public:
 
     /// Requests a lease without blocking. Each holder has a child node of `path`, and `path` is
     /// created if it is missing. `told` is called once, with the lease or an error: bad_argument if
-    /// `options` is invalid, node_exists if the maximum number of other holders has the lease, and
-    /// otherwise the error of the last attempt. After unknown_outcome the lease may have been
-    /// granted; call take() again, which renews it in that case. Use it only on the component's
-    /// thread.
+    /// `options` is invalid, node_exists if other holders already fill the limit
+    /// LeaseOptions::holders, and otherwise the error of the last registry request. After
+    /// unknown_outcome the lease may have been granted; call take() again, which renews it in that
+    /// case. Use it only on the component's thread.
     static void take(Registry& registry, const std::string& path, const LeaseOptions& options,
                      const std::function<void(const Result<Lease>& lease)>& told);
 
-    /// Returns true if the lease is certain to be valid now.
+    /// Returns true if the lease has not expired by this machine's clock.
     bool held() const { return left() > Duration::zero(); }
     /// Returns the remaining time, or 0 if the lease has expired.
     Duration left() const;
-    /// Returns the fencing token, which is greater than the token of every earlier lease.
+    /// Returns the fencing token, which is greater than the token of every earlier lease. Across
+    /// incarnations of the group, this relies on correct wall clocks.
     std::uint64_t token() const { return token_; }
 
 private:

@@ -7,11 +7,11 @@
 //   quorate::resolve(registry, "/web/main/providers");      // "/databases/web/providers"
 //   quorate::properties_of(registry, "/shop")["threads"];   // "4"
 //
-// A property `NAME ->` defines a virtual child NAME, and its value is the path of the target node.
-// A property `NAME =>` defines a virtual property NAME, and its value is the path of the node that
-// has the real property. If the real property has a different name, that name follows the path
-// after a space. A path may be relative to the node that holds the link, and may contain . and ..
-// as in a file system.
+// A node's properties are the fields of the JSON object in its data. A property `NAME ->` defines a
+// virtual child NAME, and its value is the path of the target node. A property `NAME =>` defines a
+// virtual property NAME, and its value is the path of the node that has the real property. If the
+// real property has a different name, that name follows the path after a space. A path may be
+// relative to the node that holds the link, and may contain . and .. as in a file system.
 #pragma once
 
 #include <map>

@@ -30,7 +30,7 @@ Result<Lock> lock_within(Dispatcher& dispatcher, Registry& registry, const std::
     const auto deadline = std::chrono::steady_clock::now() + std::min<Duration>(wait, std::chrono::hours(24));
     std::optional<Error> refused;
     Lock lock(registry, path, std::move(options));
-    // An empty handler, so that a grant makes dispatch() return
+    // This handler does nothing, but running it makes dispatch() return when the lock is granted.
     lock.on_granted([](std::uint64_t) {});
     lock.on_refused([&refused](const Error& why) { refused = why; });
     lock.acquire();

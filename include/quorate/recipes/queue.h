@@ -34,14 +34,16 @@ public:
     };
 
     /// An item that stays in the queue while this component processes it. No other consumer
-    /// receives the item in the meantime. A Held must be destroyed before its Coordinator.
+    /// receives the item in the meantime, unless this member drops out of the group. A Held must be
+    /// destroyed before its Coordinator.
     class Held {
     public:
         Held(Held&&) noexcept;
         Held& operator=(Held&&) noexcept;
         ~Held();  ///< Returns the item to the queue, unless finish() was called.
 
-        const std::string& data() const;  ///< Returns the data that was passed to put().
+        /// Returns the item's data, or "" after finish() or a move.
+        const std::string& data() const;
         /// Removes the item from the queue. If `done` receives an error, the item may still be in
         /// the queue, or another component may have received it because this member dropped out of
         /// the group. bad_argument means that this object was already finished or moved from.
@@ -57,7 +59,9 @@ public:
     Queue(Registry& registry, std::string path);
     Queue(Queue&&) noexcept;
     Queue& operator=(Queue&&) noexcept;
-    ~Queue();  ///< Items that were claimed but not yet delivered return to the queue.
+    /// Cancels pending take() and hold() calls. An item that such a call had already reserved, but
+    /// not yet passed to its handler, returns to the queue.
+    ~Queue();
 
     /// Adds an item with the default priority. The request completes when the item is in the queue.
     Request put(std::string data, Completion done = {});

@@ -19,10 +19,10 @@
 
 namespace [[gnu::visibility("default")]] quorate {
 
-/// Registers a server under `path` for as long as the returned Presence exists. Anyone can read the
-/// server's node, but only this component can change its data. The process id is added as the
-/// property `pid`. An address without a host, such as ":8080", is completed with this machine's
-/// address (address.h). `told` is called as for Registry::announce().
+/// Registers a server under `path` for as long as the returned Presence exists. The access list of
+/// the server's node lets anyone read it, but lets only this component change its data. The process
+/// id is added as the property `pid`. An address without a host, such as ":8080", is completed with
+/// this machine's address (address.h). `told` is called as for Registry::announce().
 [[nodiscard]] Presence register_server(Registry& registry, const std::string& path,
                                        const std::string& address,
                                        std::map<std::string, std::string> properties = {},

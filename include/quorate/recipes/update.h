@@ -18,16 +18,16 @@ namespace [[gnu::visibility("default")]] quorate {
 /// node is missing, the function receives an empty string, and its result creates the node.
 using Edit = std::function<std::optional<std::string>(std::string data)>;
 
-/// Applies `edit` to the node at `path`, without blocking. `done` is called once with the outcome,
-/// which is success if `edit` leaves the node unchanged. The error unknown_outcome means that the
-/// change may or may not have been applied, for example because the group had no stable leader for
-/// 15 s. Any other error means that it was not applied. The change is never applied twice. Use it
-/// only on the component's thread.
+/// Applies `edit` to the node at `path`, without blocking. `done` is called once with the outcome.
+/// An edit that leaves the node unchanged counts as a success. The error unknown_outcome means that
+/// the change may or may not have been applied, for example because the group had no stable leader
+/// for 15 s. Any other error means that it was not applied. The change is never applied twice. Use
+/// it only on the component's thread.
 void update(Registry& registry, const std::string& path, const Edit& edit, const Completion& done = {});
 
-/// Atomically adds `amount` to the integer stored at `path`, using update(). A missing node counts
-/// as 0. `done` receives the sum or an error, which is bad_argument if the node does not hold an
-/// integer or the sum overflows 64 bits.
+/// Atomically adds `amount` to the decimal integer stored at `path`, using update(). A missing or
+/// empty node counts as 0. `done` receives the sum, an error of update(), or bad_argument if the
+/// node's data is not an integer or the sum overflows 64 bits.
 void add(Registry& registry, const std::string& path, std::int64_t amount,
          const std::function<void(Result<std::int64_t> sum)>& done = {});
 
