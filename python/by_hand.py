@@ -6,13 +6,14 @@
         while running:
             me.dispatch(0.01)
 
-Names match the C++ API. Times are in seconds. Data and topics are returned as bytes. Failures raise Error. The fields
-of an options object may be passed as keyword arguments. Any thread may make any call.
+Names match the C++ API, except that `await` is `wait` and `from` is `from_`. Times are in seconds. Data and topics are
+returned as bytes. Failures raise Error. The fields of an options object may be passed as keyword arguments. Any thread
+may make any call, except from an actuator (see Group.set_actuator()).
 """
 
-# This file is a template and is never imported. python/generate produces quorate/__init__.py from it by adding every
-# declaration of the public headers that is not defined here. A function without a docstring gets the header's comment.
-# `_native.CLASS_FUNCTION` calls the C++ function CLASS::FUNCTION.
+# This file is a template and is never imported. python/generate produces quorate/__init__.py from it by adding the
+# public headers' declarations, except those defined here or excluded in generate/table.py. A function without a
+# docstring gets the header's comment. `_native.CLASS_FUNCTION` calls the C++ function CLASS::FUNCTION.
 
 from __future__ import annotations
 
@@ -90,7 +91,7 @@ class Error(Exception):
 
     @property
     def message(self) -> str:
-        """A human-readable description of the problem and of what to do about it."""
+        """A human-readable description of the problem, often with advice on how to fix it."""
         return str(self.args[1])
 
     def __str__(self) -> str:
@@ -140,7 +141,11 @@ class _Object:
 
 class _Closing(_Object):
     def close(self) -> None:
-        """Destroys the underlying C++ object. Leaving a `with` block and garbage collection have the same effect."""
+        """Destroys the underlying C++ object.
+
+        Leaving a `with` block calls close(), except on a Lock, which is only released. Garbage collection also destroys
+        the C++ object, once no other object depends on it.
+        """
         _native.close(self)
 
     def __enter__(self: _ObjectT) -> _ObjectT:
@@ -305,7 +310,7 @@ class _Events(AsyncIterator["Event"]):
             if self._in_a_row == 0:
                 _native.deliver_log(group)
             self._in_a_row += 1
-            # Yield to other asyncio tasks after a long run of events.
+            # After 255 events in a row, fall through to the `await` below, so that other asyncio tasks can run.
             if self._in_a_row < 256 and (event := group.next_event()):
                 group._received_left = isinstance(event, Left)
                 return event
@@ -413,9 +418,9 @@ class DurationHistogram(_Object):
 class Lock(_Closing):
     """A distributed lock. Components queue at a path in their group's registry, and are granted the lock in order.
 
-    The lock is exclusive unless `shared` is set. acquire() returns immediately, and the on_granted() handler runs when
-    the lock is granted. `with lock:` dispatches until the lock is held, and releases it at the end of the block.
-    Several threads may use `with` on one Lock; they enter the block one at a time.
+    The lock is exclusive unless `shared` is set or `holders` exceeds 1. acquire() returns immediately, and the
+    on_granted() handler runs when the lock is granted. `with lock:` dispatches until the lock is held, and releases it
+    at the end of the block. Several threads may use `with` on one Lock; they enter the block one at a time.
 
     A holder that stays paused or partitioned loses the lock. Check held() just before acting, or guard registry changes
     with Transaction.held(lock).
@@ -495,8 +500,8 @@ def lock_within(
 
     Use the result in a `with` statement to release it at the end of the block.
 
-    Errors: timeout, left, any error reported by Lock.on_refused(), and bad_argument if called from a handler or if the
-    group uses pull_events().
+    Errors: timeout, left, any error reported by Lock.on_refused(), and bad_argument if called from a handler, if the
+    group uses pull_events(), or if `dispatcher` is not the registry's Coordinator.
     """
     if dispatcher is not registry._group._coordinator:
         raise Error(ErrorCode.bad_argument, "the registry belongs to a different Coordinator than `dispatcher`")

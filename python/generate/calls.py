@@ -28,7 +28,7 @@ class Call:
         return not self.function.returns
 
     def may_be_none(self, handler: Variable) -> bool:
-        """Returns whether C++ accepts an empty function for `handler`, as its default or to remove a handler."""
+        """Returns whether `handler` accepts None: it has a default, or the function is an on_ or set_ function."""
         return handler.value is not None or self.function.name.startswith(("on_", "set_"))
 
     @property

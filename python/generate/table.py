@@ -1,4 +1,4 @@
-"""Binding rules that cannot be derived from the headers. All other declarations are bound automatically."""
+"""Binding rules that cannot be derived from the headers. A declaration that is not named here needs no rule."""
 
 # Headers, classes and functions that are not bound, each with the reason.
 LEFT_OUT = {
@@ -37,10 +37,11 @@ BYTES = {"data", "topic"}
 # Names of string fields that repr() omits, to keep secrets out of logs.
 SECRETS = {"secret_key", "token", "key_password", "trust_password", "super_digest"}
 
-# Classes that do not depend on a Coordinator and need no close().
+# Classes whose C++ object is kept as a plain value: it does not depend on a Coordinator and needs no close().
 PLAIN = {"Transaction", "Lease", "DurationHistogram", "Node"}
 
-# Functions that may block. The binding releases the GIL while they run, so they must not call Python handlers.
+# Functions that may block. Their generated wrappers release the GIL, so they must not call Python handlers.
+# dispatch() and await() block too, but have wrappers of their own in native/module.cpp.
 WAITING = {
     "Coordinator::join_group",
     "Coordinator::serve_registry",
@@ -60,7 +61,7 @@ WAITING = {
 
 
 def is_for_any_thread(owner: str, name: str, returns: str, is_const: bool) -> bool:
-    """Returns whether the C++ function is thread-safe, so that a call needs no exclusive access to the component.
+    """Returns whether the binding treats the C++ function as thread-safe, and calls it without locking the component.
 
     See Turn in native/component.h.
     """

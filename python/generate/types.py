@@ -28,7 +28,7 @@ _SECONDS = {"milliseconds": 0.001, "seconds": 1.0, "hours": 3600.0}
 
 @dataclass(frozen=True)
 class Type:
-    """A C++ type without const and &, with aliases resolved. For a function, arguments[0] is the return type."""
+    """A C++ type without const and &, with aliases resolved. For a std::function, arguments[0] is the return type."""
 
     name: str
     arguments: tuple[Type, ...] = ()

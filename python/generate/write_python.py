@@ -142,7 +142,7 @@ class PythonWriter:
     def _of_event(self, call: Call) -> str:
         """Returns a docstring for a function that sets an event handler, built from the event's doc comment.
 
-        Returns "" unless the function's first parameter is a Handler<Event>.
+        Returns "" unless the function's first parameter is a Handler<E> for some event type E.
         """
         event = next((re.fullmatch(r"Handler<(\w+)>", each.type) for each in call.function.parameters), None)
         if not event:
