@@ -19,24 +19,25 @@ namespace quorate::apps {
 namespace {
 
 constexpr Duration one_second = std::chrono::seconds(1);
-/// The TCP pacing rate in bytes per second. The timer's delay is the time that pacing takes for one
-/// segment of padding. A long delay uses a lower rate, so that the padding fits into that segment.
+/// The TCP pacing rate in bytes per second. The timer sends one segment of padding, and its delay
+/// is the padding's size divided by the rate. A long delay uses a lower rate, so that the padding
+/// never exceeds `longest_padding` bytes.
 constexpr int usual_pacing_rate = 10'000;
 constexpr int longest_padding = 20'000;
 /// The socket option TCP_RTO_MAX_MS (Linux 6.15), which sets one socket's maximum retransmission
-/// timeout. After that timeout, TCP's probe timer sends the byte that pacing holds back, so the
-/// kill timer would fire early. A sysctl can lower the timeout to 1 s, so each socket restores the
-/// default.
+/// timeout. After that timeout, TCP's probe timer sends the byte that pacing holds back. A sysctl
+/// can lower the timeout to 1 s, which would make the kill timer fire early. So each socket sets it
+/// back to the kernel's default.
 constexpr int tcp_rto_max_ms = 44;
 constexpr int default_rto_max_ms = 120'000;
 /// The longest delay of one timer. For a later deadline, the timer is restarted as needed.
 constexpr Duration longest_delay = std::chrono::seconds(100);
 /// The timer is not restarted for a delay shorter than this.
 constexpr Duration shortest_delay = std::chrono::milliseconds(2);
-/// The timer is not restarted if the deadline is extended by less than this.
+/// The timer is not restarted if the deadline is less than this far beyond the timer's expiry.
 constexpr Duration timer_precision = std::chrono::microseconds(500);
 constexpr Duration timer_retry_interval = std::chrono::seconds(1);
-/// The kernel does not pace the first segments of a connection.
+/// The number of segments at the start of a connection that the kernel sends without pacing.
 constexpr int unpaced_segments = 10;
 
 bool set_tcp_option(int socket, int level, int name, int value) {
@@ -64,8 +65,9 @@ bool send_segment(int socket, ssize_t size) {
     return send(socket, timer_padding.data(), size, MSG_NOSIGNAL | MSG_EOR) == size;
 }
 
-/// Reads `size` bytes and acknowledges them at once, because a retransmission would lengthen the
-/// timer's delay. Returns false on an error, or if the bytes have not arrived by `limit`.
+/// Reads `size` bytes and acknowledges them immediately. A late ACK could cause a retransmission,
+/// which would lengthen the timer's delay. Returns false on an error, or if the bytes have not
+/// arrived by `limit`.
 bool receive_segments(int socket, ssize_t size, Duration limit) {
     while (size > 0) {
         if (!await_socket(socket, POLLIN, limit)) return false;
@@ -99,7 +101,7 @@ Descriptor open_timer_socket(Duration limit) {
     socklen_t size = sizeof address;
     const linger reset_on_close{1, 0};
     set_tcp_option(socket, IPPROTO_TCP, tcp_rto_max_ms, default_rto_max_ms);
-    // Use Reno: it is always permitted, and unlike BBR it never paces slower than the limit.
+    // Use Reno: it is always permitted, and unlike BBR it never paces below SO_MAX_PACING_RATE.
     constexpr std::string_view reno = "reno";
     bool ok = setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, reno.data(), reno.size()) == 0 &&
               setsockopt(socket, SOL_SOCKET, SO_LINGER, &reset_on_close, sizeof(linger)) == 0 &&
@@ -143,10 +145,10 @@ void KillTimer::set_target(pid_t group) {
 }
 
 void KillTimer::set(Duration deadline) {
-    // due() returns when the running timer must be restarted. If `deadline` is earlier than the
-    // timer's expiry, that is now. If it is later, the restart waits until the timer covers only
-    // three quarters of the time left until `deadline`. Restarting this rarely limits the sockets
-    // with a pending byte to 5.
+    // due() returns the time at which the running timer must be restarted. If `deadline` is earlier
+    // than the timer's expiry, the restart is due now. Otherwise it waits until the timer covers
+    // only three quarters of the time left until `deadline`, and at least until the timer has 75 s
+    // left. Because restarts are so rare, at most 5 sockets have a pending byte.
     const auto due = [&] {
         const Duration missing = deadline - armed_->expiry;
         if (missing < Duration::zero()) return Duration::zero();
@@ -212,10 +214,10 @@ bool KillTimer::start(Slot& slot, Duration deadline) {
     if (padding <= 0 || !set_pacing_rate(socket, rate) || !send_segment(socket, padding))
         return false;
     if (!receive_segments(socket, 1 + padding, loopback_limit(deadline))) return false;
-    // Does not affect the delay that the padding has already set
+    // Restore the usual rate. This does not change the delay that the padding has already set.
     if (!set_pacing_rate(socket, usual_pacing_rate)) return false;
-    // Fail if the setup took more than half of the delay. Pacing compensates for a late segment
-    // only up to that amount, so the timer would fire late.
+    // Fail if the setup took more than half of the delay, because the timer would then fire late.
+    // Pacing makes up for a segment that was sent late, but by at most half of the delay.
     if (boot_time() - began > delay / 2) return false;
     // Check that the byte is held back. If pacing does not work, the byte is sent at once, and
     // enabling the signal could kill the program early.

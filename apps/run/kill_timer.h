@@ -1,5 +1,6 @@
 // A kernel timer that sends SIGKILL to a process group without needing CPU time from any process.
-// It enforces the lease deadline even if a real-time program starves the guard.
+// It enforces the lease deadline even if a real-time program starves the guard process that
+// supervises it. See can_be_starved() for the exception.
 //
 // Linux has no API for such a timer, so it is built from a TCP socket that is connected to itself
 // on the loopback interface. TCP pacing holds one byte back until the deadline, and the byte's
@@ -26,13 +27,14 @@ public:
     static bool can_be_starved();
 
     /// Sets the process group to kill, or none if `group` is 0. A forked child can call this before
-    /// exec(2). The timer then targets the new program even if that program starves the parent
-    /// before the parent's own call.
+    /// exec(2). The timer then targets the child's program, even if that program starves the parent
+    /// so that the parent cannot call set_target() itself.
     void set_target(pid_t group);
-    /// Sets the deadline, a boot_time() value. To limit restarts, the timer may stay set to expire
-    /// early by up to a quarter of the remaining time. The caller must call set() again by
-    /// refresh_at() to correct that. Does not restart the timer if the deadline is less than 2 ms
-    /// away, or for 1 s after a failure. A restart blocks for about 0.1 ms.
+    /// Sets the deadline, a boot_time() value. The timer may be left to expire too early: by up to
+    /// a quarter of the remaining time, which limits restarts, or by more if the deadline is over
+    /// 100 s away. The caller must call set() again by refresh_at() to correct that. Does not
+    /// restart the timer if the deadline is less than 2 ms away, or for 1 s after a failure. A
+    /// restart blocks for about 0.1 ms.
     void set(Duration deadline);
     Duration refresh_at() const { return refresh_at_; }
     void cancel();

@@ -118,7 +118,7 @@ Job::Job(std::vector<std::string> command, const Variables& variables,
         fcntl(end, F_SETSIG, SIGKILL);
         fcntl(end, F_SETFL, O_ASYNC);
     }
-    prctl(PR_SET_PDEATHSIG, SIGKILL);  // in case the child moves to another process group
+    prctl(PR_SET_PDEATHSIG, SIGKILL);  // kills the child even if it leaves its process group
     for (const auto& [name, value] : variables) setenv(name.c_str(), value.c_str(), 1);
     if (lines >= 0) setenv("QUORATE_FD", std::to_string(pass_on(lines)).c_str(), 1);
     if (inheritance.socket_activated) {  // sd_listen_fds(3)
@@ -160,8 +160,8 @@ Descendants::Descendants() : unrelated_(children_of(getpid())) {
              "cannot adopt orphaned processes (PR_SET_CHILD_SUBREAPER)");
 }
 
-/// A process can be missed if its parent exits during the scan. This process then adopts it, and
-/// the next call finds it.
+/// The scan can miss a descendant whose parent exits meanwhile. The calling process then adopts
+/// that descendant, and the next call finds it.
 bool Descendants::kill_all() const {
     std::vector<pid_t> all = children_of(getpid());
     for (const pid_t other : unrelated_) std::erase(all, other);

@@ -30,8 +30,9 @@ class Job {
 public:
     using Variables = std::map<std::string, std::string>;
     /// Starts `command` with `variables` added to its environment, and makes `timer` target the new
-    /// process group. Unless `lines` is -1, the child gets that descriptor as QUORATE_FD. If the
-    /// command cannot be executed, the child exits with status 127.
+    /// process group. `lines` is a descriptor for the child to inherit, or -1 for none. The child
+    /// finds its number in the variable QUORATE_FD. If the command cannot be executed, the child
+    /// exits with status 127.
     Job(std::vector<std::string> command, const Variables& variables,
         const Inheritance& inheritance, KillTimer& timer, int lines = -1);
 
@@ -69,7 +70,8 @@ private:
 class Descendants {
 public:
     Descendants();
-    /// Sends SIGKILL to every descendant. Returns false if there is none, not even a zombie.
+    /// Sends SIGKILL to every descendant that it finds. Returns false if it finds none, not even a
+    /// zombie. One call can miss a descendant, so repeat it until it returns false.
     bool kill_all() const;
 
     /// Returns true if orphans of unrelated processes can become children of this process: it is
@@ -92,8 +94,8 @@ struct ProcessStatus {
 /// has_own_proc() is false.
 std::optional<ProcessStatus> status_of(pid_t process);
 std::vector<pid_t> children_of(pid_t parent);
-/// Returns false if /proc belongs to another PID namespace. status_of() and children_of() then find
-/// no processes.
+/// Returns false if /proc is not mounted or belongs to another PID namespace. status_of() and
+/// children_of() then find no processes.
 bool has_own_proc();
 
 /// Returns true if execvp(3) would find an executable file for `program`.

@@ -1,4 +1,5 @@
-// quorate run: parses the options, then runs the session or the guard process.
+// The entry point of `quorate run`, for both of its processes: the member (run_session.h) and the
+// guard that supervises the program (guard.h).
 #include <signal.h>
 
 #include <charconv>

@@ -14,9 +14,9 @@ namespace quorate::apps {
 namespace {
 
 /// After its program fails, a member lowers its priority to at most `priority_of_run`, so that it
-/// does not take the lease back from a healthy member. The demotion lasts this long at first. It
-/// doubles with each consecutive failure, because each attempt to lead again stops the healthy
-/// member's program.
+/// does not take the lease back from a healthy member. The first such demotion lasts this long. The
+/// duration doubles with each consecutive failure, up to `longest_demotion`, because each attempt
+/// to lead again stops the healthy member's program.
 constexpr Duration shortest_demotion = std::chrono::seconds(10);
 constexpr Duration longest_demotion = std::chrono::hours(1);
 /// An activation that lasts this long resets the count of consecutive failures.
@@ -133,8 +133,8 @@ void RunSession::supervise_guard() {
 
 /// Cleans up after a guard that has exited, and declines the lease. The guard's death killed the
 /// program's process group. Processes that had left that group are now children of this process,
-/// and are killed here. Returns false while some of them have not exited yet, for up to
-/// `kill_timeout`.
+/// and are killed here. Returns false if some of them have not exited yet; the caller must then
+/// call it again. Stops waiting for them after `kill_timeout`.
 bool RunSession::clear_up_after_guard() {
     const bool some_are_left = descendants_.kill_all();
     if (may_act()) connections_.reset();
@@ -158,9 +158,10 @@ void RunSession::reap_orphans() {
     if (!guard_ || !guard_->is_open() || boot_time() < list_children_at_) return;
     if (!descendants_.adopts_unrelated()) return;
     list_children_at_ = boot_time() + between_child_lists;
-    // While the guard lives, it adopts the program's orphans. So all other children of this process
-    // are unrelated, and must be spared when the guard dies. A dying guard closes its socket before
-    // its children are reparented, so the list is valid if the socket is still open afterwards.
+    // While the guard lives, it adopts the program's orphans. So apart from the guard, all children
+    // of this process are unrelated to the program, and must be spared when the guard dies. A dying
+    // guard closes its socket before its children are reparented. So `children` contains none of
+    // them if the socket is still open after the listing.
     std::vector<pid_t> children = children_of(getpid());
     std::erase(children, guard_pid_);
     pollfd hung_up{guard_->descriptor(), 0, 0};
@@ -235,7 +236,8 @@ void RunSession::print_program_event(const char* state, const Json& more) {
 void RunSession::follow_lease() {
     if (!guard_) return;
     Group& group = session().group();
-    // Read boot_time() first, so that a suspend or other delay here can only shorten the lease.
+    // Read boot_time() before steady_clock, so that a suspend or other delay between the two reads
+    // can only make the computed lease expiry earlier.
     const Duration now = boot_time();
     const GroupStatus status = group.status();
     const Duration left = status.lease_until - std::chrono::steady_clock::now();
@@ -292,8 +294,8 @@ void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
     plan_.kill_within = times.kill_within;
 }
 
-/// Gives up the lease and declines it until apply_for_lease(). The result is ignored, because the
-/// request fails only if the member has left the group.
+/// Gives up the lease and declines it until apply_for_lease(). Ignores the result of resign(),
+/// which is rejected only if the member has left the group or has too many outstanding requests.
 void RunSession::decline() {
     (void)session().group().resign(std::chrono::hours(24));
 }

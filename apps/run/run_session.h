@@ -23,8 +23,8 @@ public:
 
     /// Joins the group. Returns the error on failure, or std::nullopt.
     std::optional<Error> join() { return groups_.join_all(); }
-    /// Runs until the program has exited and the member has left the group. Returns the exit
-    /// status. Throws std::system_error.
+    /// Runs until a signal, a refusal by the group or a disk failure ends the session. Then stops
+    /// the program and the member, and returns the exit status. Throws std::system_error.
     int run();
 
 private:
@@ -38,7 +38,7 @@ private:
         ready,     ///< the next lease starts an activation
         granted,   ///< the program may act, and each renewal is sent to the guard
         revoked,   ///< renewals have stopped, but the program may still be acting
-        released,  ///< the program has stopped; the member declines to lead during --on-standby
+        released,  ///< the program no longer acts; the member declines to lead during --on-standby
     };
     bool may_act() const { return state_ == LeaseState::granted || state_ == LeaseState::revoked; }
 

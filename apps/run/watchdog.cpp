@@ -16,11 +16,12 @@ namespace quorate::apps {
 
 namespace {
 
-/// The most datagrams that one call reads, so that a flood cannot make the guard miss a deadline.
+/// The most datagrams that one listen() call reads, so that a flood cannot make the guard miss a
+/// deadline.
 constexpr int datagrams_at_once = 16;
 constexpr std::size_t deepest_sender = 32;
-/// The number of recorded senders at which exited processes are removed. A script may start a new
-/// process for each keep-alive.
+/// Once `keep_alive_at_` has this many entries, those of exited processes are removed. Otherwise it
+/// would grow forever if a script started a new process for each keep-alive.
 constexpr std::size_t senders_before_pruning = 256;
 /// Longer timeouts are clamped to this, so that adding them to boot_time() cannot overflow.
 constexpr std::chrono::microseconds longest_timeout = std::chrono::years(100);
@@ -119,8 +120,8 @@ void Watchdog::begin_stop() {
 }
 
 /// Records the process `pid` and its ancestors in `sender_`. A message from systemd-notify(1) is
-/// attributed to its parent, unless that parent is the guard. A sender that has already exited has
-/// no known ancestors, so is_helper() never ignores its keep-alives.
+/// attributed to its parent, unless that parent is the guard. If the sender exits before it can be
+/// looked up in /proc, its ancestors are unknown, so is_helper() does not ignore its keep-alives.
 void Watchdog::identify(pid_t pid) {
     if (pid == sender_.sent_by) return;
     sender_ = {pid, pid, boot_time(), {}};

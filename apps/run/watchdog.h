@@ -2,9 +2,9 @@
 // program gets a new Watchdog, so that messages from an earlier run do not count.
 //
 // WATCHDOG_PID is not exported, because the process that sends the keep-alives may be the child of
-// a wrapper. Instead, the watchdog ignores a process's keep-alives once an ancestor has sent
-// WATCHDOG=1 after that process started. Such a *helper* process could otherwise hide a hang of the
-// program.
+// a wrapper. Instead, the watchdog ignores the keep-alives of *helper* processes, which could hide
+// a hang of the program. A process normally counts as a helper once one of its ancestors has sent
+// WATCHDOG=1 during its lifetime. is_helper() and hand_over() have the exact rules.
 #pragma once
 
 #include <string_view>
@@ -22,22 +22,24 @@ public:
     int descriptor() const { return socket_.get(); }
     /// Processes a batch of pending messages without blocking.
     void listen();
-    /// Returns the boot_time() from which the program counts as hung, or Duration::max() if the
-    /// watchdog is disabled or begin_stop() was called.
+    /// Returns the boot_time() from which the program counts as hung. After begin_stop(), returns
+    /// Duration::max(). Otherwise returns zero if the program has sent WATCHDOG=trigger, or else
+    /// Duration::max() if it has disabled the watchdog.
     Duration deadline() const;
 
     /// Ends the supervision, because the program is being stopped.
     void begin_stop();
-    /// Returns the boot_time() until which the program has asked to keep running, with
-    /// EXTEND_TIMEOUT_USEC= after begin_stop(). Returns zero if it has not asked.
+    /// Returns the boot_time() until which the program has asked to keep running, by sending
+    /// EXTEND_TIMEOUT_USEC= after begin_stop(). Returns zero if it has not asked. Call it only
+    /// after begin_stop().
     Duration stop_extended_until() const { return extended_until_; }
 
 private:
     struct Sender {
         pid_t sent_by = -1;  ///< the process id in the message's credentials
-        pid_t process = 0;   ///< `sent_by`, or its parent if it is systemd-notify(1)
+        pid_t process = 0;   ///< `sent_by`, or the parent that identify() attributes its message to
         Duration started{};
-        /// The ancestors of `process`, up to but excluding the guard
+        /// The ancestors of `process` below the guard, nearest first; at most `deepest_sender`
         std::vector<pid_t> ancestors;
     };
 
@@ -53,14 +55,15 @@ private:
     Duration alive_within_;  ///< the timeout; zero if the program has disabled the watchdog
     Duration deadline_;
     Duration extended_until_{};
-    Duration empty_at_{};  ///< when the socket last had no message
+    Duration empty_at_{};  ///< when listen() last found the socket empty
     bool triggered_ = false;
     bool stopping_ = false;
 
     Sender sender_;  ///< the sender of the latest message
-    /// The time of each process's last accepted WATCHDOG=1
+    /// For each process, the earliest time at which it can have sent its last accepted WATCHDOG=1.
+    /// hand_over() removes entries.
     std::map<pid_t, Duration> keep_alive_at_;
-    /// The time of the last accepted WATCHDOG=1 from any process other than a Quorate member.
+    /// Like `keep_alive_at_`, but one value for all senders that are not Quorate members.
     Duration own_keep_alive_at_{};
 };
 
