@@ -33,9 +33,9 @@ public:
     /// Checks the ensemble and starts the next reconfiguration step, if any. Returns true if this
     /// server must leave the group, call take_other_role() and join again.
     bool advance(Group& group);
-    /// Moves the data directory aside, and saves the opposite role: observer for a participant, and
-    /// vice versa. The server then rejoins under a new member id, so that another member can take
-    /// the old id's seat. Errors: unusable_data.
+    /// Moves the member's files aside with repair_data(), and saves the opposite role: observer for
+    /// a participant, and vice versa. The server then rejoins under a new member id, so that
+    /// another member can take the old id's seat, if it had one. Errors: unusable_data.
     std::optional<Error> take_other_role();
 
 private:

@@ -7,7 +7,7 @@ namespace quorate::apps {
 
 namespace {
 
-/// Counts of the members that count towards the group's size, which excludes observers.
+/// A tally of the participants: the members that count towards the group's size, unlike observers.
 struct Places {
     std::uint32_t taken = 0;
     /// The number of desired participants, plus the current participants that still have to leave.

@@ -175,8 +175,8 @@ private:
 };
 
 int serve(const ServeArguments& given) {
-    // Read the file before taking over signals. It may be a pipe that blocks forever, and a signal
-    // must still terminate the process then.
+    // Read the file before take_over_signals(). The file may be a pipe that blocks forever, and a
+    // signal must be able to terminate the process during that read.
     auto config = read_zoo_config(given.file);
     if (!config) {
         complain("serve", config.error().message);

@@ -32,9 +32,10 @@ Result<std::string> read_text_file(const std::string& file) {
     return wrong(file + " has NUL bytes, so it is not text in UTF-8 or UTF-16: save it as UTF-8");
 }
 
-/// Parses the text of the file myid, and returns the number at its start. Returns an error if there
-/// is no such number, or if a different number follows it directly. Other trailing text is ignored,
-/// just as Apache ZooKeeper ignores all lines but the first.
+/// Parses the text of the file myid, and returns the number that is its first word. Returns an
+/// error if that word is missing or not a number, or if the text starts with two different numbers.
+/// The rest is ignored from the first non-numeric word on, much as Apache ZooKeeper ignores all
+/// lines but the first.
 Result<std::uint64_t> parse_my_id(const std::string& text) {
     constexpr std::size_t max_shown = 40;
     std::optional<std::uint64_t> id;
@@ -259,8 +260,9 @@ std::string take_metrics(ZooSettings& settings) {
     return (host.empty() ? "0.0.0.0" : host) + ':' + std::to_string(port);
 }
 
-/// Returns an error if `directory` holds Apache ZooKeeper's snapshots or logs, or cannot be read. A
-/// server that started empty next to those files would appear to have lost all data.
+/// Returns an error if `directory`/version-2 holds Apache ZooKeeper's snapshots or logs, or exists
+/// but cannot be read. A server that started empty next to those files would appear to have lost
+/// all data.
 std::optional<Error> find_apaches_data(const std::string& directory) {
     const std::string folder = directory + "/version-2";
     std::error_code error;
@@ -361,7 +363,7 @@ std::string endpoint_of(const EnsembleServer& server) {
 }
 
 Result<std::string> read_short_file(const std::string& file) {
-    // The limit also stops reading an endless file, such as /dev/zero.
+    // The size limit keeps this function from reading an endless file, such as /dev/zero, forever.
     constexpr std::size_t most_bytes = std::size_t{1} << 20;
     std::string text(most_bytes + 1, '\0');
     std::ifstream in(file);

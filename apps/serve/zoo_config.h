@@ -20,11 +20,12 @@ struct ZooConfig {
     GroupSpec spec;
     MemberOptions member;
     ServeOptions serve;
-    EnsembleConfig ensemble;           ///< the file's server.N lines; empty for a standalone server
+    /// The server.N lines of zoo.cfg or its dynamicConfigFile; empty for a standalone server
+    EnsembleConfig ensemble;
     std::uint64_t id = 0;              ///< this server's id, from `myid`; 0 for a standalone server
-    std::string metrics;               ///< HOST:PORT, or off
-    std::vector<std::string> unknown;  ///< names of unknown or unsupported settings
-    /// Names of settings that the file sets to different values. The last value is used.
+    std::string metrics;               ///< where to serve Prometheus metrics: HOST:PORT, or "off"
+    std::vector<std::string> unknown;  ///< names of settings that are ignored with a warning
+    /// Names of settings that the file sets more than once, to different values. The last one wins.
     std::vector<std::string> overridden;
 };
 
@@ -33,8 +34,8 @@ struct ZooConfig {
 /// - unusable_data, if there is no Quorate data yet, but dataDir or dataLogDir holds Apache
 /// ZooKeeper's data or cannot be checked for it.
 Result<ZooConfig> read_zoo_config(const std::string& file);
-/// Parses the text of a zoo.cfg. `my_id` is the text of the file myid. Reads the files that the
-/// settings refer to, but does not access dataDir.
+/// Parses the text of a zoo.cfg. `my_id` is the text of the file myid. Reads the files that
+/// dynamicConfigFile and the passwordPath settings name, but does not look for data in dataDir.
 Result<ZooConfig> parse_zoo_config(const std::string& text, const std::string& my_id);
 
 /// Returns the contents of `file`. Errors: bad_argument, if the file is empty, unreadable or larger

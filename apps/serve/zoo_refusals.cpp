@@ -147,7 +147,7 @@ std::string_view find_intended_setting(const std::string& name) {
     return nearest;
 }
 
-/// Returns whether the server behaves the same with and without `setting`=`value`.
+/// Returns true if the server is known to behave the same with and without `setting`=`value`.
 bool is_without_effect(const ZooSettings& settings, std::string_view setting,
                        const std::string& value) {
     const std::string* const present = settings.find_in_file(setting);

@@ -71,7 +71,8 @@ public:
     /// value is invalid.
     void take_ms(std::string_view name, Duration& into);
 
-    /// Records the error "`name` `why`" as problem(), unless an error is already recorded.
+    /// Records an error in problem(), unless it already holds one. The message is `name`, a space
+    /// and `why`.
     void refuse(std::string_view name, const std::string& why);
     const std::optional<Error>& problem() const { return problem_; }
 
