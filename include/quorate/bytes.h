@@ -33,8 +33,8 @@ concept ByteRange = requires(const T& range) {
 }  // namespace detail
 
 /// Text that converts to std::string_view, or a span, array or vector of bytes. An array of char is
-/// treated as text and ends at its first zero byte. A range that converts to std::string is sent as
-/// that string.
+/// treated as text and ends at its first zero byte. A range that converts to std::string but not to
+/// std::string_view is not a ByteView: requests convert it and send the resulting string.
 template <class T>
 concept ByteView = !std::is_convertible_v<const T&, Payload> &&
                    (std::is_convertible_v<const T&, std::string_view> ||
@@ -51,8 +51,9 @@ std::string_view view_of(const T& bytes) {
     }
 }
 
-/// Returns a payload for one request. If `bytes` has at most preallocated_message_bytes, the
-/// payload only refers to it, and the request makes the copy. Longer data is copied here.
+/// Returns a payload for one request. If the size of `bytes` is at most preallocated_message_bytes,
+/// the payload only refers to the caller's memory, and the request makes the copy. Longer data is
+/// copied here.
 template <ByteView T>
 Payload for_request(const T& bytes) {
     const std::string_view view = view_of(bytes);

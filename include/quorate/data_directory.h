@@ -23,8 +23,10 @@ namespace [[gnu::visibility("default")]] quorate {
 struct KeptFile {
     std::string name;
     std::uint64_t bytes = 0;
-    std::uint64_t last_index = 0;  ///< the last log entry in the file, or covered by the snapshot; 0 if none
-    std::uint64_t first_index = 0;  ///< the first log entry in the file; 0 if none, and for a snapshot
+    /// The index of the last log entry that the file holds or, as a snapshot, covers; 0 if none
+    std::uint64_t last_index = 0;
+    /// The index of the first log entry in the file; 0 if none, and for a snapshot
+    std::uint64_t first_index = 0;
     std::uint64_t term = 0;         ///< the term of the entry at last_index
     std::optional<Error> damage = {};  ///< set if a checksum does not match or data is missing
 };
@@ -58,14 +60,15 @@ Result<KeptData> inspect_data(const std::string& path);
 /// member and receives all data from the rest of its group. It can only join an existing group:
 /// repaired members do not found a group among themselves. Returns the subdirectory that holds the
 /// old files, or the pattern `path/set-aside-*` if there are several such subdirectories, as after
-/// an earlier repair. Returns an empty string if there were no files.
+/// an earlier repair. Returns an empty string if there is none, because there were no files to
+/// move.
 Result<std::string> repair_data(const std::string& path);
 
 /// Rewrites the directory so that its member starts a new incarnation of the group from the stored
 /// data. Use it when a majority of the group is permanently lost. This member is the only one in
-/// the new incarnation until others join. Call repair_data() for every other member before starting
-/// it. Changes that only the lost members had are gone, and uncommitted entries in this member's
-/// log become committed. Returns the location of the old files, like repair_data().
+/// the new incarnation until others join. Before you restart any other member, call repair_data()
+/// on that member's directory. Changes that this member had not stored are gone, and uncommitted
+/// entries in its log become committed. Returns the location of the old files, like repair_data().
 Result<std::string> recover_data(const std::string& path);
 
 }  // namespace quorate

@@ -1,5 +1,6 @@
 // Provides the Registry API (registry.h) on an existing ZooKeeper ensemble instead of a group. A
-// connection string identifies the ensemble. Code that uses a Registry works with either backend.
+// connection string identifies the ensemble. Code that uses a Registry works with either backend,
+// apart from the differences below.
 //
 //   auto opened = quorate::open_registry("zookeeper:zk1:2181,zk2:2181,zk3:2181/plant");
 //   if (!opened) return report(opened.error());
@@ -18,8 +19,8 @@
 //   - Lock::held() relies on the servers' clocks and is not a guarantee. To be safe, change the
 //     registry in a transaction that includes held(lock).
 //   - Identities are users with passwords: identify({"digest:ann:secret"}). Access lists contain
-//     their digests. A session keeps each identity until the session ends. A node that the
-//     component may not read appears without data.
+//     a digest of the password. A session keeps each identity until the session ends. A node that
+//     the component may not read appears without data.
 //   - create() can create containers and nodes with expires_after, but a transaction cannot.
 //
 // This API is a separate library (the CMake target quorate::ensemble), which is built only if
@@ -55,7 +56,8 @@ public:
     Registry& registry() const;
 
     /// Runs the pending handlers of locks, views and completions, like Coordinator::dispatch(). If
-    /// none are pending, blocks for up to `timeout`. Returns the number of handlers that ran.
+    /// none are pending, blocks for up to `timeout`. Returns the number of handlers that ran, plus
+    /// the number of completed requests that had no handler.
     std::size_t dispatch(Duration timeout = Duration::zero());
     /// Blocks until `request` completes and returns its outcome, with the same errors as
     /// Group::await(). It is intended for start-up code and tools.
@@ -81,7 +83,8 @@ private:
 /// Opens the registry at `where`, which has the form "zookeeper:HOST[:PORT],…/PATH". The default
 /// port is 2181. PATH becomes the registry's "/" and is created if it is missing. Without PATH, the
 /// ensemble's root is used. Does not block: the session connects in the background, and requests
-/// are queued until then. Errors: bad_argument, not_permitted (out of threads or file descriptors).
+/// wait for the connection until they time out after 5 s. Errors: bad_argument, not_permitted (out
+/// of threads or file descriptors).
 Result<OpenedRegistry> open_registry(const std::string& where, const OpenOptions& options = {});
 
 }  // namespace quorate

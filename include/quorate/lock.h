@@ -30,7 +30,8 @@
 namespace [[gnu::visibility("default")]] quorate {
 
 struct LockOptions {
-    std::uint32_t holders = 1;  ///< the maximum number of simultaneous holders; must be equal for all contenders
+    /// The maximum number of simultaneous non-shared holders; must be equal for all contenders
+    std::uint32_t holders = 1;
     bool shared = false;        ///< true for a shared (read) lock, which excludes only non-shared holders
     std::string name = {};      ///< a name for this contender, stored as the data of its node
 };
@@ -38,15 +39,17 @@ struct LockOptions {
 class Lock {
 public:
     /// Creates a lock on `path` without acquiring it. Each contender creates a child of `path`,
-    /// named as kazoo names its lock nodes. `path` is created if it is missing. ZooKeeper clients
-    /// may contend for the same lock (docs/how-to/zookeeper.md).
+    /// whose name has the format that the Python client kazoo uses for lock nodes. `path` is
+    /// created if it is missing. ZooKeeper clients may contend for the same lock
+    /// (docs/how-to/zookeeper.md).
     Lock(Registry& registry, std::string path, LockOptions options = {});
     Lock(Lock&&) noexcept;
     Lock& operator=(Lock&&) noexcept;
     ~Lock();  ///< Releases the lock.
 
     /// Joins the queue for the lock and returns immediately. The component contends until
-    /// release(). If this member drops out of the group and loses its position, it queues again.
+    /// release(), or until an error is reported to on_refused(). If this member drops out of the
+    /// group and loses its position, it queues again.
     void acquire();
     /// Releases the lock, or leaves the queue if the lock has not been granted yet.
     void release();

@@ -27,20 +27,24 @@ enum class PollAnswer : std::uint8_t {
     none,            ///< the member has not voted, or did not vote before the poll was decided or timed out
     yes,
     no,
-    unsynchronised,  ///< an automatic no, because the member's clock error exceeds the action's tolerance
+    /// An automatic no: the member uses another clock than the action, or its clock error is
+    /// unknown or exceeds the action's tolerance
+    unsynchronised,
     gone,            ///< the member left or was lost before it voted
 };
 
 struct PollBallot {
     MemberId voter;
-    std::string voter_name;  ///< empty if the name is no longer known
+    std::string voter_name;  ///< the voter's member name; empty if it is no longer known
     PollAnswer answer = PollAnswer::none;
     bool operator==(const PollBallot&) const = default;
 };
 
 /// The state of a timed action at one member.
 enum class ActionFate : std::uint8_t {
-    none,       ///< the poll is not an action, the action is not agreed, or this member had no vote in it
+    /// No other state applies: the poll is not an action, is open or was not agreed, or this member
+    /// had no vote in it
+    none,
     armed,      ///< this member is waiting for the scheduled time
     done,       ///< the action became due (ActionDue)
     missed,     ///< this member missed the action (ActionMissed)
@@ -54,7 +58,7 @@ struct PollRecord {
     std::uint64_t number = 0;
     std::uint64_t epoch = 0;
     MemberId requester;
-    std::string requester_name;  ///< empty if the name is no longer known
+    std::string requester_name;  ///< the requester's member name; empty if it is not known
     std::string topic;  ///< the first kept_topic_bytes of the topic; may be binary
     std::uint32_t topic_bytes = 0;  ///< the length of the untruncated topic
     Voting kind = Voting::majority;
@@ -65,12 +69,15 @@ struct PollRecord {
     std::uint32_t yes_votes = 0;
     std::uint32_t no_votes = 0;
     std::uint32_t electorate = 0;
-    std::vector<PollBallot> ballots;  ///< at most the first kept_ballots, sorted by voter id
+    /// One ballot per voter, sorted by voter id and truncated to kept_ballots
+    std::vector<PollBallot> ballots;
     Duration at{};  ///< for actions: the scheduled time on `clock`
     ActionClock clock = ActionClock::realtime;
     Duration tolerance{};  ///< for actions: the maximum permitted lateness
     ActionFate fate = ActionFate::none;  ///< for actions: the state at this member
-    std::optional<Duration> lateness;  ///< for actions: how late this member woke up, if it did
+    /// For actions: how long after `at` this member woke up; empty if it has not woken up for the
+    /// action
+    std::optional<Duration> lateness;
     std::string reason;  ///< a readable explanation if the action was missed
     bool operator==(const PollRecord&) const = default;
 };

@@ -1,6 +1,7 @@
 // Adverts provide service discovery: a process publishes a name and an address, and other processes
-// look the name up. A group of kind `membership` is sufficient, so no server or quorum is needed. A
-// process's adverts disappear when it exits.
+// look the name up. A group of kind `membership` is sufficient, so no server or quorum is needed.
+// An advert disappears when its member leaves the group or is evicted, for example after the
+// process exits.
 //
 //   quorate::Group& room =
 //       coordinator.join_group("house", "1", {.kind = quorate::Kind::membership});
@@ -39,7 +40,8 @@ struct AdvertOptions {
 };
 
 /// Advertises `address` under `name`. An empty address withdraws the advert. A member can have at
-/// most 16 adverts, and a name can have at most 57 printable characters. Does not block.
+/// most 16 properties, including its adverts. A name can have at most 57 printable characters. Does
+/// not block.
 Request advertise(Group& group, const std::string& name, std::string address);
 Request advertise(Group& group, const std::string& name, std::string address,
                   const AdvertOptions& options);
@@ -55,7 +57,8 @@ std::vector<Advert> discover_all(const Group& group);
 std::vector<Advert> discover_group(const Group& group, const std::string& prefix,
                                    const std::string& separator = "/",
                                    const std::vector<std::string>& exclude = {});
-/// Returns the advert called `name`, or an empty optional if there is none. Does not block.
+/// Returns the advert called `name`, or an empty optional if there is none. If several members
+/// advertise the name, returns any one of their adverts. Does not block.
 std::optional<Advert> discover(const Group& group, const std::string& name);
 /// Dispatches the coordinator's groups until the advert called `name` appears, and returns it.
 /// Returns an empty optional if it does not appear within `wait`. Do not call this from a handler,
