@@ -83,9 +83,9 @@ struct Block {
     std::size_t size() const { return header_bytes + whole_words(content.size()); }
 };
 void put_block(std::string& bytes, const FileKey& key, const Block& block);
-/// Completes a block in place. From offset `begin`, `bytes` must hold space for a block header
-/// followed by the content. Fills in the header, with the kind, number and `synced` of `about`, and
-/// pads the content to whole words.
+/// Completes a block in place. `bytes` must have space for a block header at offset `begin`, and
+/// the rest of `bytes` is the block's content. Fills in the header, with the kind, number and
+/// `synced` of `about`, and pads the content to whole words.
 void close_block(std::string& bytes, std::size_t begin, const FileKey& key, const Block& about);
 /// Parses the block at the start of `bytes`. Returns nullopt if the block is missing or incomplete,
 /// or if a checksum does not match.

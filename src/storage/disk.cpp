@@ -115,8 +115,9 @@ void Disk::work() {
     (void)log_writer_.stop();
 }
 
-/// Waits for work or shutdown, and then returns false. If the last fsync still needs a sync marker
-/// (Journal::mark()), waits at most mark_after_, and returns true on timeout.
+/// Waits for work or shutdown. Returns true if neither came within mark_after_, so that a sync
+/// marker (Journal::mark()) is due. If no marker is needed, waits without a timeout and returns
+/// false.
 bool Disk::is_quiet(std::unique_lock<io::Mutex>& lock) {
     const auto comes = [this] { return ends_ || state_ || !waiting_.empty(); };
     if (!log_writer_.is_marked())

@@ -10,8 +10,9 @@
 // (registry/shared.h).
 //
 // The caller may have a higher priority than the disk thread, so the mutex uses priority
-// inheritance. malloc's arena locks do not, and free() locks the arena of the allocating thread.
-// Finished writes are therefore also freed on the calling thread.
+// inheritance. malloc's arena locks lack it, and free() locks the arena of the allocating thread,
+// so the disk thread could stall the caller by freeing a write. Finished writes are therefore also
+// freed on the calling thread.
 #pragma once
 
 #include <atomic>
@@ -28,9 +29,9 @@ namespace quorate::storage {
 
 class Disk final : public io::LogStore {
 public:
-    /// Opens the log and starts the disk thread. Blocks until this member start is recorded on
-    /// disk. The disk thread calls `wake` whenever take() has a new result. Returns unusable_data
-    /// on failure.
+    /// Opens the log and starts the disk thread. Blocks until the log on disk records that the
+    /// member has started. The disk thread calls `wake` whenever take() has a new result. Returns
+    /// unusable_data on failure.
     static Result<std::unique_ptr<Disk>> open(std::unique_ptr<Folder> folder, MemberId owner,
                                               std::uint64_t seed, LogState log_state,
                                               const JournalLimits& limits,
@@ -50,7 +51,8 @@ public:
     base::Nanos sync_took() const { return sync_took_.load(std::memory_order_relaxed); }
     /// Returns how many times the member has been started, including this start.
     std::uint64_t run() const { return run_; }
-    /// Returns true if the machine rebooted since the last run; see LogStore::Stored::rebooted.
+    /// Returns true if the machine has rebooted since the last executed timed action or, if there
+    /// was none, since the previous run; see LogEnd::is_before().
     bool rebooted() const { return rebooted_; }
 
 private:

@@ -13,7 +13,7 @@ namespace quorate::storage {
 
 struct CheckedFile {
     std::string name;
-    /// Lowest entry index in a segment; 0 for a snapshot or if there is none.
+    /// Lowest entry index in a segment; 0 for a snapshot or a segment without entries.
     raft::Index first = 0;
     raft::Index last = 0;  ///< index of the last entry that the file contains or covers
     raft::Term term = 0;   ///< term of the entry at `last`

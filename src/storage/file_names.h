@@ -1,5 +1,6 @@
 // Defines the names of the member's files in a data directory (docs/internals/disk_format.md).
-// Files with any other name are never read, moved or removed.
+// Apart from the lock file and the subdirectories that repair and recovery create, files with any
+// other name are never read, moved or removed.
 #pragma once
 
 #include <cstdint>

@@ -30,7 +30,7 @@ public:
     virtual void begin_sync() {}
 };
 
-/// A resource whose exhaustion makes a file operation wait and retry (Folder::when_short()).
+/// A resource that a file operation can run out of and wait for (Folder::when_short()).
 enum class Shortage : std::uint8_t {
     room,         ///< disk space or quota
     descriptors,  ///< file descriptors, per process or system-wide
@@ -50,9 +50,9 @@ public:
     virtual Result<> sync() = 0;
     /// Returns an id that is unique to the machine's current boot, or 0 if unknown.
     virtual std::uint64_t boot() const { return 0; }
-    /// Sets the callback that runs when an operation fails for lack of a resource. If `wait`
-    /// returns true, the operation is retried. If it returns false, or no callback is set, the
-    /// operation fails.
+    /// Sets the callback that runs when opening, creating, writing or renaming a file fails for
+    /// lack of a resource. If `wait` returns true, the operation is retried. If it returns false,
+    /// or no callback is set, the operation fails.
     virtual void when_short(std::function<bool(Shortage)> wait) { (void)wait; }
 };
 

@@ -135,8 +135,8 @@ Result<> Journal::add(const Truncation& truncation) {
     return added;
 }
 
-/// Appends `entry` to the log. Consecutive entries share one block until the next write() or the
-/// end of the segment.
+/// Appends `entry` to the log. Consecutive entries share one block, which ends at the next write(),
+/// at a record of another kind, or when the segment is full.
 Result<> Journal::add(const raft::Entry& entry) {
     const std::size_t before = waiting_.size();
     if (!entries_at_) {

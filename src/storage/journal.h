@@ -6,8 +6,9 @@
 //   journal.write();      // in the page cache: survives a process crash
 //   journal.sync();       // on disk: survives a power loss
 //
-// After any error the contents of the disk are unknown, and the Journal must not be used again. Not
-// thread-safe.
+// After an error the contents of the disk are unknown, and the Journal must not be used again. The
+// exception is a preallocate() that ran out of space or descriptors: the caller can then call
+// skip_preallocation() and continue. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -34,7 +35,7 @@ struct LogState {
         std::uint64_t bytes = 0;
     };
     std::deque<LogFile> files;
-    /// Snapshots older than the latest, kept for replays; oldest first.
+    /// Snapshots older than the latest, kept for replays (earlier.h); oldest first.
     std::deque<SavedState> earlier;
     std::vector<std::string> spares;     ///< names of the segment files that can be reused
     std::vector<std::string> leftovers;  ///< names of the files to remove
@@ -78,8 +79,8 @@ public:
     Result<> add(const Identity& identity);
     Result<> add(const Applied& applied);
     Result<> add(const Acted& acted);
-    /// Records a snapshot as the new start of the log. A snapshot `received` from the leader
-    /// replaces the whole log; a local snapshot makes only the entries up to its index obsolete.
+    /// Records a snapshot as the new start of the log. If `received` is true, the snapshot replaces
+    /// the whole log (see Base); otherwise it makes only the entries up to its index obsolete.
     Result<> add(const SavedState& state, bool received);
     Result<> write();
     Result<> sync();
@@ -105,7 +106,8 @@ public:
     Result<> stop();
 
     std::uint64_t run() const { return log_state_.end.run; }
-    /// Returns true if the machine rebooted since the last run; see LogStore::Stored::rebooted.
+    /// Returns true if the machine has rebooted since the last executed timed action or, if there
+    /// was none, since the previous run; see LogEnd::is_before(). Valid after begin().
     bool rebooted() const { return rebooted_; }
     /// Allocates the file number and checksum key for a new segment or snapshot file.
     FileKey next_key() { return {owner_, log_state_.next_file++, random_.next()}; }

@@ -16,7 +16,7 @@ namespace quorate::storage {
 
 struct LogEnd {
     static constexpr std::size_t words = 14;
-    /// Length of a record that lacks `boot` and `acted_boot`.
+    /// The minimum length in words that read() accepts: a LogEnd without `boot` and `acted_boot`.
     static constexpr std::size_t fewest_words = 12;
     raft::HardState hard_state;
     SavedState state;

@@ -273,9 +273,8 @@ Result<> LogReading::put_together(const raft::MakeStateReader& read) {
     return Done{};
 }
 
-/// Lists the older snapshots that a replay can start from, which requires that the segments still
-/// hold the entries after the snapshot. Schedules all other snapshots, except the latest, for
-/// removal.
+/// Lists the older snapshots that a replay can start from: those whose subsequent entries are still
+/// in the segments. Schedules all other snapshots, except the latest, for removal.
 void LogReading::find_earlier_states() {
     LogState& log_state = found_.log_state;
     const auto beginning = log_state.files.empty()

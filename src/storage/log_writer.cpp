@@ -14,8 +14,9 @@ Result<> LogWriter::add(const io::LogStore::Write& write) {
     });
 }
 
-/// Writes a snapshot received from the leader in full before returning, because later records
-/// depend on it. Abandons any local snapshot in progress.
+/// Writes a snapshot that replaces the whole log, such as one from the leader. Writes all its
+/// chunks before returning, because later records depend on it. Abandons any compaction snapshot
+/// that is queued or being written.
 Result<> LogWriter::take(const Base& received) {
     next_state_.reset();
     if (writer_) drop_state();

@@ -21,8 +21,8 @@ struct DataDirectory {
 };
 
 /// Opens `member.data_dir`, creating it if necessary. Blocks until the stored state is loaded and
-/// this start is recorded on disk. `wake` is passed to Disk::open(). Returns unusable_data if the
-/// directory is in use, belongs to another group, or is damaged.
+/// this start is recorded on disk. `wake` is passed to Disk::open(). Returns unusable_data on
+/// failure, for example if the directory is in use, belongs to another group, or is damaged.
 Result<DataDirectory> open_data_directory(const std::string& group, const MemberOptions& member,
                                           base::Random& random, std::function<void()> wake);
 

@@ -2,8 +2,8 @@
 //
 //   auto folder = RealFolder::lock("/var/lib/relay");    // creates the directory if necessary
 //
-// Failures return unusable_data, with the path and the system's error text. Any thread may use a
-// RealFolder, but only one thread at a time.
+// Failures return unusable_data, with the path and the reason. Any thread may use a RealFolder, but
+// only one thread at a time.
 #pragma once
 
 #include <memory>

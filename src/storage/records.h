@@ -14,8 +14,9 @@ namespace quorate::storage {
 struct Truncation {
     raft::Index from = 0;
 };
-/// Makes the log start after `snapshot`. A snapshot `received` from the leader replaces the whole
-/// log; a local snapshot covers entries that are already on disk.
+/// Makes the log start after `snapshot`. If `received` is true, the snapshot replaces the whole
+/// log: it came from the leader or starts an incarnation. Otherwise it results from local
+/// compaction and covers entries that are already on disk.
 struct Base {
     std::shared_ptr<const raft::Snapshot> snapshot;
     bool received = false;

@@ -5,8 +5,9 @@
 //   Journal journal(folder, owner, seed, std::move(found->log_state));
 //
 // A power loss can tear any of the blocks written since the last fsync. Such blocks were never
-// acknowledged, so they are discarded. Any other unreadable block was once durable, and is reported
-// as damage rather than skipped. These functions do not modify the directory.
+// acknowledged, so they are discarded. An unreadable block counts as torn only if it is in the
+// newest segment and that segment does not record it as synced (see Journal::mark()). Otherwise it
+// counts as damage. These functions do not modify the directory.
 #pragma once
 
 #include "io/log_store.h"

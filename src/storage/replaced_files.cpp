@@ -95,9 +95,9 @@ Result<std::string> places_aside(const Steps& steps) {
     return steps.in(names->size() == 1 ? names->front() : aside_prefix + std::string("*"));
 }
 
-/// Moves the member's files, except the `joins` marker, into a new set-aside directory. The
-/// metadata file and any existing names in `first` are moved and synced before the other files. A
-/// member refuses a log without a metadata file, so a partly moved log is never used.
+/// Moves the member's files, except the `joins` marker, into a new set-aside directory. Starts by
+/// moving and syncing the metadata file and the directory entries named in `first`, if they exist.
+/// A member refuses a log without a metadata file, so a partly moved log is never used.
 Result<> move_aside(Steps& steps, Names first) {
     const auto names = steps.folder().names();
     if (!names) return names.error();

@@ -1,6 +1,6 @@
-// Moves a member's files aside (repair) or replaces them with new files (recovery), all or nothing.
-// Other files in the data directory are not touched. If a crash leaves the files partly moved, no
-// member can start in the directory until the operation is repeated.
+// Moves a member's files aside (repair) or replaces them with new files (recovery). Other files in
+// the data directory are not touched. A member never uses a partial result: if a crash leaves the
+// files partly moved, no member can start in the directory until the operation is repeated.
 //
 //   const auto aside = set_aside(folder, path);
 //   const auto aside = replace(folder, path, write_new_files);

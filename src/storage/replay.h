@@ -1,6 +1,6 @@
 // Rebuilds Raft's persistent state by applying the log's records in order.
 //
-//   Replay replay(founding);
+//   Replay replay(first_snapshot);
 //   while (auto record = next()) {
 //       if (!replay.take(std::move(*record))) return damaged;
 //   }

@@ -9,7 +9,8 @@ namespace quorate::storage {
 
 namespace {
 
-/// The maximum number of spares, chosen to hold all segments that one compaction releases.
+/// The maximum number of spares, chosen to hold the segments that one compaction typically
+/// releases. Any further obsolete segments are removed.
 constexpr std::size_t most_spares = 8;
 constexpr std::uint64_t zeros_at_once = 256 << 10;
 /// The number in the name of the preallocated spare. There is at most one such spare, and no
@@ -63,7 +64,7 @@ Result<> SegmentPool::preallocate(std::uint64_t bytes) {
 
 void SegmentPool::skip_preallocation() {
     next_.file.reset();
-    (void)folder_.remove(unfinished_log);  // on failure, the next start removes it
+    (void)folder_.remove(unfinished_log);  // on failure, the next start removes the file
     does_without_ = true;
 }
 

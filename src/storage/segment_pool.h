@@ -2,8 +2,8 @@
 // obsolete segments are recycled as spares. If there is no spare, the next segment is preallocated
 // by filling it with zeros, in chunks between log writes.
 //
-//   if (pool.needs_preallocation(bytes)) pool.preallocate(bytes);  // between log writes
-//   auto room = pool.take(bytes);  // fills any remainder immediately
+//   if (pool.needs_preallocation(target)) pool.preallocate(target);  // between log writes
+//   auto room = pool.take(bytes);  // immediately writes any zeros that are still missing
 //
 // Calls block, and pass on the errors of Folder. Not thread-safe.
 #pragma once
@@ -33,8 +33,8 @@ public:
         std::string name;
         std::unique_ptr<File> file;
     };
-    /// Returns a file of at least `bytes` bytes for a new segment: a spare if one is large enough,
-    /// otherwise a new file filled with zeros.
+    /// Returns a file of at least `bytes` bytes for a new segment. Uses a full-size spare if there
+    /// is one and `bytes` does not exceed the segment size, otherwise a new file filled with zeros.
     Result<Room> take(std::uint64_t bytes);
 
     bool needs_preallocation(std::uint64_t bytes) const;

@@ -82,7 +82,7 @@ Result<> StateWriter::begin() {
 
 void StateWriter::remove() {
     file_.reset();
-    (void)folder_.remove(unfinished(key_));  // on failure, the next start removes it
+    (void)folder_.remove(unfinished(key_));  // on failure, the next start removes the file
 }
 
 Result<bool> StateWriter::write_next_piece() {
