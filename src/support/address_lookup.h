@@ -1,4 +1,4 @@
-// The project's only call of getaddrinfo(3).
+// Wraps getaddrinfo(3). This is its only call outside the tests.
 #pragma once
 
 #include <netdb.h>
@@ -13,7 +13,8 @@ namespace quorate::support {
 /// constructor may block for as long as the name servers take to respond.
 class AddressLookup {
 public:
-    /// `host` and `port` may be null, and `flags` and `family` are hints, as in getaddrinfo(3).
+    /// Either `host` or `port` may be null, but not both. `flags` and `family` are the hints of
+    /// getaddrinfo(3).
     AddressLookup(const char* host, const char* port, int flags = 0, int family = AF_UNSPEC) {
         addrinfo hints{};
         hints.ai_flags = flags;

@@ -29,8 +29,8 @@ inline std::string to_base64(std::string_view bytes) {
     return text;
 }
 
-/// Returns the decoded bytes, or nullopt if `text` is not canonical base64, as to_base64() writes
-/// it.
+/// Returns the decoded bytes, or nullopt if `text` is not in the canonical form that to_base64()
+/// produces.
 inline std::optional<std::string> from_base64(std::string_view text) {
     std::string bytes;
     std::uint32_t group = 0;
@@ -39,7 +39,7 @@ inline std::optional<std::string> from_base64(std::string_view text) {
         const std::size_t digit = base64_digits.find(text[i]);
         if (digit == std::string_view::npos) return std::nullopt;
         group = group << 6 | static_cast<std::uint32_t>(digit);
-        // Each digit but the first of four completes a byte.
+        // In each group of four digits, the second, third and fourth each complete a byte.
         if (i % 4 != 0) bytes += static_cast<char>(group >> (6 - 2 * (i % 4)) & 0xFF);
     }
     // Re-encoding rejects wrong padding and nonzero trailing bits.

@@ -51,8 +51,8 @@ public:
 
     /// Returns the descriptor, or -1 if the object is empty.
     int get() const { return policy_.is_stale() ? -1 : fd_; }
-    /// Returns the descriptor and gives up ownership: the caller closes it, and children inherit
-    /// it.
+    /// Returns the descriptor and gives up ownership. The caller must close the descriptor, and a
+    /// child of fork() inherits it regardless of the policy.
     int release() {
         const int fd = get();
         if (fd >= 0) Policy::forget(fd);

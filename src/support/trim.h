@@ -8,7 +8,7 @@
 namespace quorate::support {
 
 /// Returns `text` without leading and trailing spaces, tabs and carriage returns. A string yields a
-/// string and a view yields a view, so the result never refers to a temporary.
+/// string and a view yields a view, so trimming a temporary string is safe.
 template <class Text>
 Text trimmed(const Text& text) {
     constexpr std::string_view blanks = " \t\r";
