@@ -1,7 +1,7 @@
 // Lets a frame refer to a long payload instead of copying it. Senders end a batch after a long
-// payload, so that payload is the last object in its Cap'n Proto message. The frame is therefore
-// built without the payload, which follows it on the wire. The receiver gets the same bytes as if
-// the payload had been copied.
+// payload, which makes the payload the last object in its Cap'n Proto message. The frame is
+// therefore built without the payload, and the payload follows the frame on the wire. The receiver
+// gets the same bytes as if the payload had been copied.
 //
 // These functions have no shared state and may be called from any thread.
 #pragma once
@@ -16,8 +16,8 @@ class FlatBuilder;
 
 namespace quorate::wire {
 
-/// The size of the largest payload that is copied into its frame. Up to this size, the copy costs
-/// less than the extra pass over the frame that referring to the payload needs.
+/// The size of the largest payload that is copied into its frame. Referring to a payload needs an
+/// extra pass over the frame, and up to this size a copy is cheaper.
 inline constexpr std::size_t longest_copied_payload = 64 * 1024;
 
 /// Returns the last payload of `body` if it exceeds longest_copied_payload, otherwise null. Also

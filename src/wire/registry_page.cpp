@@ -14,8 +14,8 @@ using consensus::words_for;
 
 namespace {
 
-/// The words to reserve for each node of a page and for each operation of a result, excluding the
-/// contents of their strings and data.
+/// How many Cap'n Proto words to reserve for each node of a registry page and for each operation of
+/// a transaction result, excluding the contents of their strings and data.
 constexpr std::size_t words_per_node = 13;
 constexpr std::size_t words_per_part = 8;
 
