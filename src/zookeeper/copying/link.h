@@ -48,8 +48,8 @@ public:
         never,
         after_a_break,
         /// Resends the request like `after_a_break`, but expects that the server may reject it by
-        /// closing the connection. Such a break is not reported to `on_notice`, and the
-        /// reconnection does not count in connections().
+        /// closing the connection. If the connection breaks while only this request is in flight,
+        /// `on_notice` is not called, and the reconnection does not count in connections().
         as_probe,
     };
 
@@ -57,7 +57,9 @@ public:
     Link(std::string name, std::vector<base::HostPort> servers, std::vector<std::string> logins);
     ~Link();
 
-    /// Queues a request. Callbacks run in request order, and `callback` must not call ask().
+    /// Queues a request. `callback` must not call ask(). Callbacks run in request order, with one
+    /// exception: when the connection breaks, a Repeat::never request in flight fails at once,
+    /// ahead of earlier requests that will be resent.
     void ask(Operation operation, std::string_view body, Callback callback,
              Repeat repeat = Repeat::after_a_break);
     bool is_busy() const { return !asked_.empty(); }
@@ -74,9 +76,9 @@ public:
     /// Restarts the timer that find_failure() uses to measure how long the ensemble has been
     /// unreachable.
     void reset_outage_timer() { broken_at_ = Clock::now(); }
-    /// Returns the number of connections established so far, except reconnections after a
-    /// Repeat::as_probe request. Watches are lost with their connection, so an increase means that
-    /// the caller must set its watches again.
+    /// Returns the number of connections established so far, except reconnections after a break
+    /// caused by a Repeat::as_probe request. Watches are lost with their connection, so an increase
+    /// means that the caller must set its watches again.
     std::uint64_t connections() const { return connections_; }
     /// Returns the highest zxid seen in a response. The link sends it when reconnecting, so that a
     /// server with an older tree rejects the connection.
@@ -123,7 +125,8 @@ private:
     std::uint32_t answers_ = 0;
 
     std::size_t dialled_ = 0;
-    /// Connection failures since the link was last open, except those caused by probes.
+    /// Connection failures since the link was last open, except those caused by Repeat::as_probe
+    /// requests.
     int failures_ = 0;
     std::string server_, trouble_ = "no server responded";
     std::optional<Error> refusal_;
