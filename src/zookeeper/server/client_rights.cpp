@@ -82,7 +82,8 @@ bool ClientRights::has(std::string_view scheme) const {
     });
 }
 
-/// Adds an identity. Returns false if it is too long or the client already has too many.
+/// Adds `identity` if it is new. Returns false if a new identity is too long or would exceed
+/// `most_identities`.
 bool ClientRights::add(std::string identity) {
     if (std::find(identities_.begin(), identities_.end(), identity) != identities_.end())
         return true;

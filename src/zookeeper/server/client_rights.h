@@ -25,15 +25,18 @@ public:
     /// `address` is the client's numeric IP address, which becomes its first identity.
     explicit ClientRights(std::string_view address) : identities_{"ip:" + std::string(address)} {}
 
-    /// Handles an auth request. Returns false if authentication fails. A client whose digest equals
-    /// `super_digest` becomes the super user; an empty `super_digest` matches no client.
+    /// Handles an auth request. Returns false if authentication fails. With the scheme "digest",
+    /// the client becomes the super user if user_digest(credentials) equals `super_digest`. An
+    /// empty `super_digest` matches no client.
     bool authenticate(std::string_view scheme, std::string_view credentials,
                       std::string_view super_digest);
 
-    /// Adds the x509 identity of a client that presented a TLS certificate with this subject.
+    /// Adds the identity x509:SUBJECT for a client that presented a TLS certificate. Does nothing
+    /// if the identity is too long or the client has the maximum number of identities.
     void show_certificate(std::string_view subject);
 
-    /// Exempts this client from all ACL checks.
+    /// Makes may() return true for every ACL. This does not affect the registry's own ACL check
+    /// when it applies a write.
     void allow_all() { may_do_all_ = true; }
 
     /// Returns true if the client has an identity of this scheme.
@@ -51,7 +54,7 @@ public:
     void add_networks(const registry::Shared<registry::AccessList>& list,
                       std::vector<std::string>& identities) const;
 
-    /// Parses an ACL from a request, expanding the scheme "auth" to the client's authenticated
+    /// Parses an ACL from a request, expanding the scheme "auth" to the client's digest and x509
     /// identities. Returns nullopt if the ACL is invalid, and an empty list if it is the open ACL
     /// (all permissions for world:anyone).
     std::optional<std::vector<registry::Access>> read_list(RecordReader& reader) const;

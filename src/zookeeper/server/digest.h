@@ -9,7 +9,8 @@
 
 namespace quorate::zookeeper {
 
-/// Implemented here because OpenSSL is an optional dependency and libsodium has no SHA-1.
+/// Returns the SHA-1 hash of `bytes`. It is implemented here because OpenSSL is an optional
+/// dependency and libsodium has no SHA-1.
 std::array<std::uint8_t, 20> sha1(std::string_view bytes);
 
 /// Returns the id that represents a user in ACLs. For "ann:secret", the id is "ann:" followed by

@@ -51,8 +51,8 @@ bool FourLetterCommands::is_command(std::string_view text) {
 
 std::string FourLetterCommands::answer(std::string_view word) const {
     // Answer "ruok" even without a quorum, since it only reports that the process is alive. An
-    // orchestrator restarts a server that fails this check, and may not start a second server until
-    // the first has passed it.
+    // orchestrator restarts a server that fails this check. It might also wait for the first server
+    // to pass before it starts the second, which the quorum needs.
     if (word == "ruok") return "imok";
     const auto& allowed = server_.settings_.words;
     const bool may_be_asked =

@@ -16,8 +16,8 @@ bool Server::handle_authentication(Client& client, const Request& request, Recor
     }
     if (request.operation == Operation::sasl_step) {
         // Send a null token with the error. The Java and C clients ignore the error code here: they
-        // always read a token, and abort authentication if it is null. If the token were missing,
-        // they would treat the connection as broken and reconnect.
+        // always read a token, and abort authentication if it is null. If the response had no token
+        // field at all, they would treat the connection as broken and reconnect.
         AnswerWriter answer(client.out, request.xid, store_.changed_at());
         answer.body().no_bytes();
         answer.end_with_body(Code::not_authenticated);
@@ -46,8 +46,8 @@ void Server::authenticate(Client& client, std::int32_t xid, RecordReader& reader
     shown ? touch(client) : refuse_login(client, "authentication failed", now);
 }
 
-/// Counts and logs the failure, and closes the connection once its pending output is sent. As in
-/// Apache ZooKeeper, the session lives until it times out.
+/// Counts and logs a failed or missing authentication, and closes the connection once its pending
+/// output is sent. As in Apache ZooKeeper, the client's session lives until it times out.
 void Server::refuse_login(Client& client, std::string_view why, base::Nanos now) {
     ++counts_.failed_logins;
     refusals_.log(client.address, why, now);

@@ -13,7 +13,7 @@ using ConnectionId = std::uint64_t;
 
 enum class Operation : std::int32_t {
     close_session = -11,
-    failed = -1,  ///< Marks an error result in the response to a multi.
+    failed = -1,  ///< In the response to a multi, marks an error result or the end of the results.
     create = 1,
     remove = 2,
     exists = 3,
@@ -48,7 +48,7 @@ enum class Operation : std::int32_t {
 /// The error code in a reply header.
 enum class Code : std::int32_t {
     ok = 0,
-    /// The operation of a multi was not attempted because an earlier operation failed.
+    /// In a multi, this operation was not attempted because an earlier operation failed.
     inconsistent = -2,
     unreadable = -5,
     unknown_operation = -6,
@@ -65,7 +65,7 @@ enum class Code : std::int32_t {
     unusable_access_list = -114,
     not_authenticated = -115,
     session_moved = -118,
-    only_read = -119,  ///< A read-only server received a request other than a read.
+    only_read = -119,  ///< A client in read-only mode sent a write or a sync.
     no_watch = -121,
     login_needed = -124,
     throttled = -127,
@@ -87,7 +87,7 @@ inline constexpr std::int32_t connected_state = 3;
 inline constexpr std::size_t longest_frame = 0xfffff;
 inline constexpr std::int32_t password_bytes = 16;
 
-/// Returns the ZooKeeper error code that corresponds to a registry error.
+/// Returns the ZooKeeper error code for a registry error, or bad_arguments if none corresponds.
 inline Code code_of(ErrorCode code) {
     switch (code) {
         case ErrorCode::no_node:

@@ -50,7 +50,8 @@ void Reads::write_stat_of(const Found& found, RecordWriter& writer) const {
                writer);
 }
 
-/// Sets the watch even if the znode is missing, so that the client is notified of its creation.
+/// Handles `exists`. If the client requests a watch, sets it even on a missing znode, so that the
+/// client is notified when the znode is created.
 Code Reads::exists(RecordReader& reader, RecordWriter& writer) const {
     const Found found = find(reader, registry::may_read);
     const bool watch = reader.flag();

@@ -26,8 +26,8 @@ struct Reads {
     /// Returns unknown_operation if this class does not handle `operation`.
     Code answer(Operation operation, RecordReader& reader, RecordWriter& writer) const;
 
-    /// Returns true if `operation` must go to set_watches(), which may send watch events, instead
-    /// of answer().
+    /// Returns true if the caller must pass `operation` to set_watches() instead of answer().
+    /// Unlike answer(), set_watches() may send watch events.
     static bool restores_watches(Operation operation) {
         return operation == Operation::set_watches ||
                operation == Operation::set_watches_of_all_kinds;

@@ -18,9 +18,9 @@ struct Reconfig {
     std::int64_t from_version = -1;
 };
 
-/// Returns true if the server's peer port and client port are unchanged. A client port that either
-/// side omits counts as unchanged. A server listens on the ports in its own configuration file, so
-/// `reconfig` cannot change them.
+/// Returns true if the server's peer port and client port are unchanged. The client port counts as
+/// unchanged if `before` or `after` omits it. `reconfig` cannot change these ports, because a
+/// server takes them from its own configuration file.
 bool listens_alike(const EnsembleServer& before, const EnsembleServer& after) {
     const bool names_both = before.client_port != 0 && after.client_port != 0;
     return before.port == after.port && (!names_both || before.client_port == after.client_port);
@@ -47,8 +47,8 @@ std::optional<EnsembleConfig> ensemble_after(const EnsembleConfig& before, Recon
         }
         after.servers.insert_or_assign(id, server);
     }
-    // An ensemble cannot shrink below two participants. Once one of two has left, the remaining
-    // server lacks the quorum to remove the departed server's seat.
+    // Do not let an ensemble shrink below two participants. If one of the last two left, the other
+    // would lack the quorum to remove the departed server's seat.
     if (after.participants() < std::min(before.participants(), 2U)) return std::nullopt;
     return after;
 }
@@ -88,7 +88,8 @@ Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const Vi
     const EnsembleConfig before = parsed ? *parsed : EnsembleConfig{};
     const auto after = ensemble_after(before, asked);
     if (!after) return refused(Code::bad_arguments);
-    // In Apache ZooKeeper the config version equals the znode's zxid, so clients may pass either.
+    // Accept either the config version or the znode's zxid. The two are equal in Apache ZooKeeper,
+    // so clients use them interchangeably.
     const auto from = static_cast<std::uint64_t>(asked.from_version);
     if (asked.from_version != -1 && from != before.version && from != node.changed_at) {
         return refused(Code::bad_version);

@@ -7,8 +7,9 @@
 
 namespace quorate::zookeeper {
 
-/// Parses and validates a `reconfig` request. The returned write is conditional on the state of
-/// /zookeeper/config in `tree`, so it fails if another write to that znode commits first.
+/// Parses and validates a `reconfig` request. Returns the write to submit, or the reason for
+/// rejection in Changes::refused. The write is conditional on the state of /zookeeper/config in
+/// `tree`, so it fails if another write to that znode commits first.
 Changes read_reconfig(RecordReader& reader, const ClientRights& rights, const VisibleTree& seen,
                       const registry::Tree& tree, const Settings& settings);
 

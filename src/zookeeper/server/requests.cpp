@@ -194,8 +194,8 @@ void Server::ask_for_changes(Client& client, const Request& request, std::uint64
         const registry::Node* parent = store_.tree().find(registry::parent_of(path));
         if (parent != nullptr) client.rights.add_networks(parent->access, asker.identities);
     }
-    // ACLs are checked when the write is applied, also on servers that do not skip ACL checks. So
-    // to skip them, submit the write as the super user.
+    // Every replica checks ACLs when it applies the write, regardless of its own
+    // `skips_access_lists`. To skip those checks, submit the write as the super user.
     if (settings_.skips_access_lists) asker.identities = {std::string(registry::super_user)};
     store_.change(std::move(asker), request.changes.parts,
                   [this, id = client.id, number](Changed changed) {

@@ -126,8 +126,8 @@ void Server::fire_watches() {
             const registry::Node* node =
                 event == Event::children_changed ? seen_.find(store_.tree(), path) : nullptr;
             // A client receives an event only if it may read the znode. A children_changed event is
-            // checked against the parent's current ACL. If the parent no longer exists, send that
-            // event anyway; the parent's deletion event follows.
+            // checked against the current ACL of the watched parent. If that parent has since been
+            // deleted, there is no ACL to check, so send the event anyway.
             const bool may_know =
                 event != Event::children_changed
                     ? client->rights.may(registry::may_read, change.access)

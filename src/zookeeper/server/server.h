@@ -61,9 +61,10 @@ public:
         std::string_view bytes;
         bool ends = false;  ///< True if the connection must be closed after `bytes` are sent.
     };
-    /// Returns the bytes that can be sent now. Withholds all bytes if the group has not confirmed
-    /// the client's session within the last third of the session timeout. The session may then be
-    /// expiring, and a response would make the client believe that it is alive.
+    /// Returns the bytes that can be sent now. Withholds all bytes if the client has a session in
+    /// the group, and the group has not confirmed within the last third of the session timeout that
+    /// the session is alive. A response could then make the client rely on a session that is
+    /// expiring.
     Output output(ConnectionId id, base::Nanos now);
     void sent(ConnectionId id, std::size_t bytes, base::Nanos now);
 
@@ -149,7 +150,8 @@ private:
     std::vector<SessionId> heard_;     ///< Sessions with client activity since the last turn().
     std::size_t bytes_under_way_ = 0;  ///< The total size of all clients' pending requests.
     std::vector<registry::Recorded> changes_;
-    /// The time of the latest turn(), during which the store's callbacks run.
+    /// The time of the latest turn(). The store's callbacks, which run inside turn(), use it as the
+    /// current time.
     base::Nanos turn_at_{};
     Refusals refusals_;
     TrafficStats stats_;

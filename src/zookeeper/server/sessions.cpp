@@ -14,7 +14,7 @@ std::int32_t in_ms(base::Nanos time) {
     return static_cast<std::int32_t>(std::chrono::duration_cast<milliseconds>(time).count());
 }
 
-/// Writes the connect response. If there is no session, its id, timeout and password are zero.
+/// Writes the connect response. If `session.id` is 0, the timeout and password are zero too.
 void write_session(const Session& session, const Client& client, RecordWriter& writer) {
     const std::size_t frame = writer.begin_frame();
     writer.number(0);  // protocol version
@@ -44,8 +44,9 @@ void Server::handle_connect(Client& client, std::string_view frame) {
         std::copy(password.begin(), password.end(), client.wanted.password.begin());
     }
     ++counts_.greetings;
-    // Refresh `serves_` first. A client may wait for a session only while `serves_` is true. A loss
-    // of quorum then shows up as a change in notice_mode(), which ends the wait.
+    // Refresh `serves_` first, so that a client starts waiting for a session only while `serves_`
+    // is true. If the quorum is lost later, notice_mode() then detects the change and ends the
+    // wait.
     notice_mode();
     if (!serves_) return serve_read_only(client);
     client.state = Client::State::opens;
@@ -125,7 +126,8 @@ void Server::opened(ConnectionId id, bool is_new, const std::optional<Session>& 
     schedule_pending(*client);
 }
 
-/// Detaches the client from its session, so that its output no longer waits for confirmations.
+/// Detaches the client from its session. output() then no longer withholds the client's responses
+/// while waiting for the group to confirm that the session is alive.
 void Server::forget_session(Client& client) {
     const auto of = by_session_.find(client.session.id);
     if (of != by_session_.end() && of->second == client.id) by_session_.erase(of);
@@ -137,11 +139,12 @@ bool Server::is_confirmed(const Client& client, base::Nanos now) const {
     return now - store_.confirmed_at(client.session.id) <= client.session.timeout / 3;
 }
 
-/// Releases withheld output once its session is confirmed, and closes connections that have waited
-/// too long. A client abandons a server after two thirds of its session timeout without a response,
-/// so the connection is closed that long after the last confirmation. That confirmation may be old
-/// merely because the client was idle, so the connection is never closed before its output has
-/// waited for a third of the timeout.
+/// Releases a client's withheld output once the group has confirmed that the session is alive.
+/// Otherwise closes the connection when both of these hold:
+/// - The last confirmation is two thirds of the session timeout old. A client abandons a server
+///   that has been silent for that long.
+/// - The output has waited for a third of the timeout. This protects a client whose last
+///   confirmation is old merely because the client was idle.
 void Server::check_held_output(base::Nanos now) {
     held_until_ = base::never;
     std::erase_if(held_, [&](ConnectionId id) {

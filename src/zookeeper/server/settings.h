@@ -1,4 +1,4 @@
-// The settings of the ZooKeeper-compatible server. They are filled in from ServeOptions.
+// The settings of the ZooKeeper-compatible server. Most are filled in from ServeOptions.
 #pragma once
 
 #include <cstddef>
@@ -49,7 +49,7 @@ struct Settings {
     std::function<std::set<std::uint64_t>()> connected_servers;
 
     // Limits per connection, unless noted otherwise. Requests and responses are never split, so a
-    // single request or response may exceed any limit except `most_request_bytes`.
+    // single one may take a total size past its limit. `most_request_bytes` is a strict limit.
     /// The maximum size of a request. A larger request closes the connection.
     std::size_t most_request_bytes = longest_frame;
     std::size_t most_under_way = 1000;           ///< The maximum number of pending requests.
@@ -57,11 +57,11 @@ struct Settings {
     /// The maximum size of the pending requests of all connections together. Once it is reached,
     /// each connection may have only one pending request.
     std::size_t most_bytes_of_all = 256 << 20;
-    /// The amount of unsent output above which the server stops responding to requests.
+    /// The server delays responses while a connection has more unsent output than this.
     std::size_t most_bytes_before_answers = 1 << 20;
-    /// The maximum backlog of unsent watch events. The connection is closed if unsent output
-    /// exceeds this plus `most_request_bytes`, which leaves room for one response with maximal
-    /// znode data.
+    /// The maximum backlog of unsent watch events. The connection is closed if a watch event takes
+    /// its unsent output above this limit plus `most_request_bytes`. The addition leaves room for
+    /// one response with maximal znode data.
     std::size_t most_bytes_waiting = 8 << 20;
     /// The time within which a new connection must establish a session.
     base::Nanos greet_within = std::chrono::seconds(10);

@@ -85,7 +85,8 @@ void Sockets::watch(int fd, std::uint64_t id, std::uint32_t events, bool is_new)
 
 Result<std::uint16_t> Sockets::listen(const std::string& host, std::uint16_t port,
                                       std::shared_ptr<const TlsContext> tls) {
-    // The IPv6 wildcard accepts IPv4 too. A host without IPv6 falls back to IPv4 below.
+    // For an empty `host`, use the IPv6 wildcard, which accepts IPv4 too. On a machine without
+    // IPv6, the code below falls back to IPv4.
     const support::AddressLookup lookup(host.empty() ? nullptr : host.c_str(),
                                         std::to_string(port).c_str(), AI_PASSIVE | AI_NUMERICSERV,
                                         host.empty() ? AF_INET6 : AF_UNSPEC);
@@ -125,7 +126,8 @@ Result<std::uint16_t> Sockets::listen(const std::string& host, std::uint16_t por
 
 void Sockets::turn(base::Nanos now) {
     std::array<epoll_event, events_at_once> events;
-    // Ready sockets and input that do not fit into this batch are handled in the next turn.
+    // One turn handles at most `events_at_once` sockets and reads at most `scratch_bytes` from
+    // each. The rest waits for the next turn.
     const int count = epoll_wait(epoll_.get(), events.data(), events_at_once, 0);
     for (int i = 0; i < count; ++i) {
         const std::uint64_t id = events[static_cast<std::size_t>(i)].data.u64;
@@ -186,7 +188,8 @@ void Sockets::accept(const Listener& listener, base::Nanos now) {
         if (socket.get() < 0) {
             if (errno == EINTR || errno == ECONNABORTED) continue;
             if (errno == EAGAIN || errno == EWOULDBLOCK) return;
-            // Descriptors or memory are exhausted. Leave the client in the backlog and retry later.
+            // Assume that descriptors or memory are exhausted. Leave the client in the backlog and
+            // retry later.
             accepts_at_ = now + rest_without_descriptors;
             return pause_accepting(true);
         }

@@ -38,7 +38,8 @@ public:
     /// Errors: cannot_bind.
     Result<std::uint16_t> listen(const std::string& host, std::uint16_t port,
                                  std::shared_ptr<const TlsContext> tls = nullptr);
-    /// Returns a descriptor that is readable when turn() has work to do.
+    /// Returns a descriptor that is readable when a socket or a timer needs turn(). It does not
+    /// signal the store's updates.
     int descriptor() const { return epoll_.get(); }
     /// Reads from the sockets, calls Server::turn(), and writes the resulting output.
     void turn(base::Nanos now);

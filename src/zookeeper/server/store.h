@@ -25,13 +25,16 @@
 
 namespace quorate::zookeeper {
 
-/// A session id is between 1 and 2^53 - 1, so it never collides with the special ephemeralOwner
-/// values that ZooKeeper uses for container and TTL znodes.
+/// A Store assigns session ids between 1 and 2^55 - 1, so they never collide with the ids of
+/// read-only sessions, or with the special ephemeralOwner values that ZooKeeper uses for container
+/// and TTL znodes.
 using SessionId = std::uint64_t;
 using Password = std::array<char, 16>;
 
 struct Session {
-    SessionId id = 0;  ///< 0 if the session does not exist, has ended, or the password was wrong.
+    /// 0 means no session. Store::open() reports 0 if the requested session does not exist or has
+    /// ended, or if the password is wrong.
+    SessionId id = 0;
     Password password = {};
     base::Nanos timeout{};
 };
@@ -55,8 +58,8 @@ public:
 
     // ---- reading ----
     /// Advances tree() to the newest state whose changes have all arrived, and appends those
-    /// changes in order. Returns false if there were too many changes to list, in which case
-    /// watchers must read the tree again.
+    /// changes in order. Returns false if the list is incomplete, for example because there were
+    /// too many changes. Watchers must then read the tree again.
     virtual bool follow(std::vector<registry::Recorded>& changes) = 0;
     /// Returns the tree as of the last call of follow().
     virtual const registry::Tree& tree() const = 0;
@@ -81,17 +84,18 @@ public:
     /// provided that the password matches. `done` receives nullopt if the outcome cannot be
     /// determined now.
     virtual void open(const Session& wanted, std::function<void(std::optional<Session>)> done) = 0;
-    /// Closes a session at its client's request. Its ephemeral znodes are deleted before `done`
-    /// runs.
+    /// Closes a session at its client's request. The session's ephemeral znodes are deleted before
+    /// `done` runs, unless the store lost track of the session or of this request.
     virtual void close(SessionId session, std::function<void(Changed)> done) = 0;
     /// Reports the sessions whose clients were active since the last call, which keeps them alive.
     virtual void heard(std::span<const SessionId> sessions) = 0;
-    /// Returns when the group last confirmed that the session is alive. From a third of the session
-    /// timeout after that time, the server must withhold its responses. Otherwise the client could
-    /// rely on a session that is expiring.
+    /// Returns when the group last confirmed that the session is alive. While that confirmation is
+    /// older than a third of the session timeout, the server must withhold its responses to the
+    /// client. Otherwise the client could rely on a session that is expiring.
     virtual base::Nanos confirmed_at(SessionId session) const = 0;
-    /// Returns the sessions that have ended or moved to another server since the last call. The
-    /// server must close their connections.
+    /// Returns the sessions that have been detached from this server since the last call, for
+    /// example because they ended or moved to another server. The server must close their
+    /// connections.
     virtual std::vector<SessionId> gone() = 0;
 
     // ---- the ensemble ----

@@ -150,7 +150,7 @@ TlsStream::TlsStream(const TlsContext& context) : stream_(SSL_new(context.contex
 bool TlsStream::take(std::string_view received, std::string& plain) {
     if (!stream_) return false;
     BIO_write(SSL_get_rbio(stream_.get()), received.data(), static_cast<int>(received.size()));
-    std::array<char, 16 << 10> piece;  // holds the largest possible TLS record
+    std::array<char, 16 << 10> piece;  // holds the plaintext of the largest possible TLS record
     while (true) {
         ERR_clear_error();
         const int got = SSL_read(stream_.get(), piece.data(), static_cast<int>(piece.size()));

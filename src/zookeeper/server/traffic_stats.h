@@ -11,7 +11,7 @@ namespace quorate::zookeeper {
 /// Packet counts and request latencies of one connection, or of the whole server.
 struct TrafficStats {
     std::uint64_t received = 0;  ///< Requests received, including pings.
-    std::uint64_t sent = 0;      ///< Responses and watch events sent.
+    std::uint64_t sent = 0;      ///< Watch events sent, plus the responses counted in `answered`.
     std::uint64_t answered = 0;  ///< Requests whose latency was recorded.
     base::Nanos total{};
     base::Nanos least{};

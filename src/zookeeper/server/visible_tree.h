@@ -14,8 +14,8 @@ namespace quorate::zookeeper {
 
 class VisibleTree {
 public:
-    /// The znode that lists the ensemble's servers. Every client may read it, only `reconfig`
-    /// changes it, and it cannot have children.
+    /// The znode that lists the ensemble's servers. Every ZooKeeper client may read it. Clients can
+    /// change it only with `reconfig`, and cannot create children under it.
     static constexpr std::string_view config_path = "/zookeeper/config";
     /// `config` is the data of /zookeeper/config for as long as the registry lacks that znode.
     explicit VisibleTree(std::string_view config = {});

@@ -19,7 +19,7 @@ void Watches::add(std::string_view path, ConnectionId connection, Kind kind) {
         entry->second.push_back({connection, 0});
         ++size_;
     }
-    // The connection's entry is usually the one that was appended last.
+    // This connection's Watcher is usually the last one in the path's list.
     Watcher* watcher = &entry->second.back();
     if (watcher->connection != connection) watcher = find(path, connection);
     if ((kind & recursive) && !(watcher->kinds & recursive)) ++recursive_;

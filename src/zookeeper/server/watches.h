@@ -28,7 +28,8 @@ public:
         children = 2,  ///< Fires when the znode is deleted, or a child is created or deleted.
         persistent_data = 4,
         persistent_children = 8,
-        recursive_data = 16,      ///< Like `data`, but also covers all descendants.
+        /// Fires on the same changes as `data`, to the znode or any descendant.
+        recursive_data = 16,
         recursive_children = 32,  ///< Fires when the znode or a descendant is deleted.
         persistent = persistent_data | persistent_children,
         recursive = recursive_data | recursive_children,

@@ -91,7 +91,8 @@ private:
     std::unordered_map<std::uint64_t, Opening> openings_;
     std::unordered_map<zookeeper::SessionId, Link> links_;
     std::vector<zookeeper::SessionId> gone_;
-    std::vector<Done> too_late_;  ///< Callbacks of requests whose session had already ended.
+    /// Callbacks of requests whose session was no longer attached here.
+    std::vector<Done> too_late_;
     /// Callbacks that wait for the next sync to start.
     std::vector<std::function<void(bool)>> syncs_;
     std::vector<std::function<void(bool)>> under_way_;  ///< Callbacks of the sync in progress.

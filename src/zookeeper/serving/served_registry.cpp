@@ -17,8 +17,8 @@ namespace quorate::serving {
 
 namespace {
 
-/// Generates a session password. It must be unpredictable, because it suffices to resume the
-/// session.
+/// Generates a session password. It must be unpredictable, because any client that knows a
+/// session's id and password can take over the session.
 zookeeper::Password generate_password() {
     zookeeper::Password password{};
     const ssize_t drawn = getrandom(password.data(), password.size(), 0);
@@ -114,8 +114,8 @@ void ServedRegistry::sync(const std::function<void(bool)>& done) {
 
 std::optional<ServingMode::Mode> ServedRegistry::mode() {
     const auto mode = mode_.of(*group_.published.status());
-    // While not serving, schedule another check. If the leader was merely late, the quorum returns
-    // without an event that would wake this thread.
+    // While not serving, schedule another check. If the quorum seemed lost only because the
+    // leader's messages were delayed, it returns without an event that would wake this thread.
     if (!mode) group_.published.look_later();
     return mode;
 }

@@ -3,10 +3,10 @@
 //   ServingMode mode(sync);
 //   if (const auto now = mode.of(*status)) …
 //
-// A member that rejoins or regains its quorum has stale state. It learns only later what the group
-// committed in its absence, which may include its own eviction. It therefore serves no clients
-// until it has found a leader and completed a sync. It keeps serving during a leader change,
-// because that is brief.
+// A member that rejoins or regains its quorum may have stale state. It learns only later what the
+// group committed in its absence, which may include its own eviction. It therefore serves no
+// clients until it has found a leader and completed a sync. A member that keeps its quorum
+// continues to serve during a leader change, because the change is brief.
 #pragma once
 
 #include <cstdint>
