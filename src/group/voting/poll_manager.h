@@ -1,5 +1,6 @@
-// The leader's duties in polls and timed actions. It batches votes into the log, expires polls at
-// their deadline, timestamps agreed actions, and limits the number of open polls.
+// Performs the leader's duties in polls and timed actions: batching votes into the log, expiring
+// polls at their deadline, adding a timestamp to each agreed action, and limiting the number of
+// open polls.
 //
 //   manager.collect(vote);   // for each vote from a member
 //   manager.on_turn();
@@ -31,14 +32,15 @@ public:
     /// from earlier leaders that this member has not applied yet.
     void begin_to_lead(std::size_t polls_to_open) { polls_to_open_ = polls_to_open; }
     void end_to_lead();
-    /// Buffers a vote for an open poll, so that the poll's votes are replicated in one round. They
-    /// are appended once they decide the poll, or after a quarter of a heartbeat. Losing the buffer
-    /// is safe, because voters resend their votes. A vote for an unknown poll is appended at once,
-    /// and a duplicate or late vote is dropped. Appender::take() calls this for every vote,
-    /// including the leader's own.
+    /// Buffers a vote for an open poll, so that the poll's votes are replicated in one round. The
+    /// buffered votes are appended once they decide the poll, or after a quarter of a heartbeat
+    /// interval. Losing the buffer is safe, because voters resend their votes. A vote for an
+    /// unknown poll is appended at once. A duplicate, a vote for a closed poll and a vote from
+    /// outside the electorate are dropped. Appender calls this for every vote, including the
+    /// leader's own.
     void collect(const consensus::CastVote& vote);
-    /// Appends all buffered votes now. Called before a Leave entry, so that the leaving member's
-    /// vote still counts.
+    /// Appends all buffered votes now. Call before appending a Leave entry, so that the leaving
+    /// member's vote still counts.
     void append_votes();
     void on_turn();
     /// Returns true if the open polls and the unapplied OpenPoll entries together reach

@@ -154,8 +154,8 @@ void PollRecorder::will_restore(const consensus::StateMachine& next) {
 void PollRecorder::restored() {
     for (const auto& [id, poll] : group_.machine->open_polls()) {
         if (Kept* kept = find(id)) {
-            // The poll is open in the snapshot, so clear the outcome in case it was recorded as
-            // lost.
+            // The poll may have been recorded as lost, but it is open in the snapshot, so clear its
+            // outcome.
             kept->record.outcome.reset();
             copy_ballots(poll, kept->record);
         } else {
