@@ -11,8 +11,8 @@
 
 namespace quorate::io {
 
-/// Blocks all signals except faults in the calling thread until it is destroyed. Threads started in
-/// the meantime keep those signals blocked.
+/// While this object exists, the calling thread blocks all signals except fault signals. Threads
+/// that it starts in the meantime keep those signals blocked.
 class BlockedSignals {
 public:
     BlockedSignals() {

@@ -28,8 +28,8 @@ struct ClientNews {
     std::uint64_t changed_at = 0;             ///< the sequence number of the latest registry change
     std::vector<consensus::ClientOpened> opened;
     std::vector<consensus::ClientChanged> changed;  ///< results of change and close requests
-    /// A session that this member no longer serves on the connection `link` or any earlier
-    /// connection.
+    /// A session that this member has stopped serving. This applies to the client connection that
+    /// `link` identifies (consensus::Client::link) and to the session's earlier connections.
     struct Gone {
         std::uint64_t session = 0;
         std::uint64_t link = 0;

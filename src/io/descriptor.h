@@ -16,10 +16,10 @@
 
 namespace quorate::io {
 
-/// The library's policy for support::BasicDescriptor: a forked child closes the descriptor. The
-/// guard delays fork() between opening a descriptor and registering it. If the caller opens the
-/// descriptor itself and passes in the number, it must hold its own ForkDelay, or a child that is
-/// forked in between keeps the descriptor.
+/// The library's policy for support::BasicDescriptor: a forked child closes the descriptor.
+/// BasicDescriptor holds a Guard to delay fork() while it opens a descriptor and adds it to
+/// CloseOnFork. A caller that opens the descriptor itself and passes in the number must hold its
+/// own ForkDelay. Otherwise, a child forked between those two steps keeps the descriptor.
 class ClosedOnFork {
 public:
     using Guard = ForkDelay;

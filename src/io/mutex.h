@@ -14,10 +14,10 @@
 
 namespace quorate::io {
 
-/// A mutex with priority inheritance: its owner runs at the priority of the highest waiter, so a
-/// medium-priority thread cannot prolong the wait. Falls back to a plain mutex if the kernel lacks
-/// support. Only the locking thread may unlock it, so a child of fork() cannot unlock a mutex that
-/// was locked at the time of the fork.
+/// A mutex with priority inheritance: its owner inherits the highest priority among the waiters, so
+/// a medium-priority thread cannot prolong the wait. Falls back to a plain mutex if the kernel
+/// lacks support. Only the locking thread may unlock it, so a child of fork() cannot unlock a mutex
+/// that was locked at the time of the fork.
 class Mutex {
 public:
     Mutex() {
