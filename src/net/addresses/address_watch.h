@@ -1,6 +1,7 @@
-// Runs a background thread that re-resolves wildcard endpoints when the host's addresses or routes
-// change. The thread sleeps between changes, and no worker waits for it. All transports of a
-// Coordinator share the thread.
+// Runs a background thread that reads the host's addresses and routes whenever they change, so that
+// members listening on a wildcard address can update their advertised endpoints. The thread
+// normally sleeps between changes, and no worker waits for it. All transports of a Coordinator
+// share the thread.
 //
 //   auto watch = shared.watch(own_endpoint);   // monitored while the caller holds both pointers
 #pragma once

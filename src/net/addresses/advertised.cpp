@@ -15,9 +15,9 @@ bool is_of_a_network(const SocketAddress& address) {
     return !is_loopback(address.host()) && !is_wildcard(address.host()) && !is_link_local(address);
 }
 
-/// Returns the source address of the route to the first seed or beacon address for which that
-/// source is usable by other hosts. Skips host names, and skips IPv6 addresses unless `v6` is true.
-/// Returns nullopt if no route qualifies.
+/// Looks up the route to each seed and then to the beacon, and returns the first source address
+/// that other hosts can use. Skips destinations given as host names, and skips IPv6 destinations
+/// unless `v6` is true. Returns nullopt if no route qualifies.
 std::optional<std::string> find_on_the_way(const PeerLocationHints& surroundings, bool v6) {
     for (const std::string& place : surroundings.places) {
         const auto where = base::parse_host_port(place);

@@ -45,7 +45,8 @@ SocketAddress netlink_address(int family, std::string_view bytes) {
     return address;
 }
 
-/// Parses the payload of an RTM_NEWADDR message (rtnetlink(7)).
+/// Parses the payload of an RTM_NEWADDR message (rtnetlink(7)). Returns nullopt if it holds no IP
+/// address, or holds a loopback or IPv6 link-local address.
 std::optional<AssignedAddress> parse_assigned(std::string_view bytes) {
     const auto head = netlink_structure<ifaddrmsg>(bytes);
     const int family = head.ifa_family;
@@ -54,7 +55,7 @@ std::optional<AssignedAddress> parse_assigned(std::string_view bytes) {
     AssignedAddress found;
     found.interface = head.ifa_index;
     found.prefix_length = head.ifa_prefixlen;
-    // For IPv6, the IFA_F_SECONDARY bit marks a temporary address instead.
+    // In an IPv6 address's flags, the IFA_F_SECONDARY bit means "temporary", not "secondary".
     found.secondary = family == AF_INET && (head.ifa_flags & IFA_F_SECONDARY) != 0;
     found.deprecated = (head.ifa_flags & IFA_F_DEPRECATED) != 0;
     found.dynamic = (head.ifa_flags & IFA_F_PERMANENT) == 0;

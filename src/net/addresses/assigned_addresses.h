@@ -13,7 +13,9 @@ struct AssignedAddress {
     SocketAddress address;  ///< the port is always 0
     unsigned interface = 0;
     unsigned prefix_length = 0;
-    bool secondary = false;     ///< an IPv4 secondary: used as a source only if a route names it
+    /// True for an IPv4 secondary address. The kernel selects one as a source address only if a
+    /// route names it.
+    bool secondary = false;
     bool deprecated = false;    ///< the address's preferred lifetime has expired
     bool dynamic = false;       ///< the address has a finite lifetime, as with DHCP or SLAAC
     std::uint32_t created = 0;  ///< the time of assignment, in hundredths of a second since boot
@@ -24,8 +26,8 @@ struct AssignedAddress {
     bool is_host_only() const;
 };
 
-/// Returns all addresses except loopback and IPv6 link-local ones, or nullopt if the kernel cannot
-/// be queried. Allocates.
+/// Returns all addresses except loopback and IPv6 link-local ones. Returns nullopt if the kernel
+/// cannot be queried, or if an address change interrupts the query. Allocates.
 std::optional<std::vector<AssignedAddress>> assigned_addresses();
 
 /// Binds `socket` to `own` if the kernel would otherwise connect to `to` from another address in

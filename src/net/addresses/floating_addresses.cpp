@@ -44,8 +44,8 @@ void FloatingAddresses::update(std::vector<AssignedAddress> present, base::Nanos
     removed_.resize(std::min(removed_.size(), max_removed_addresses));
 
     // `present` now holds only new addresses. Sort them so that potential bases come first. The
-    // kernel lists IPv6 addresses newest first, so reversing the list breaks ties between equal
-    // timestamps.
+    // kernel lists IPv6 addresses newest first, so reverse the list beforehand: among addresses
+    // with equal timestamps, the oldest then comes first.
     std::reverse(present.begin(), present.end());
     std::stable_sort(present.begin(), present.end(), [](const auto& one, const auto& other) {
         return std::tuple(is_static_host_only(one), one.secondary, one.created) <
@@ -84,8 +84,9 @@ FloatingAddresses::Entry FloatingAddresses::classify(const AssignedAddress& adde
     if (returns) return {added};
     for (const Entry& each : entries_) {
         if (has_base(each) || is_waiting(each) || !can_be_base(each.assigned, added)) continue;
-        // Here `each.base` means that `each` stands in for its own missing base. A static stand-in
-        // must not become the base of a new dynamic address, which takes precedence over it.
+        // At this point, `each.base` is set only if `each` has replaced a base that disappeared. If
+        // such a replacement is static, a new dynamic address takes precedence over it as the
+        // host's own address, so do not make it the new address's base.
         if (each.base && added.dynamic && !each.assigned.dynamic) continue;
         return {added, each.assigned.address};
     }

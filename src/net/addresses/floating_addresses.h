@@ -29,19 +29,20 @@ enum class SelectedBy { interface, route };
 class FloatingAddresses {
 public:
     /// How long a static floating address waits, after its base has disappeared, before it counts
-    /// as the host's own. The delay outlasts a brief loss of the base. It also outlasts the lease
-    /// of a leader that the loss has disconnected, so a service address is removed before it would
-    /// be advertised.
+    /// as the host's own. The delay outlasts a brief loss of the base. If the loss disconnects a
+    /// leader, its lease normally expires within the delay too. The former leader can then remove
+    /// its service address before the member would advertise that address.
     static constexpr base::Nanos replacement_delay = std::chrono::seconds(3);
 
     /// Updates the classification. `present` must list all addresses that the host has at time
     /// `now`.
     void update(std::vector<AssignedAddress> present, base::Nanos now);
 
-    /// Returns the address to advertise in place of `chosen`. That is normally the base of a
-    /// floating address, and otherwise `chosen` itself. A floating address is kept if it is an IPv4
+    /// Returns the address to advertise in place of `chosen`: normally its base if `chosen` is
+    /// floating, and otherwise `chosen` itself. A floating address is kept if it is an IPv4
     /// secondary, if its base is deprecated, or if a route selected it and its base is in another
-    /// subnet. If the base is missing, returns nullopt until the floating address has replaced it.
+    /// subnet. Returns nullopt while a floating address whose base has disappeared is waiting out
+    /// replacement_delay.
     std::optional<SocketAddress> own_for(const SocketAddress& chosen,
                                          SelectedBy by = SelectedBy::interface) const;
     /// Returns whether a later update() may change own_for() even if no address changes.
@@ -66,7 +67,8 @@ private:
     Entry classify(const AssignedAddress& added);
 
     std::vector<Entry> entries_;
-    /// Recently removed non-floating addresses, newest first
+    /// Recently removed non-floating addresses, newest first. One of them can still become the base
+    /// of an address that is added later.
     std::vector<AssignedAddress> removed_;
     base::Nanos now_{};
 };

@@ -24,8 +24,8 @@ Error cannot_bind(const ConfiguredAddress& given, int error);
 Result<SocketAddress> find_own_address(const HostPort& where, const ConfiguredAddress& given);
 
 /// Returns a non-blocking socket that listens on tcp://HOST:PORT, with HOST as in
-/// find_own_address(). Fails with bad_argument if `listen` is malformed, otherwise as cannot_bind()
-/// describes.
+/// find_own_address(). Fails with bad_argument if `listen` is malformed, with not_permitted if file
+/// descriptors have run out, and with cannot_bind for any other error.
 Result<Fd> listen_on(const std::string& listen);
 Result<Fd> listen_on(const HostPort& where, const ConfiguredAddress& given);
 

@@ -1,13 +1,14 @@
 // Tracks the advertised endpoint of a member that listens on a wildcard address, as the host's
 // addresses change.
 //
-// The endpoint is the one that a newly started member would choose (advertised.h), with two
-// exceptions. The member keeps its address while the host has that address and a peer on another
-// host is connected to it. The member also keeps its address if the new choice would be the
-// loopback or would leave the configured interface, as happens between two DHCP leases.
+// The endpoint is normally the one that a newly started member would choose (advertised.h).
+// However, the member keeps its address while the host has that address and a peer on another host
+// is connected to it. The member also keeps its address if the new choice is the loopback or would
+// take the member off the beacon's configured interface, as happens between two DHCP leases.
 //
-// A floating address is not chosen (floating_addresses.h). If the member had to move because the
-// host lost its address, it moves back when that address returns, even if peers use the new one.
+// Floating addresses are avoided (floating_addresses.h). In two cases the member moves even though
+// peers use its current address: when that address turns out to be floating, and when the host
+// regains the address whose loss had forced the member to move.
 //
 // If neither a seed nor a route shows which of several networks the peers are on, the beacon runs
 // on all of them, and the member chooses the network on which it hears the group.
@@ -49,7 +50,8 @@ public:
     /// A callback that returns whether another host is connected to the given local address.
     using IsReachedAt = std::function<bool(const SocketAddress&)>;
     struct Change {
-        /// The advertised address; unset if it is the loopback or the host does not have it
+        /// The advertised address, to be used as the source of outgoing connections. Unset if it is
+        /// the loopback or the host does not have it.
         std::optional<AssignedAddress> source;
         /// Local addresses whose connections must be redialled
         std::vector<SocketAddress> abandoned;
@@ -74,8 +76,8 @@ private:
     const std::uint16_t port_;
     const PeerLocationHints surroundings_;
     FloatingAddresses floating_;  ///< only refresh() uses it
-    /// True once the chosen address has been on the configured interface. From then on, addresses
-    /// of other interfaces are not chosen. Only refresh() uses it.
+    /// True once the chosen address has been on the interface that is configured for the beacon.
+    /// From then on, addresses of other interfaces are not chosen. Only refresh() uses this flag.
     bool was_on_named_ = false;
     io::Mutex mutex_;
     Seen news_;  ///< the latest result of refresh(); guarded by mutex_

@@ -31,8 +31,8 @@ public:
     std::size_t count() const { return others_.size(); }
     std::string interface() const { return sender_.interface(); }
     bool spans_networks() const { return receiver_.spans_networks(); }
-    /// If the beacon spans several networks, returns this host's address on the network where
-    /// another host was first heard. Returns an empty string if no other host was heard.
+    /// Returns this host's address on the network where another host was first heard. Returns an
+    /// empty string if no other host was heard, or if the beacon does not span several networks.
     const std::string& heard_at() const { return heard_at_; }
     bool lacks_network() const { return sender_.lacks_network(); }
     const std::string& problem() const {

@@ -1,5 +1,5 @@
 // Turns the results of the TCP connectivity checks into findings. Endpoints with the same result
-// share one finding.
+// share one finding, but each seed also gets a finding of its own.
 #include <algorithm>
 #include <cerrno>
 #include <functional>
@@ -131,7 +131,7 @@ void judge_outbound(const EndpointChecks& others, std::vector<Finding>& findings
     std::map<std::string, EndpointChecks> blocked;  // keyed by the description of the failure
     EndpointChecks untried;
     for (const EndpointCheck* each : others) {
-        if (!each->heard_at) continue;  // judge_seed() reports on seeds
+        if (!each->heard_at) continue;  // an unheard peer is a seed, which judge_seed() covers
         const Called answer = answer_to(*each);
         const int error = each->call ? each->call->error() : 0;
         if (answer == Called::none_yet || error == EMFILE || error == ENFILE) {

@@ -148,8 +148,9 @@ void TcpChecks::test_outbound(EndpointCheck& check, bool seeds_may_come, base::N
 
 // ---- inbound connections ----
 
-/// Returns the reason why the peer could not respond to a query, or an empty string if none is
-/// known. Sending such a query would only add a security notice to the member's log.
+/// Returns the reason why the peer would be unable to respond to a query, or an empty string if
+/// none is known. If there is a reason, a query is pointless, and could add a security notice to
+/// the peer's log.
 std::string TcpChecks::find_obstacle(const EndpointCheck& check) const {
     const bool own_keys = static_cast<bool>(transport_->key());
     const base::PublicKey& key = check.peer.key;
@@ -178,9 +179,9 @@ std::string TcpChecks::find_obstacle(const EndpointCheck& check) const {
 void TcpChecks::test_inbound(EndpointCheck& check, std::size_t number, base::Nanos now) {
     if (!check.call || check.itself || !check.skip_reason.empty()) return;
     const bool greeted = has_answered(check, TestConnection::Answer::greeted);
-    // Expect an inbound connection from a peer that has sent a greeting. Expect one from another
-    // doctor run even if the outbound test failed, unless that run may have exited: it connects as
-    // soon as it hears this run on the beacon, without being queried.
+    // Expect an inbound connection from a peer that has sent a greeting. Another doctor run
+    // connects without being queried, as soon as it hears this run on the beacon. So expect its
+    // connection even if the outbound test failed, unless the failure suggests that it has exited.
     const bool may_have_ended =
         has_answered(check, TestConnection::Answer::refused) && !check.refused_alive;
     const bool expected =

@@ -27,8 +27,8 @@
 
 namespace quorate::net {
 
-/// The group name in the doctor's announcements. No real group uses it, so members ignore those
-/// announcements.
+/// The group name in the doctor's announcements. Members ignore those announcements, as they do
+/// those of any other group.
 inline constexpr const char* doctors_group = "quorate.doctor";
 
 /// A peer to check: a member or another doctor run.
@@ -59,12 +59,14 @@ struct EndpointCheck {
     std::string skip_reason = {};  ///< why the inbound test was skipped; empty if it was not
 
     bool long_asked = false;
-    // Used while a query is pending:
+    // The latest batch of queries: when it was sent, when it times out, how many long responses are
+    // outstanding, and how many bytes of them have arrived.
     base::Nanos asked_at{};
     base::Nanos due{};
     std::size_t answers_wanted = 0;
     std::size_t bytes_answered = 0;
-    // Used if the peer is another doctor run, whose queries this run must answer before it exits:
+    /// If the peer is another doctor run, the time until which this run keeps running to answer the
+    /// peer's queries.
     base::Nanos needed_until = base::long_ago;
     std::optional<wire::Frame> long_answer = {};  ///< a long response that has yet to be sent
 };

@@ -46,7 +46,8 @@ public:
         return answer_ != Answer::none_yet && packet_ != DeliveryStatus::under_way;
     }
     Answer answer() const { return answer_; }
-    /// Returns the errno value of the failed connection attempt, or 0 if none has failed.
+    /// Returns the errno value of a failed connection attempt, or 0 if none has failed. If several
+    /// have failed, ECONNREFUSED takes precedence.
     int error() const { return error_; }
     DeliveryStatus long_packet() const { return packet_; }
     /// Returns whether the member uses CURVE, or nullopt if that part of its greeting was not

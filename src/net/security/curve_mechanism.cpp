@@ -169,8 +169,9 @@ std::optional<std::string> ConnectionKey::unseal(std::string_view purpose,
     return text;
 }
 
-/// Appends the ZMTP header, the frame's sequence number, space for the MAC, and the flags byte,
-/// which counts as the first of the `text_bytes`. Returns the encoded sequence number.
+/// Appends the ZMTP header, the command name MESSAGE, the frame's sequence number, space for the
+/// MAC, and the flags byte. `text_bytes` is the size of the plaintext, including the flags byte.
+/// Returns the encoded sequence number.
 std::string ConnectionKey::append_frame_head(std::size_t text_bytes, std::string& into) {
     char header[zmtp::longest_header];
     into.append(header, zmtp::write_header(header, frame_head_bytes + text_bytes));

@@ -17,7 +17,8 @@
 namespace quorate::net {
 
 /// The session key of one connection. Messages are numbered in each direction, so the receiver
-/// detects any that are dropped, replayed or reflected.
+/// detects any that are dropped or replayed. The two directions use different nonce prefixes, so a
+/// message that is reflected back to its sender is rejected too.
 class ConnectionKey {
 public:
     ConnectionKey();
@@ -46,7 +47,8 @@ public:
     void end_seal(std::string& into);
     void unseal_arrived(std::span<char> arrived);
 
-    /// Returns the next outgoing sequence number, for a message that is encrypted with another key.
+    /// Consumes and returns the next outgoing sequence number. It is needed for HELLO, which is
+    /// numbered like other messages but is encrypted before the session key exists.
     std::uint64_t count() { return ++last_sent_; }
     /// Returns true, and records `number`, if it is the peer's next sequence number. The peer's
     /// first message may have any number except 0.
@@ -71,8 +73,8 @@ public:
     /// 2^38 bytes.
     static constexpr std::uint64_t max_bytes_per_key = std::uint64_t{1} << 37;
 
-    /// The handshake succeeds only with the holder of the key `server`. `own` must outlive this
-    /// object.
+    /// `server` is the listener's public key; the handshake succeeds only if the listener holds the
+    /// matching secret key. `own` must outlive this object.
     CurveDialler(const Curve& own, const PublicKey& server,
                  FrameCipher::Names ciphers = FrameCipher::names(),
                  std::uint64_t most_bytes = max_bytes_per_key)

@@ -1,6 +1,6 @@
 // Encrypts the frames of one connection with an OpenSSL cipher, which takes less than half the time
-// of CURVE's own boxes. The cipher is AES-256-GCM if the processor is known to have AES
-// instructions, and ChaCha20-Poly1305 otherwise.
+// of CURVE's own boxes. The cipher is AES-256-GCM if both ends' processors are known to have AES
+// instructions, and ChaCha20-Poly1305 otherwise, provided that OpenSSL allows it at both ends.
 //
 // Both ends count frames and use the count as the nonce, so the receiver detects any frame that is
 // dropped, replayed or reordered. Each key serves one direction of one connection.
@@ -68,8 +68,9 @@ private:
     [[maybe_unused]] std::uint64_t count_ = 0;  ///< the number of frames completed
     // The state of the current frame. Positions are offsets into the caller's buffer.
     [[maybe_unused]] std::size_t tag_at_ = 0;
-    [[maybe_unused]] std::size_t done_ = 0;  ///< the end of the processed bytes; 0 if not begun
-    [[maybe_unused]] bool failed_ = false;   ///< OpenSSL has rejected a step
+    /// The end of the processed bytes. When decrypting, it is 0 between frames.
+    [[maybe_unused]] std::size_t done_ = 0;
+    [[maybe_unused]] bool failed_ = false;  ///< OpenSSL has rejected a step
 };
 
 }  // namespace quorate::net

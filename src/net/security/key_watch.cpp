@@ -68,7 +68,7 @@ void KeyWatch::run() {
     while (poll(&stop, 1, read_again_after_ms) <= 0) {
         std::vector<std::weak_ptr<WatchedKeys>> all;
         {
-            const std::lock_guard lock(mutex_);  // copy, so add() never waits for file I/O
+            const std::lock_guard lock(mutex_);  // held only to copy: add() never waits for I/O
             all = all_;
         }
         for (const auto& each : all) {

@@ -26,7 +26,7 @@ class WatchedKeys {
 public:
     explicit WatchedKeys(std::shared_ptr<KeyRing> ring) : ring_(std::move(ring)) {}
 
-    /// Rereads the directory, and queues any problems for take_problems().
+    /// Rereads the directory of authorized keys, and queues any new problems for take_problems().
     void refresh();
     /// Returns and clears the pending warnings for the operator, such as files that contain no key.
     /// Takes no lock if there are none.

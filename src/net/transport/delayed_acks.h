@@ -43,7 +43,7 @@ public:
 private:
     int reads_ = 0;
     bool delayed_ = false;
-    base::Nanos since_ = base::long_ago;  ///< when reads_ was last 0
+    base::Nanos since_ = base::long_ago;  ///< when the current count of reads began
 };
 
 }  // namespace quorate::net
