@@ -1,7 +1,8 @@
-// The failure detector (docs/internals/protocol.md, Detection). A closed connection or a silence
-// only makes a peer a suspect. A peer is declared dead on evidence: a Farewell, a refused
-// connection, or another id replying at its endpoint. The last two can be wrong, which may cost an
-// election but never violates safety.
+// The failure detector (docs/internals/protocol.md, Detection). If a peer's connection closes or
+// the peer falls silent, it is only suspected. A peer is declared dead on evidence: a Farewell
+// message, a refused connection (with trust_refusals), or a reply from another member at the peer's
+// endpoint. The last two kinds of evidence can be wrong, which may cost an election but never
+// violates safety.
 //
 //   detection.suspect(id);   // a connection closed, or the peer is silent
 //   detection.on_turn();     // probes until the peer is heard or declared dead
@@ -21,8 +22,8 @@ namespace quorate::group {
 
 class Detection {
 public:
-    /// `died` is called for each peer that is declared dead. A leaderless group needs it, because
-    /// it has no log to report departures.
+    /// `died` is called for each peer that is declared dead. A leaderless group relies on this
+    /// callback, because such a group has no log that reports departures.
     Detection(Context& context, const GroupState& group, Peers& peers, FrameSender& sender,
               io::Transport& transport, std::function<void(MemberId)> died)
         : context_(context),

@@ -15,16 +15,17 @@ Nanos Founding::age_limit() const {
     return base::shorter_than(context_.timing().election_min, context_.options.member.clock_drift);
 }
 
-/// Returns a random backoff, so that two members that proposed at once do not collide again.
+/// Returns a random backoff, so that two members that proposed at the same time are unlikely to
+/// collide again.
 Nanos Founding::random_backoff() {
     return context_.random.between(context_.timing().election_max,
                                    2 * context_.timing().election_max);
 }
 
 /// Returns whether the component may still rely on a leader lease from before this member's
-/// restart, which is possible with keeps_lease during the startup wait. If so, this member must not
-/// take part in a founding. A unanimous founding ends the startup wait, so the new leader's lease
-/// could overlap with the old one.
+/// restart. That is possible with keeps_lease, during the startup wait (promises.h). This member
+/// must then take no part in a founding: a founding that all members accept ends the startup wait,
+/// so the new leader's lease could overlap with the old one.
 bool Founding::may_have_kept_lease() const {
     return context_.options.member.keeps_lease && promises_.withholds(context_.time);
 }

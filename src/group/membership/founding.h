@@ -2,7 +2,7 @@
 // when it sees no incarnation to join, and the members that are in no incarnation make up a
 // majority of the group's size.
 //
-//   founding.begin_if_possible();   // every loop iteration, while no proposal is pending
+//   founding.begin_if_possible();   // every loop iteration, while there is no incarnation to join
 //   founding.on_turn();             // while a proposal is pending: completes or abandons it
 //   founding.proposed(from, …);     // handles another member's proposal
 //
@@ -42,8 +42,8 @@ public:
     void on_turn();
     bool is_under_way() const { return own_.has_value(); }
     void abandon(const std::string& why);
-    /// Forgets since when a majority has been available. The delay before this member proposes a
-    /// founding restarts when it next sees a majority.
+    /// Restarts the delay before this member proposes a founding. The new delay begins when this
+    /// member next sees a majority.
     void restart_wait() { majority_seen_at_ = base::never; }
     /// Discards the pending proposal. Called when this member enters an incarnation.
     void reset();
@@ -53,6 +53,8 @@ public:
     bool proposed(const wire::Header& from, const wire::FoundingProposal& proposal);
     void answered(const wire::Header& from, const wire::FoundingAck& answer);
     /// Enters the founded incarnation if this member accepted that founding and is in its roster.
+    /// Ignores `done` if this member is leaving, is already in an incarnation, or has a different
+    /// spec.
     void founded(const wire::FoundingDone& done);
 
 private:
@@ -87,7 +89,8 @@ private:
     Enter enter_;
     std::optional<Own> own_;
     Nanos majority_seen_at_ = base::never;
-    Nanos delay_{};  ///< The extra wait before proposing if a member with a smaller id is visible.
+    /// The extra wait before proposing if a full member with a smaller id could propose instead.
+    Nanos delay_{};
     Nanos retry_at_ = base::long_ago;
 };
 

@@ -67,8 +67,8 @@ std::size_t count_founders(const Context& context, const Peers& peers) {
     const auto& all = peers.all();
     return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {
         const Peer& peer = each.second;
-        // Accept a peer with a different group size. After a resize, members agree on the size only
-        // once they have left the incarnation.
+        // Count a peer even if its group size differs. If a resize was in progress, the members
+        // converge on one size only after they have abandoned the incarnation (sizes.h).
         return answers(context, peers, peer) && peer.same_but_size &&
                peer.intro.role != Role::observer &&
                (!peer.standing.incarnation || peer.standing.inheritance);

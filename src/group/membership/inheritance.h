@@ -1,10 +1,11 @@
 // Preserves a volatile group's registry across clean leaves (docs/internals/protocol.md,
 // Inheritance).
 //
-// If clean leaves cost the group its quorum, each surviving replica becomes an "heir". An heir
-// stays in the incarnation, where the registry remains readable, until enough members are available
-// to found the next incarnation. The heir with the most up-to-date log founds it, and puts the
-// registry in the initial snapshot.
+// If clean leaves cost the group its quorum, each remaining full member whose registry was ever
+// changed becomes an "heir", unless refound_after is disabled. An heir stays in the incarnation,
+// where the registry remains readable, until enough members are available to found the next
+// incarnation. The heir with the most up-to-date log founds that incarnation, and puts the registry
+// in the initial snapshot.
 #pragma once
 
 #include <optional>
@@ -15,9 +16,9 @@
 
 namespace quorate::group {
 
-/// Returns how up to date the registry is that this member would carry over to the next
-/// incarnation: the epoch, last term and last index of the log that it comes from. Returns nullopt
-/// if this member has no registry to carry over.
+/// Returns the epoch, last term and last index of the log whose registry this member would carry
+/// over to the next incarnation. Heirs compare these to find the most recent registry. Returns
+/// nullopt if this member has no registry to carry over.
 std::optional<wire::LogEnd> carry_over_claim(const Context& context, const GroupState& group,
                                              const Peers& peers);
 
@@ -32,8 +33,9 @@ std::optional<Inheritance> inherit(const Context& context, const GroupState& gro
 bool has_better_claim(const Context& context, const GroupState& group, MemberId id,
                       const Peer& peer);
 
-/// Returns the number of peers that could found the next incarnation with this member: those that
-/// are in no incarnation, or that also wait to carry over a registry.
+/// Returns the number of peers that could found the next incarnation with this member. A peer
+/// counts if it is in no incarnation or is also an heir. It must also have replied recently, have
+/// the same spec apart from the size, and not be an observer.
 std::size_t count_founders(const Context& context, const Peers& peers);
 
 }  // namespace quorate::group

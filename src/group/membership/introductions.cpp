@@ -47,7 +47,7 @@ void Introductions::write_standing(wire::Standing& standing) const {
 }
 
 /// Returns whether there is a quorum and a leader whose endpoint is known. The endpoint may be
-/// unknown if the leader's Join lies beyond the end of this member's log.
+/// unknown if this member has not yet received the leader's Join entry.
 bool Introductions::reaches_leader() const {
     if (!watch_.has_quorum() || !group_.leader()) return false;
     return group_.leads() || !sender_.endpoint_of(group_.leader()).empty();
@@ -79,8 +79,8 @@ Nanos Introductions::greeting_interval(const HelloTarget& greeting) const {
 }
 
 /// Returns whether this member is in the roster of a large group and has heard a leader within
-/// election_max. It then sends no periodic Hellos to other roster members, even while no leader is
-/// known. Otherwise every leader change would cause a flood of Hellos.
+/// election_max. Such a member sends no periodic Hellos to other roster members, even while no
+/// leader is known, so that a leader change does not cause a flood of Hellos.
 bool Introductions::is_between_leaders() const {
     return group_.raft && group_.has(context_.self) &&
            group_.roster().size() > context_.options.crowd &&
@@ -158,8 +158,9 @@ wire::Hello Introductions::hello_for(HelloTarget& greeting) {
     return hello;
 }
 
-/// Returns the contacts to send to `to`, which is empty for a new peer. In a large or leaderless
-/// group, a known peer already has most contacts, so it gets only a few, chosen at random.
+/// Returns the contacts to send to the peer `to`. Pass an empty id for a new peer. In a large or
+/// leaderless group, a known peer already has most contacts, so it gets only a few, chosen at
+/// random.
 std::vector<wire::Contact> Introductions::contacts_for(MemberId to) {
     if (context_.is_leaderless()) {
         return some_of(group_.members_met,
@@ -205,10 +206,11 @@ void Introductions::look_for(const wire::Header& from, const wire::Introduction&
 }
 
 /// Returns the time between beacon announcements. Every member receives each announcement, so the
-/// interval grows with the number of members.
+/// interval grows with the number of members, up to 3 * resting_interval.
 Nanos Introductions::announcement_interval() const {
     const std::size_t crowd = context_.options.crowd;
-    const bool hears_few = peers_.greetings().size() <= crowd;  // This includes beacon hints.
+    // Unlike peer_count(), greetings() includes the endpoints that are known only from beacons.
+    const bool hears_few = peers_.greetings().size() <= crowd;
     if (!is_settled() && hears_few) return 2 * context_.timing().heartbeat;
     const std::size_t peer_count = std::max(peers_.peer_count(), group_.roster().size());
     return std::clamp<Nanos>(resting_interval * peer_count / crowd, resting_interval,
@@ -240,8 +242,8 @@ wire::HelloReply Introductions::reply_to(const wire::Hello& hello) {
 }
 
 void Introductions::reply_to_outdated_run(const wire::Header& from, const wire::Hello& hello) {
-    // The reply's header carries the latest known run of the Hello's sender. Register the endpoint
-    // before sending, because Links closes links to unknown endpoints.
+    // sender_ writes the peer's latest known run number into the reply's header. Register the
+    // peer's endpoint first, because Links closes links to unknown endpoints.
     const std::string& endpoint = hello.self.endpoint;
     if (peers_.find_greeting(endpoint) == nullptr) peers_.greet(endpoint, context_.now());
     sender_.send(from.sender, endpoint, reply_to(hello));
@@ -345,13 +347,14 @@ const Peer* Introductions::answered(const wire::Header& from, const wire::HelloR
     return &peer;
 }
 
-/// Decides which of two members with conflicting specs yields, that is, leaves. A member that has
-/// ever been in an incarnation never yields. Otherwise the first matching rule applies:
+/// Decides which of two members with conflicting specs yields, that is, leaves. This member never
+/// yields if neither spec is leaderless, if it has ever been in an incarnation, or if it is already
+/// leaving. Otherwise the first matching rule applies:
 /// 1. This member yields if the peer is in an incarnation that has a quorum.
 /// 2. This member stays if it is in a leaderless group with other members.
 /// 3. This member yields if the peer is in a leaderless group with other members.
 /// 4. If only one of the two has a leaderless spec, that member yields.
-/// 5. If both have, the member with the greater id yields.
+/// 5. If both specs are leaderless, the member with the greater id yields.
 bool Introductions::gives_way(MemberId id, const Peer& peer, const GroupSpec& theirs) const {
     const bool ours = context_.is_leaderless();
     const bool other = theirs.kind == Kind::default_kind;

@@ -57,7 +57,8 @@ public:
     /// have arrived on an authenticated connection.
     void introduce(const wire::Header& from, const wire::Introduction& self);
     /// Returns whether this member must leave because `peer` uses the same group name with a
-    /// conflicting spec, and at least one of the two groups is leaderless.
+    /// conflicting spec. Always returns false unless at least one of the two specs is leaderless.
+    /// See introductions.cpp for the rules that decide which member leaves.
     bool gives_way(MemberId id, const Peer& peer, const GroupSpec& theirs) const;
 
     /// Returns whether discovery can slow down: this member is in the roster and has a leader and a

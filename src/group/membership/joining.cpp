@@ -57,8 +57,8 @@ const Peer* Joining::find_best() const {
 }
 
 /// Switches to a new id after JoinRequests have long gone unanswered. The group may have wrongly
-/// declared the old id dead, and then drops its frames even if it holds a seat. This can happen to
-/// a founder that missed FoundingDone and briefly refused connections.
+/// declared the old id dead. It then drops all frames from that id, even if the id holds a seat.
+/// This can happen to a founder that missed FoundingDone and briefly refused connections.
 void Joining::take_another_id() {
     context_.take_another_id();
     promises_.forget_founding();
@@ -140,10 +140,11 @@ void Joining::note_size(const wire::HelloReply& reply) {
 }
 
 /// Returns whether to keep retrying after `refusal`. There are three cases:
-/// - The timing differs, and this member knows of a run-time timing change. The case is
-///   recognized by the prefix `Timing::` in the message of find_difference().
+/// - The timing differs, and this member knows of a run-time timing change. The refusal then
+///   contains `Timing::`, which comes from find_difference().
 /// - The group is full, and waits_for_place is set.
-/// - The spec differs, and waits_for_place is set. The size from note_size() may be outdated.
+/// - The spec differs, waits_for_place is set, and the request carried a size from note_size(),
+///   which may be outdated.
 ///
 /// The next HelloReply corrects an outdated timing or size.
 bool Joining::waits_after(const std::string& refusal) {

@@ -89,8 +89,8 @@ public:
     /// JoinRequest could not be sent there, the next request becomes due immediately.
     void reached(const std::string& endpoint);
 
-    /// Records the size that the group requires of newcomers, if waits_for_place is set. `reply`
-    /// must come from a member with a quorum whose spec differs at most in size.
+    /// Records the size that the group requires of newcomers, if waits_for_place is set. The sender
+    /// of `reply` must have a quorum, and its spec may differ from this member's only in size.
     void note_size(const wire::HelloReply& reply);
 
     /// Handles a JoinReply. Returns the reason if this member is refused for good, otherwise

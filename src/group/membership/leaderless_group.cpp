@@ -54,7 +54,7 @@ bool LeaderlessGroup::met(const wire::Header& from, const Peer& peer) {
         peers_.vacate(entry.first, from.sender);
         return true;
     });
-    // Protect the new member's entry from eviction when the peer table is full.
+    // Keep the new member in the peer table even when the table is full.
     peers_.keep(from.sender, true);
     members.push_back({from.sender, peer.intro.name, peer.intro.endpoint, peer.intro.role});
     context_.status_changed();

@@ -7,8 +7,8 @@ namespace quorate::group {
 Nanos Leadership::hung_at() const {
     const Nanos timeout = context_.options.member.component_timeout;
     if (timeout == Nanos{0}) return base::never;
-    // A component that is waiting for events is not silent, but could hang in its next handler. In
-    // that case, count the timeout from now.
+    // While the component is waiting for events, it does not count as silent. It could still hang
+    // in its next handler, so the timeout then counts from now.
     return std::min(mailbox_.component_silent_since(), context_.now()) + timeout;
 }
 
@@ -38,7 +38,7 @@ void Leadership::resign(Nanos pause) {
 void Leadership::update_raft() const {
     if (!group_.raft) return;
     // A leaving member reports priority 0, so that its successor does not transfer leadership back.
-    // A leaving leader does so only once the transfer has begun.
+    // A leaving leader keeps its priority until the transfer has begun.
     const bool goes = context_.leaving && (!group_.leads() || group_.raft->handing_on());
     group_.raft->set_wish(goes ? 0 : context_.options.member.priority, declines_);
     group_.raft->keep_lease_until(kept_until_);

@@ -47,9 +47,10 @@ private:
     const GroupState& group_;
     const io::Mailbox& mailbox_;
     bool hung_ = false;
-    bool declines_ = false;                  ///< True if the component is hung or has resigned.
-    Nanos resigned_until_ = base::long_ago;  ///< The end of the resignation (CLOCK_MONOTONIC).
-    Nanos shown_until_ = base::long_ago;     ///< The end of the published lease (Moment::elapsed).
+    bool declines_ = false;  ///< True if the component is hung or has resigned.
+    /// When the pause that was passed to resign() ends (CLOCK_MONOTONIC).
+    Nanos resigned_until_ = base::long_ago;
+    Nanos shown_until_ = base::long_ago;  ///< The end of the published lease (Moment::elapsed).
     /// The latest end of any lease published to the component (Moment::elapsed). It is long_ago
     /// after release(), and always without keeps_lease.
     Nanos kept_until_ = base::long_ago;

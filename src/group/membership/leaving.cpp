@@ -15,9 +15,9 @@ void Leaving::begin(RequestId request, bool stays_member) {
     context_.log_info(stays_member ? "stopping without giving up membership" : "leaving the group");
 }
 
-/// Broadcasts the commit index on the first call. Returns true once all followers that are not
-/// declared dead have acknowledged it, or after two heartbeats. This must precede the leadership
-/// transfer: if the next leader also leaves, the remaining members may never learn which entries
+/// Broadcasts the commit index on the first call. Returns true once every follower has acknowledged
+/// it or been declared dead, or after two heartbeats. The leadership transfer must wait for this.
+/// Otherwise, if the next leader also leaves, the remaining members may never learn which entries
 /// were committed.
 bool Leaving::all_know() {
     Moment& told_at = under_way_->told_at;
@@ -36,8 +36,8 @@ bool Leaving::on_turn() {
         under_way_->stays_member || !group_.raft || !group_.has(context_.self);
     if (out_of_roster && group_.leads() && under_way_->hand_on_deadline == base::never &&
         all_know()) {
-        // This leader's Leave entry is committed, or it is stopping without one. Transfer
-        // leadership to the best successor.
+        // This leader is no longer in the roster, or is stopping without leaving the roster.
+        // Transfer leadership to the best successor.
         const bool started = group_.raft->transfer_leadership(context_.time).ok();
         under_way_->hand_on_deadline =
             context_.now() + (started ? context_.timing().election_max : Nanos{0});

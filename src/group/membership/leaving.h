@@ -1,6 +1,6 @@
 // Leaves the group cleanly, taking at most 2 s (docs/internals/protocol.md, Leaving).
 //
-//   leaving.begin(request);
+//   leaving.begin(request, stays_member);
 //   if (leaving.on_turn()) …     // every loop iteration; true when this member can stop
 //
 // Owned by a single GroupLoop.
@@ -15,7 +15,8 @@ namespace quorate::group {
 
 class Leaving {
 public:
-    /// `propose` submits a command once. Leaving repeats the command until it is applied.
+    /// `propose` makes one attempt to submit a command. This class calls it repeatedly until the
+    /// command is applied.
     Leaving(Context& context, const GroupState& group, const QuorumWatch& watch,
             std::function<void(const consensus::Command&)> propose)
         : context_(context), group_(group), watch_(watch), propose_(std::move(propose)) {}

@@ -36,8 +36,9 @@ inline bool answers(const Context& context, const Peers& peers, const Peer& peer
     return !peer.dead && peer.answered_at + fresh_for(context, peers) >= context.now();
 }
 
-/// Returns whether `peer` can take part in a founding. Its spec must match this member's, except
-/// that its group size may be `other_size` instead.
+/// Returns whether `peer` can take part in a founding. The peer must be alive and have replied
+/// recently, and must neither be an observer nor have only_joins set. Its spec must match this
+/// member's, except that its group size may be `other_size` instead.
 inline bool may_found(const Context& context, const Peers& peers, const Peer& peer,
                       std::optional<std::uint32_t> other_size = {}) {
     return answers(context, peers, peer) && !peer.standing.only_joins &&
@@ -56,7 +57,7 @@ inline std::vector<MemberId> visible_outsiders(const Context& context, const Pee
 
 /// Returns how many peers are free to found a new incarnation. A peer is free if it is in no
 /// incarnation, or if its incarnation has no quorum and holds no data (QuorumWatch::is_unused).
-/// Counts only peers whose group size is this member's or `size`.
+/// Counts only peers that pass may_found(), with either this member's group size or `size`.
 inline std::size_t count_ungrouped(const Context& context, const Peers& peers, std::uint32_t size) {
     const auto& all = peers.all();
     return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& each) {

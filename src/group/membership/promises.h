@@ -48,8 +48,8 @@ public:
     bool withholds(const base::Moment& now) const { return now.raw < withhold_until_; }
     base::Nanos withhold_until() const { return withhold_until_; }
     /// Returns the time before which a new replica of `incarnation` must grant no vote and no
-    /// lease. That is `own`, the caller's lower bound, unless this member has promised to support
-    /// only another incarnation until a later time.
+    /// lease. The result is at least `own`. If this member's last promise was to another
+    /// incarnation, the result is also no earlier than the end of that promise.
     base::Nanos withheld_in(IncarnationId incarnation, base::Nanos own) const {
         return to_ == incarnation ? own : std::max(own, until_);
     }

@@ -45,8 +45,9 @@ MemberId QuorumWatch::report_leader() {
         seen_.leader_heard_at = context_.now();
     const bool changed = leader != seen_.reported_leader || (leader && term != seen_.reported_term);
     if (!changed || (!context_.joined && !seen_.reported_leader)) return {};
-    // A late heartbeat starts a pre-vote, although the leader is usually still alive. Report the
-    // leader as lost only after a new term begins, it is declared dead, or 2 * election_max passes.
+    // A late heartbeat starts a pre-vote, although the leader is usually still alive. So post
+    // LeaderLost only when a new term begins, the leader is declared dead, or the leader has been
+    // silent for 2 * election_max.
     const bool only_late =
         !leader && term == seen_.reported_term && seen_.reported_leader != context_.self &&
         !peers_.is_dead(seen_.reported_leader) &&
@@ -137,9 +138,9 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     std::optional<std::string> why = reason_to_abandon();
     if (seen_.has_quorum || !carry_over_claim(context_, group_, peers_)) return why;
     // This member has a registry to carry over, so it stays until a new incarnation can be founded.
-    // If it has a reason to abandon (`why`), it counts itself as a founder. Otherwise the quorum
-    // may still return, so it leaves only when the peers alone are enough to found: they will not
-    // do so without its registry.
+    // If it has a reason to abandon this one (`why`), it counts itself among the founders. Without
+    // such a reason the quorum may still return, so it stays until the peers alone are enough for a
+    // founding. It must leave then, because those peers wait for its registry before they found.
     const std::size_t others_needed = context_.options.spec.founders() - (why ? 1 : 0);
     if (count_founders(context_, peers_) < others_needed) return std::nullopt;
     return "enough members are available to found a new incarnation that keeps the registry";
@@ -170,9 +171,9 @@ std::optional<std::string> QuorumWatch::reason_to_abandon() const {
 bool QuorumWatch::can_be_replaced() const {
     if (!is_unused()) return false;
     const GroupSpec& spec = context_.options.spec;
-    // Two bounds apply to the number of members that are free to found. They must be a majority of
-    // `size`, and the remaining members must be too few for a quorum of this incarnation. The
-    // second bound can be stricter if there are more members than seats.
+    // The members that are free to found must meet two conditions: they are a majority of `size`,
+    // and the remaining members are too few for a quorum of this incarnation. The second condition
+    // can be stricter if there are more members than seats.
     const auto can_replace_it = [&](std::uint32_t size) {
         const std::uint32_t needed = std::max(size / 2 + 1, size - spec.seat_floor() + 1);
         return count_ungrouped(context_, peers_, size) + 1 >= needed;
@@ -222,8 +223,8 @@ std::optional<std::string> QuorumWatch::met_other_incarnation(MemberId id, const
     const wire::Standing& theirs = peer.standing;
     if (!theirs.quorum || context_.leaving || !peer.same_but_size) return std::nullopt;
     if (theirs.leader != id || !theirs.lease) {
-        // Only a reply from its leader, under a lease, proves that the other incarnation is active.
-        // Send a Hello to that leader.
+        // The other incarnation is proven active only by a reply from its leader while that leader
+        // holds a lease. So send a Hello to that leader.
         if (!theirs.leader_endpoint.empty()) peers_.greet(theirs.leader_endpoint, context_.now());
         return std::nullopt;
     }

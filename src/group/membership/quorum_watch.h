@@ -43,8 +43,9 @@ public:
     // ---- the leader ----
     /// Returns true on the first call after this member became the leader.
     bool begins_to_lead();
-    /// Posts LeaderLost and LeaderElected if the leader changed. Returns the newly reported leader,
-    /// or an empty id if there is none.
+    /// Posts LeaderLost and LeaderElected if the leader or its term changed. LeaderLost is delayed
+    /// if a heartbeat may only be late, and LeaderElected waits until this member has joined.
+    /// Returns the newly reported leader, or an empty id if there is none.
     MemberId report_leader();
     void report_leader_lost();
     /// Returns when this member last heard a leader whose endpoint it knows. Entering an
@@ -66,8 +67,9 @@ public:
     /// Reevaluates the quorum and notifies the component of a change. Returns the reason if the
     /// incarnation must be abandoned, otherwise nullopt.
     std::optional<std::string> check_quorum();
-    /// Posts QuorumLost or QuorumRegained if the state changed. The two events strictly alternate,
-    /// even across evictions and incarnations.
+    /// Posts QuorumLost or QuorumRegained if this member has joined and has_quorum() changed since
+    /// the last such event. The two events strictly alternate, even across evictions and
+    /// incarnations.
     void report_quorum();
     bool is_alive(MemberId id) const;
 
@@ -110,8 +112,9 @@ private:
 };
 
 /// Tracks the component's request for a leadership transfer, which Raft::transfer_leadership()
-/// performs. The request succeeds when the target becomes the leader. It fails on timeout, or when
-/// another transfer replaces it. Lives as long as an incarnation.
+/// performs. The request succeeds when the target becomes the leader. It fails on timeout, when
+/// another transfer replaces it, or when this member leaves the incarnation. Each incarnation has
+/// its own instance.
 class LeadershipTransfer {
 public:
     explicit LeadershipTransfer(Context& context) : context_(context) {}

@@ -6,8 +6,9 @@
 namespace quorate::group {
 
 void Sizes::entered() {
-    // A snapshot that does not list this member predates its Join, and may have an outdated size.
-    // In that case, save the size that this member was admitted with before overwriting it.
+    // A snapshot that does not list this member predates this member's Join entry, and may have an
+    // outdated size. In that case, save the size that this member was admitted with before adopting
+    // the snapshot's size.
     inside_.came_with = group_.has(context_.self) ? 0 : context_.options.spec.size;
     context_.set_size(group_.machine->spec().size);
     former_.reset();
@@ -43,8 +44,9 @@ std::optional<consensus::FinishResize> Sizes::finish() {
     return consensus::FinishResize{growing->since, std::max(group_.machine->applied(), known_at)};
 }
 
-/// Returns the largest of the state machine's size and the sizes of all unapplied Resize entries.
-/// Uncommitted entries count too, because other members may have seen them commit.
+/// Returns the largest of the agreed size, the target of a growth in progress, and the sizes in all
+/// unapplied Resize entries. Uncommitted entries count too, because other members may have seen
+/// them commit.
 std::uint32_t Sizes::largest_known() const {
     std::uint32_t largest = group_.machine->coming_size();
     group_.for_each_unapplied([&](const consensus::Command& command) {

@@ -10,8 +10,9 @@
 namespace quorate::group {
 
 namespace {
-/// Returns a sort key that orders timings from older to newer. The values break ties, because the
-/// sides of a partition may reach different timings by the same number of changes.
+/// Returns a sort key that orders timings from older to newer by their number of changes,
+/// `retimings`. The timeouts and the heartbeat break ties, because the sides of a partition may
+/// reach different timings by the same number of changes.
 auto lateness_of(std::uint32_t retimings, const Timing& timing) {
     return std::tuple(retimings, timing.election_min, timing.election_max, timing.peer_timeout,
                       timing.heartbeat);
@@ -100,8 +101,9 @@ void Timings::follow(raft::Index index) {
     expect_leases_of(longest_in_log());
 }
 
-/// The wait lasts for one lease of the previous timing. It starts once this member both leads and
-/// has applied the Retime entry, because no lease under the previous timing can begin after that.
+/// The leader waits for one lease length of the previous timing before it proposes FinishRetime.
+/// The wait starts once this member both leads and has applied the Retime entry, because no lease
+/// under the previous timing can begin after that.
 std::optional<consensus::FinishRetime> Timings::finish() {
     const auto& retiming = group_.machine->retiming();
     if (!retiming || !group_.leads()) return std::nullopt;
@@ -119,7 +121,8 @@ std::optional<consensus::FinishRetime> Timings::finish() {
 
 void Timings::consider(MemberId from, const wire::HelloReply& reply, bool is_joining) {
     if (group_.raft || !both_follow_retiming(context_, reply)) return;
-    // An observer without a data directory may join both durable and volatile groups.
+    // Ignore `durable` if this member is an observer, because an observer without a data directory
+    // may join both durable and volatile groups.
     GroupSpec theirs = spec_once_retimed(context_, reply);
     if (context_.options.member.role == Role::observer)
         theirs.durable = context_.options.spec.durable;
@@ -129,9 +132,9 @@ void Timings::consider(MemberId from, const wire::HelloReply& reply, bool is_joi
     const bool later = lateness_of(standing.retimings, reply.spec.timing) >
                        lateness_of(context_.retimed.count, context_.timing());
     withhold_for(reply.spec.timing.election_min);
-    // Record the peer's lease length separately from the startup wait, which a unanimous founding
-    // ends early. An observer takes no part in a founding, and may hold a lock from an earlier
-    // incarnation for this long.
+    // Also record the peer's lease length in configured_lease. The startup wait is not enough,
+    // because it ends early if all members accept a founding. Observers take no part in a founding,
+    // so one may still hold a lock from an earlier incarnation for a full lease length.
     Nanos& lease = context_.retimed.configured_lease;
     lease = std::max<Nanos>(lease, reply.spec.timing.election_min);
     if (decides || (later && (standing.quorum || !is_joining))) {

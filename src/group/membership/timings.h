@@ -1,10 +1,10 @@
-// Tracks the timing (heartbeat and timeouts) that this member uses when a group changes it at run
-// time (docs/internals/protocol.md, Retiming). The current value is context.timing(). After such a
-// change, a member in an incarnation takes it from the state machine, and any other member takes it
-// from its peers' HelloReplies.
+// Tracks this member's timing (heartbeat and timeouts), which the group can change at run time
+// (docs/internals/protocol.md, Retiming). The current value is context.timing(). After such a
+// change, a member in an incarnation takes the timing from the state machine, and any other member
+// takes it from its peers' HelloReplies.
 //
-//   timings.follow(index);            // after a Retime is applied or a snapshot is installed
-//   timings.consider(from, reply);    // outside an incarnation, for each valid HelloReply
+//   timings.follow(index);  // after a Retime is applied or a snapshot is installed
+//   timings.consider(from, reply, is_joining);  // outside an incarnation, for each valid reply
 //   if (auto finish = timings.finish()) propose(*finish);
 //
 // Owned by a single GroupLoop.
@@ -21,9 +21,10 @@
 
 namespace quorate::group {
 
-/// Returns the peer's spec for comparison with this member's. If either member knows of a run-time
-/// timing change and both support such changes, they will converge on one timing. The result then
-/// has this member's timing, so that a difference does not count as a mismatch.
+/// Returns the peer's spec for comparison with this member's. Two members converge on one timing if
+/// either knows of a run-time timing change, both support such changes, and the group is not
+/// leaderless. The result then has this member's timing, so that a difference does not count as a
+/// mismatch.
 GroupSpec spec_once_retimed(const Context& context, const wire::HelloReply& reply);
 /// Returns whether this member's state or log contains a timing change, committed or not.
 bool is_retimed(const GroupState& group);
@@ -81,7 +82,7 @@ private:
         IncarnationId incarnation;
         raft::Term term = 0;
         raft::Index since = 0;
-        Nanos until{};  ///< The end of the wait (Moment::elapsed).
+        Nanos until{};  ///< When to propose FinishRetime, or to propose it again (Moment::elapsed).
     } wait_;
 };
 
