@@ -32,8 +32,8 @@ std::size_t held_size_of(const wire::AppMessages& messages) {
 MessageOrder::Place MessageOrder::place(const wire::Header& from, const wire::AppMessages& messages,
                                         Nanos now) {
     Sender& sender = sender_of(from.sender);
-    // An unknown sender's count normally starts at 0. But once any sender has been evicted from the
-    // full table, this sender may be that one, so accept the count in its frame.
+    // An unknown sender's count normally starts at 0. But if senders_ has overflowed, this sender
+    // may have been dropped from it, so accept the count in the frame.
     if (sender.heard_at == base::long_ago && forgot_) sender.next = messages.before;
     sender.heard_at = now;
     if (messages.before > sender.next) return hold(sender, from, messages, now);
@@ -68,7 +68,7 @@ MessageOrder::Place MessageOrder::hold(Sender& sender, const wire::Header& from,
     if (same != sender.held.end()) {
         if (!same->second.messages.messages.empty() || messages.messages.empty())
             return Place::late;
-        drop(sender, same);  // the held frame had only a message count, and no messages
+        drop(sender, same);  // Replace the held frame, which carried only a message count.
     }
     const std::size_t bytes = held_size_of(messages);
     if (held_frames_ >= max_held_frames || sender.held.size() >= max_held_frames_of_one ||

@@ -58,7 +58,8 @@ public:
     /// arrived and not been read yet.
     void on_local_stall(Nanos now);
 
-    /// Counts messages as lost that were accepted in order but that the caller dropped later.
+    /// Adds `count` to the sender's lost messages. Call it after dropping messages that this class
+    /// had already accepted as in order.
     void add_lost(MemberId sender, std::uint64_t count) { add_lost(sender_of(sender), count); }
     /// Returns and resets the number of the sender's lost messages that have not been reported yet.
     std::uint64_t take_lost(MemberId sender);
@@ -101,7 +102,8 @@ private:
     std::size_t most_;
     Nanos gap_timeout_;
     std::map<MemberId, Sender> senders_;
-    bool forgot_ = false;     ///< True if a sender has ever been dropped from the full table.
+    /// True if senders_ has overflowed and dropped a sender since the last clear().
+    bool forgot_ = false;
     bool some_lost_ = false;  ///< True if any loss has been counted since the last clear().
     std::size_t held_frames_ = 0;
     std::size_t held_bytes_ = 0;
@@ -109,8 +111,9 @@ private:
 
 /// The sender's side. Counts the messages sent to each receiver. After the last message it
 /// schedules a frame that carries only the count, so that the receiver also detects the loss of
-/// trailing messages. That frame is sent twice: soon, and again once a broken connection would have
-/// been re-established. An idle sender sends no further counts.
+/// trailing messages. That frame is sent twice: after a short delay, and again when a broken
+/// connection has had time to be re-established. An idle sender then sends no further counts,
+/// unless heard_again() schedules them.
 class SentMessages {
 public:
     struct Receiver {

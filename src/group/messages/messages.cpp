@@ -121,9 +121,9 @@ void Messages::flush(Batch& batch) {
     }
 }
 
-/// Sends one frame to `to`. Returns false if the send queue is full. The component is notified of
-/// that failure, so the rejected messages are left out of the count by which the receiver detects
-/// losses.
+/// Sends one frame to `to`. Returns false if the send queue is full or the endpoint of `to` is
+/// unknown. The component is notified of that failure, so the rejected messages are left out of the
+/// count by which the receiver detects losses.
 bool Messages::send_to_one(MemberId to, wire::AppMessages messages) {
     SentMessages::Receiver& receiver = sent_.to(to);
     const std::size_t count = messages.messages.size();
@@ -194,8 +194,8 @@ void Messages::take_in_order(const wire::Header& from, const wire::AppMessages& 
         order_.add_lost(from.sender, lost + messages.messages.size());
         return;
     }
-    // Frames expire in order of arrival, even after a change to a faster timing. Otherwise a loss
-    // would be reported before an earlier message.
+    // Make frames expire in order of arrival, even if peer_timeout was just shortened. Otherwise
+    // the loss of a later frame could be reported before an earlier frame is delivered.
     Nanos until = context_.now() + context_.timing().peer_timeout;
     if (!waiting_.empty()) until = std::max(until, waiting_.back().until);
     waiting_.push_back({from, messages, lost, until});
@@ -258,8 +258,9 @@ void Messages::reset() {
     last_direct_from_ = {};
 }
 
-/// Expires the frames that have waited too long. Also sends the message counts that are due, by
-/// which receivers detect that the last messages were lost.
+/// Expires the queued frames that have waited too long, and stops waiting for missing frames that
+/// are overdue. Also sends the count-only frames that are due, by which receivers detect the loss
+/// of trailing messages.
 void Messages::on_heartbeat() {
     admit_waiting();
     while (const MemberId sender = order_.give_up_waiting(context_.now())) take_held(sender);

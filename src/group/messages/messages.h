@@ -36,13 +36,14 @@ public:
     /// Returns an error if `to` cannot receive a direct message, otherwise nullopt.
     std::optional<Error> check_receiver(MemberId to) const;
     /// Adds a message to the batch for `to`, or for the whole group if `to` is empty. `request`
-    /// completes when the batch is handed to the link.
+    /// completes when the batch is flushed, and fails if a receiver's send queue is full.
     void send(MemberId to, wire::AppMessage::Address address, RequestId request, Payload data);
     void flush();
     /// Sends `message` immediately in its own frame, after flushing the batch for `to`. Returns
-    /// false if the send queue to `to` is full.
+    /// false if the send queue to `to` is full or the endpoint of `to` is unknown.
     bool send_alone(MemberId to, wire::AppMessage message);
-    /// Returns the time of the last message to the whole group.
+    /// Returns when this member last sent a message to the whole group, or long_ago if it never
+    /// has.
     Nanos sent_to_all_at() const { return sent_to_all_at_; }
 
     // ---- receiving ----
@@ -50,15 +51,15 @@ public:
     /// Delivers the queued frames whose sender is now in the roster, and drops those that have
     /// waited too long. Call when this member or another member has joined.
     void admit_waiting();
-    /// Returns the sender of the last direct message to this member, including messages to it as
-    /// the leader. Returns an empty id if there has been no such message.
+    /// Returns the sender of the last MessageToMember or MessageToLeader event, or an empty id if
+    /// there has been none since the last reset().
     MemberId last_direct_from() const { return last_direct_from_; }
 
     // ---- timers and state changes ----
     void on_heartbeat();
     /// Call when member `id` is heard again after being silent from time `since`. If the last
-    /// messages to it may have been lost, schedules a frame with the message count, so that it
-    /// detects the loss.
+    /// messages to `id` may have been lost, schedules a frame with the message count, so that `id`
+    /// can detect the loss.
     void heard_again(MemberId id, Nanos since);
     /// Call after this process was paused. Restarts the waits for missing frames.
     void on_local_stall() { order_.on_local_stall(context_.now()); }
@@ -68,7 +69,8 @@ public:
         sent_.set_soon(heartbeat / 2);
         order_.set_gap_timeout(std::max<Nanos>(2 * heartbeat, std::chrono::milliseconds(100)));
     }
-    /// Call when member `id` has restarted. Resets the message counts in both directions.
+    /// Call when member `id` has restarted. Resets the message counts in both directions, and drops
+    /// the queued frames from `id`.
     void starts_again(MemberId id);
     /// Forgets all message counts and queued frames. Call when this member takes a new id.
     void reset();
