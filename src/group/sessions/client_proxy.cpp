@@ -89,9 +89,9 @@ void ClientProxy::reset() {
 
 void ClientProxy::take(const consensus::ClientOpened& effect) {
     if (!serves_) return;
-    // Handle an OpenClient entry for which no request here waits: it is another member's, a
-    // duplicate, or from before a restart. It still ends the session's previous connection, so
-    // disconnect that connection if this member served it.
+    // The OpenClient entry may match no pending request of this member, because it is another
+    // member's, a duplicate, or from before a restart. The entry still ends the session's previous
+    // connection, so disconnect that connection if this member served it.
     if (effect.server != context_.self || queues_.erase(effect.request) == 0) {
         if (effect.former_server == context_.self) {
             disconnect(effect.session, effect.link - 1, false);
@@ -246,8 +246,9 @@ void ClientProxy::send_keepalives() {
     }
 }
 
-/// Passes the buffered results and registry changes to the clients' server. Does nothing while this
-/// member is in an incarnation but not in its roster, because it may be applying old entries then.
+/// Passes the buffered results and registry changes to the server that holds the client
+/// connections. Passes nothing while this member is in an incarnation but has not joined its
+/// roster, because the member may be applying old entries then.
 void ClientProxy::publish() {
     if (!serves_) return;
     if (records_.size() > most_records) {
@@ -264,8 +265,8 @@ void ClientProxy::publish() {
         news_.changed_at = changed_at_;
     }
     news_.changes = std::exchange(records_, {});
-    // Publish a new change number even without records, because some changes, such as ACL updates,
-    // produce no record.
+    // Publish a new `changed_at` even if the list of changes is empty, because some changes, such
+    // as ACL updates, are not listed.
     if (news_.empty() && news_.changed_at == changed_at_) return;
     changed_at_ = news_.changed_at;
     mailbox_.tell_clients(std::exchange(news_, {}), shown_);
