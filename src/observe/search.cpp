@@ -110,8 +110,8 @@ bool Search::take(const QueryClient::Outcome& outcome) {
     return false;
 }
 
-/// Records a failure. Prefers the error from a member heard on the beacon, which is known to be
-/// running, to that from a seed, which may simply be down.
+/// Records a failed query. An error from a member heard on the beacon replaces any earlier error,
+/// because that member is known to be running, whereas a seed may simply be down.
 void Search::failed(const std::string& endpoint, const Error& error) {
     if (!failure_ || heard_.contains(endpoint)) failure_ = error;
     considered_.erase(endpoint);
