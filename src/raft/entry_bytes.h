@@ -1,5 +1,5 @@
-// Defines how many bytes an entry counts towards the leader's limits on its log and on data in
-// flight.
+// Defines an entry's size for the purpose of the leader's byte limits, such as those on uncommitted
+// entries and on data in flight.
 #pragma once
 
 #include <cstddef>

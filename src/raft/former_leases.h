@@ -21,8 +21,8 @@ namespace quorate::raft {
 
 class FormerLeases {
 public:
-    /// Records that this member has acknowledged `leader` in `term`, so that leader may hold a
-    /// lease until `until`. Replaces any earlier record of the same leader.
+    /// Records that this member has acknowledged `leader` in `term`, which allows that leader to
+    /// hold a lease until `until`. Replaces any earlier record of the same leader.
     void back(MemberId leader, Term term, Nanos until);
     /// Records another member's report that some lease may be valid until `until`.
     void hear(Nanos until) { heard_until_ = std::max(heard_until_, until); }
@@ -51,7 +51,7 @@ private:
         Term term = 0;
         Nanos until{};
     };
-    /// The latest lease of each acknowledged leader; at most most_by_name.
+    /// The latest lease of each acknowledged leader. Holds at most `most_by_name` entries.
     std::vector<Backed> backed_;
     Nanos heard_until_ = base::long_ago;
 };

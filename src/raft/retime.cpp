@@ -15,7 +15,8 @@ void Raft::retime(Moment now, Nanos heartbeat, Nanos election_min, Nanos electio
     options_.heartbeat = heartbeat;
     options_.election_min = election_min;
     options_.election_max = election_max;
-    // Restart the timers, so that a peer that follows the old timing does not time out at once.
+    // Restart the timers, so that this node does not immediately time out a peer that still uses
+    // the old timing.
     if (role_ != Role::leader) return arm_election_timer(now);
     leading_.round_due = true;
     leading_.heartbeat_deadline = now.monotonic + between_rounds(now);
@@ -28,11 +29,10 @@ void Raft::expect_leases_of(Moment now, Nanos longest) {
     if (role_ == Role::leader) await_former_leases(now);
 }
 
-/// Returns the interval between heartbeat rounds, normally options_.heartbeat. Each acknowledgement
-/// states for how long the follower will support no other candidate (`promised_for`). If a
-/// responsive follower states less than election_min, it already uses a faster timing, so the
-/// interval is capped at a third of its value. That value is untrusted, so the cap is never below 1
-/// ms.
+/// Returns the interval between heartbeat rounds, normally options_.heartbeat. In each
+/// acknowledgement, a follower reports `promised_for`: how long it will support no other candidate.
+/// A responsive follower that reports less than election_min already uses a faster timing, so the
+/// interval is capped at promised_for / 3. The report is untrusted, so the cap is at least 1 ms.
 Nanos Raft::between_rounds(Moment now) const {
     Nanos pause = options_.heartbeat;
     for (const auto& [id, progress] : leading_.progress) {
