@@ -27,8 +27,8 @@ std::uint64_t spread(std::uint64_t number) {
     return number ^ (number >> 31);
 }
 
-/// Returns the weight stored in a member's node, clamped to the valid range, or 1 if the data is
-/// not a number.
+/// Returns the weight stored in a member's node, clamped to [1, most_weight]. Returns 1 if the data
+/// is not an unsigned 32-bit integer.
 std::uint32_t weight_of(const Node& member) {
     const std::string_view data = member.data();
     std::uint32_t weight = 0;

@@ -26,9 +26,10 @@ Duration length_for_leader(Duration length) {
 
 }  // namespace
 
-// The state of one Lease::take() call. The transaction that creates the holder's node also rewrites
-// the parent node, on condition that its version is unchanged. So only the first of several
-// concurrent attempts succeeds, and the losers count the holders again.
+// The state of one Lease::take() call. Each holder of the lease has a child node under the lease's
+// path. The transaction that creates this child also rewrites the parent by compare-and-set, or
+// creates the parent if it is missing. So only the first of several concurrent attempts succeeds,
+// and the losers count the holders again.
 class Lease::Taking : public std::enable_shared_from_this<Taking> {
 public:
     Taking(Registry& registry, std::string path, LeaseOptions options,

@@ -68,7 +68,8 @@ struct Partition::State : std::enable_shared_from_this<Partition::State> {
         if (mine.erase(name) > 0) notify_changed();
     }
     void notify_changed() const {
-        if (const auto handler = changed) handler(mine);  // copied, as it may replace itself
+        // Call a copy, because the handler may replace itself through on_changed().
+        if (const auto handler = changed) handler(mine);
     }
     void refuse(const Error& why) const {
         if (const auto handler = refused) handler(why);

@@ -19,8 +19,9 @@ bool is_outcome_unknown(const RequestDone& done) {
 }
 
 /// Returns the node name prefix for `priority`, chosen so that sorting by name sorts by priority.
-/// The default priority has no prefix, so its names start with a digit. Lower numbers start with
-/// "-", which sorts before all digits, and higher numbers with "p", which sorts after them.
+/// The default priority has no prefix, so its names start with a digit. The prefix starts with "-"
+/// (which sorts before all digits) for a number below the default, and with "p" (which sorts after
+/// all digits) for a number above it.
 std::string prefix_of(std::uint32_t priority) {
     if (priority == usual_priority) return "";
     const std::string digits = std::to_string(last_priority + 1 + priority).substr(1);
@@ -35,9 +36,10 @@ std::string new_mark_on(const std::string& node) {
     return node + "/held-" + std::to_string(random()) + "-" + std::to_string(random());
 }
 
-/// Returns an item to the queue by removing its marker, and retries until the outcome is known. It
-/// is also called if the marker may never have been created, because a leftover marker would block
-/// the item. The removal is requested after the creation, so the marker cannot appear afterwards.
+/// Returns an item to the queue by removing its marker, and retries until the outcome is known.
+/// Call it even if the marker's creation had an unknown outcome, because a leftover marker would
+/// block the item. The removal is requested after the creation, so the marker cannot appear
+/// afterwards.
 void give_back(Registry& registry, const std::string& held_mark) {
     recipes::retry_until_known(
         registry,
@@ -107,7 +109,8 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
     const std::string path;
     std::deque<Taker> waiting = {};
     std::function<void(const Error&)> refused = {};
-    std::optional<ErrorCode> reason = {};  ///< the error last reported to `refused`
+    /// The error code last reported to `refused`. A successful claim clears it.
+    std::optional<ErrorCode> reason = {};
     View view = {};
     View session = {};
     bool watches = false;
@@ -192,7 +195,8 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
         const std::string node = path + "/" + std::string(first.name());
         const std::string held_mark = new_mark_on(node);
         const std::string data(first.data());
-        // The set() increments the node's version, so only the first of several consumers succeeds.
+        // The set() checks and increments the node's version, so only the first of several
+        // concurrent consumers succeeds.
         recipes::retry_until_known(
             registry,
             [&where = registry, node, held_mark, data, version = first.version()](Completion done) {
@@ -208,7 +212,8 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
                 const auto state = weak.lock();
                 const std::optional<Taker> taker = state ? state->asked(done) : std::nullopt;
                 if (done.error) return;
-                // If the Queue was destroyed, there is no taker, and ~Held() returns the item.
+                // If the Queue was destroyed, there is no taker, and ~Held() releases the item for
+                // other consumers.
                 Held held(
                     std::unique_ptr<Held::Work>(new Held::Work{where, node, held_mark, data}));
                 if (!taker) return;
@@ -237,8 +242,8 @@ struct Queue::State : std::enable_shared_from_this<Queue::State> {
         }  // otherwise this member is out of the group, and the session watch retries on rejoin
         return std::nullopt;
     }
-    /// Reports an error unless its code was the last one reported. The claim is retried when the
-    /// queue changes.
+    /// Reports `why` to `refused`, unless it repeats the error code stored in `reason`. A refused
+    /// claim is retried when the queue or the session changes.
     void refuse(const Error& why) {
         if (std::exchange(reason, why.code) == why.code) return;
         if (const auto handler = refused) handler(why);

@@ -13,8 +13,8 @@ namespace {
 /// The maximum number of operations in a transaction.
 constexpr std::size_t most_together = 1024;
 
-/// Appends the paths of the subtree at `node` to `paths`, children first, until there are `most`.
-/// `path` is the node's path, or empty for the root, which is never removed.
+/// Appends the paths of the subtree at `node` to `paths`, children first, until `paths` has `most`
+/// elements. `path` is the node's path, or empty for the root, which is never removed.
 void collect(const Node& node, const std::string& path, std::size_t most,
              std::vector<std::string>& paths) {
     for (const Node& child : node.children()) {
@@ -59,7 +59,8 @@ private:
             most_ /= 2;  // long paths exceeded the size limit, so halve the batch
             return go_on();
         }
-        // These errors mean that another component changed the subtree concurrently.
+        // These errors mean that the subtree was changed concurrently, or did not exist to begin
+        // with.
         const bool overtaken = code == ErrorCode::no_node || code == ErrorCode::not_empty ||
                                code == ErrorCode::rolled_back;
         if (overtaken && !is_gone) return go_on();

@@ -16,8 +16,8 @@ namespace quorate::recipes {
 
 /// How long retry_until_known() keeps retrying.
 enum class RetryLimit {
-    brief,    ///< until a request fails with no_quorum, or for 15 s after the first attempt
-    lasting,  ///< for as long as the group exists
+    brief,    ///< for 15 s after the first attempt, but not after a no_quorum error
+    lasting,  ///< with no time limit, even after a no_quorum error
 };
 
 /// Submits a request by calling `ask`, and retries it after transient errors until `limit` is
