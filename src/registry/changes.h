@@ -80,7 +80,8 @@ std::size_t bytes_of(const Part& part);
 /// settings, without consulting the tree. Returns the first error, or nullopt if there is none.
 std::optional<Error> find_problem_in(std::span<const Part> parts);
 
-/// The context of a transaction: the caller's session and identities, and the time of the change.
+/// The inputs to a transaction other than its operations, such as the caller's session and the time
+/// of the change.
 struct RequestContext {
     /// The caller's session, or 0 if it has none and so cannot create ephemeral or lock nodes.
     std::uint64_t session = 0;
@@ -96,9 +97,9 @@ struct RequestContext {
 struct PartDone {
     /// For Create, the path of the new node, including any sequence number.
     base::RecyclingString path;
-    std::uint32_t version = 0;  ///< The node's data version after the operation.
-    /// The number of the change that created the node (Node::created_at). Clients that wait in a
-    /// queue use it as a token.
+    std::uint32_t version = 0;  ///< The node's data version after the operation; 0 for Remove.
+    /// The number of the change that created the node (Node::created_at). For a lock node, this is
+    /// the lock's fencing token.
     std::uint64_t created_at = 0;
     /// The node's metadata right after the operation, if the operation created or changed the node.
     Stat stat = {};

@@ -6,7 +6,7 @@ namespace quorate::registry {
 
 namespace {
 
-// These functions recurse once per tree level, so at most max_depth times.
+// These functions recurse once per tree level, so max_depth bounds the recursion depth.
 
 void list(const std::string& path, const Node& node, std::vector<std::string>& paths) {
     paths.push_back(path);

@@ -31,8 +31,8 @@ struct Child {
 /// The children of a node: an immutable map from name to node, sorted bytewise by name.
 class Children {
 public:
-    /// An upper bound on the height of the search tree. A balanced tree of this height would not
-    /// fit in memory.
+    /// An upper bound on the height of the search tree that stores the children. A balanced tree of
+    /// this height would have far more than max_children entries.
     static constexpr std::size_t max_levels = 72;
 
     Children() = default;
@@ -75,8 +75,8 @@ private:
 enum class Lifetime : std::uint8_t {
     persistent,
     ephemeral,  ///< Removed when its session ends.
-    /// Removed after its session ends, but not before the lock's holder must know that it has lost
-    /// the session.
+    /// Removed after its session ends, with a delay that guarantees that the lock's holder knows it
+    /// has lost the session.
     lock,
     container,  ///< Removed after its last child has been removed.
     expiring,   ///< Removed when it has no children and has not changed for expires_after_ms.
@@ -101,8 +101,10 @@ struct Node : RefCounted {
     /// The number of children ever created here; SetStat can raise it.
     std::uint64_t children_ever = 0;
     std::uint64_t expires_after_ms = 0;
-    std::uint32_t version = 0;         ///< The data version, incremented by each write.
-    std::uint32_t access_version = 0;  ///< The ACL version, incremented by each SetAccess.
+    /// The data version. Each write increments it, and SetStat overwrites it.
+    std::uint32_t version = 0;
+    /// The ACL version. Each SetAccess increments it, and SetStat overwrites it.
+    std::uint32_t access_version = 0;
     Lifetime lifetime = Lifetime::persistent;
     /// True if the data is null, which ZooKeeper clients distinguish from empty data.
     bool lacks_data = false;

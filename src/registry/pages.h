@@ -22,8 +22,9 @@ struct PageRequest {
     std::size_t most_bytes = 0;
 };
 
-/// Calls `found` with each node of the page and its path. Returns true if more nodes follow, and
-/// false at the end or if `wanted.path` does not exist.
+/// Calls `found` with each node of the page and its path. Returns true if more nodes follow.
+/// Returns false after the last page, if `wanted.path` does not exist, or if a non-empty
+/// `wanted.after` does not start with `wanted.path`.
 bool read_page(const Tree& tree, const PageRequest& wanted,
                const std::function<void(const std::string& path, const Node& node)>& found);
 

@@ -1,5 +1,5 @@
 // Validates and splits node paths. "/" is the root, and "/web/10.0.0.7:8080" is a node two levels
-// below it. The allowed characters follow ZooKeeper's rules.
+// below it. The allowed characters are those that ZooKeeper allows, plus those above U+FFFF.
 #pragma once
 
 #include <cstddef>
@@ -20,8 +20,8 @@ std::optional<Error> find_problem_in_path(std::string_view path);
 /// Returns true if `name` is a valid path component.
 bool is_valid_component(std::string_view name);
 
-/// These return the parent's path and the last component of `path`, which must be valid and not the
-/// root.
+/// parent_of() returns the part of `path` before its last "/", or "/" if that part is empty.
+/// name_in() returns the part after the last "/". Both require `path` to start with "/".
 std::string_view parent_of(std::string_view path);
 std::string_view name_in(std::string_view path);
 

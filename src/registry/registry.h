@@ -49,8 +49,8 @@ public:
     /// Raises changed_at() to at least `at`. A registry restored from an image needs this, because
     /// some changes, such as SetAccess, do not store their change number in any node.
     void raise_changed_at(std::uint64_t at) { changed_at_ = std::max(changed_at_, at); }
-    /// These return the indexes of the nodes that sessions own and of the nodes that expire
-    /// automatically.
+    /// ephemerals() and locks() return the paths of the ephemeral and lock nodes, by owning
+    /// session. expirable() returns the paths of the container and time-to-live nodes.
     const Lifetimes::Owned& ephemerals() const { return lifetimes_.ephemerals(); }
     const Lifetimes::Owned& locks() const { return lifetimes_.locks(); }
     const Lifetimes::Paths& expirable() const { return lifetimes_.expirable(); }

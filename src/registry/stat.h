@@ -29,8 +29,8 @@ inline Stat stat_of(const Node& node) {
             .created_ms = node.created_ms,
             .changed_ms = node.changed_ms,
             .version = node.version,
-            // Count creations plus removals: there were children_ever creations, and children_ever
-            // - children removals.
+            // There were `children_ever` creations and `children_ever - children` removals.
+            // The version is their sum.
             .children_version = static_cast<std::uint32_t>(2 * node.children_ever - children),
             .access_version = node.access_version,
             .session = node.session,

@@ -42,8 +42,9 @@ public:
     }
 
     bool operator==(const Tree& other) const = default;
-    /// Returns true if the subtree at `path` is not shared with `other`, which means that the node
-    /// or a descendant may differ. Costs no more than looking up `path` in both trees.
+    /// Returns true if the node at `path` or a descendant may differ in `other`. Returns false if
+    /// both trees share that subtree, or if neither has the node. Costs no more than looking up
+    /// `path` in both trees.
     bool differs_at(std::string_view path, const Tree& other) const;
 
 private:
