@@ -18,8 +18,9 @@ Error damage_at(std::uint64_t file, std::uint64_t offset, const std::string& why
 
 class BlockReader {
 public:
-    /// Reads segment `number` into memory. Returns unusable_data if the segment is unreadable, is
-    /// shorter than its header records, or does not belong to `owner`.
+    /// Reads segment `number` into memory. Returns unusable_data if the segment is unreadable, has
+    /// an invalid file header, is shorter than the size stored in that header, or does not belong
+    /// to `owner`.
     static Result<BlockReader> open(Folder& folder, MemberId owner, std::uint64_t number);
     /// Summary of a segment: the number of its first block, the log state at the end of the
     /// preceding segments, and the segment's size.
@@ -28,8 +29,9 @@ public:
         LogEnd before;
         std::uint64_t file_bytes = 0;
     };
-    /// Reads only the file header and the first block of segment `number`. Returns nullopt if
-    /// either is unreadable, or if open() would fail.
+    /// Reads only the file header and the first block of segment `number`, and returns their
+    /// summary. Returns nullopt if either is unreadable or invalid, or if the segment is truncated
+    /// or does not belong to `owner`.
     static std::optional<Beginning> peek(Folder& folder, MemberId owner, std::uint64_t number);
 
     /// Returns the next block, or nullopt if it is missing, incomplete, corrupt or out of sequence.
@@ -64,7 +66,8 @@ private:
     std::shared_ptr<const void> memory_;
     std::uint64_t number_;
     std::uint64_t file_bytes_;
-    /// The number of the last block that was already synced when the segment got its final name.
+    /// The number of the last block that was already synced when the newly written segment was
+    /// renamed into place.
     std::uint64_t synced_at_creation_;
     std::uint64_t offset_ = FileHeader::bytes;
 };
