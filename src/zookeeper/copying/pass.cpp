@@ -9,8 +9,8 @@ namespace quorate::copying {
 namespace {
 
 constexpr std::size_t nodes_at_once = 1000;
-/// The approximate limit on the data and child names read in one batch. The last znode of a batch
-/// may exceed it.
+/// The approximate limit on the bytes of data and child names read in one batch. The last znode of
+/// a batch may take the total over this limit.
 constexpr std::size_t bytes_at_once = 16 << 20;
 
 std::size_t weight_of(const ZnodeState& node) {
@@ -149,9 +149,9 @@ Pass::Plan Pass::plan_for(Node& node) {
                                              : why_unreadable("TO", node.to.code));
         return Plan::skip;
     }
-    // Leave the znode to a later pass if it was recreated or deleted on the source between two
-    // reads. Deleting it on the target would require its list of children, which this pass may not
-    // have read.
+    // Leave the znode to a later pass if it was recreated on the source between two reads. Do the
+    // same if it was deleted there and this pass did not read its children on the target, since
+    // they would have to be deleted first.
     if (node.from.is_torn || (!node.from.is_there() && node.to.is_there() && !node.is_deep)) {
         was_overtaken_ = true;
         return Plan::skip;
@@ -181,8 +181,9 @@ Pass::Plan Pass::plan_for(Node& node) {
     return plan;
 }
 
-/// Sets `needs_two_writes`. Returns the reason if the znode is too large for the target's request
-/// limit, and nullopt otherwise.
+/// Returns an error message if the znode is too large for the target's request limit, and nullopt
+/// otherwise. Sets `node.needs_two_writes` if the data fits into a setData request but not into a
+/// create request.
 std::optional<std::string> Pass::check_size(Node& node, const Acl& list) {
     const ZnodeState &from = node.from, &to = node.to;
     const bool has_data = to.is_there() && to.version == from.version && to.data == from.data;
@@ -212,8 +213,8 @@ Pass::Plan Pass::plan_for_both(Node& node) {
         (to.version == 0 ? to.data == "" : to.version == 1 && to.data == from.data);
     const bool is_newer = !is_own_work && (to.version > from.version ||
                                            (to.version == from.version && to.data != from.data));
-    // Writing the root's data can put its version ahead of the source's, and the root cannot be
-    // recreated. So a newer root is no conflict if it is unmodified or has the source's data.
+    // The znode "/" cannot be recreated, and writing its data can put its version ahead of the
+    // source's. So a newer "/" is not a conflict if it is unmodified or has the source's data.
     const bool is_root = sides_.to.whole(node.path) == "/";
     if (is_newer && !trims_ && !(is_root && (to.version == 0 || to.data == from.data))) {
         spare(node, "the znode on TO is newer or unrelated: use CopyOptions::trim to overwrite it");
@@ -228,7 +229,8 @@ Pass::Plan Pass::plan_for_both(Node& node) {
     if (!is_stuck || is_root) return Plan::bring;
     if (trims_) return Plan::recreate;
     // The target's sequence counter is ahead, so this znode was not copied from the source. Do not
-    // report it as a difference, but set `spared_`, which keeps later passes from trimming.
+    // report it as a difference, but set `spared_`. If this pass is the survey, that keeps the
+    // later passes from trimming.
     if (!spared_)
         spared_ = shown(node) +
                   ": more children were created under this znode on TO than on FROM: use "
@@ -269,8 +271,8 @@ void Pass::visit_children(std::span<Node> nodes) {
 void Pass::name(Node& node, const std::string& why) {
     if (purpose_ == Purpose::survey) return;
     if (!std::exchange(node.is_named, true)) ++differing_;
-    // Combine two hashes, because a 32-bit hash is likely to collide among 100,000 differences and
-    // so hide one of them.
+    // Combine two hashes, because std::hash has only 32 bits on some platforms. Among 100,000
+    // differences, two such hashes would probably collide, and one difference would go unreported.
     const std::hash<std::string> hash;
     const std::uint64_t both = std::uint64_t{hash(node.path)} << 32 ^ hash(why + '\0' + node.path);
     if (tally_.named.insert(both).second) {

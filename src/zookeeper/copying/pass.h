@@ -4,10 +4,10 @@
 //   pass.over_all();
 //
 // A pass compares the current trees and needs no state from earlier passes, so it can follow an
-// interrupted pass. It handles znodes in batches of 1000: it reads them on both sides, writes their
-// data, recurses into their children, and finally sets their Stat counters and ACLs. The children
-// go first because creating a child advances the parent's sequence counter, and because the
-// parent's final ACL may forbid creating children.
+// interrupted pass. It handles znodes in batches of up to 1000: it reads them on both sides, writes
+// their data, recurses into their children, and finally sets their Stat counters and ACLs. The
+// children are copied before that last step because creating a child advances the parent's sequence
+// counter, and because the parent's final ACL may forbid creating children.
 #pragma once
 
 #include <set>
@@ -30,7 +30,8 @@ struct Tally {
 
 class Pass {
 public:
-    /// A survey only inspects the target before the copy begins. It writes and reports nothing.
+    /// A survey runs before the copy begins, and looks for target znodes that the copy would
+    /// remove, overwrite or recreate. It neither writes znodes nor reports differences.
     enum class Purpose : bool { survey, copy };
 
     /// `trims` has the meaning of CopyOptions::trim. Any pass aborts the copy if it finds an
@@ -43,8 +44,8 @@ public:
     /// included.
     void over(const std::set<std::string>& paths);
 
-    /// Returns true if a znode changed while the pass was copying it, or if a resent write failed
-    /// because its first attempt had been applied. The trees may then still differ.
+    /// Returns true if the pass noticed that a znode changed while being copied, or if a resent
+    /// write failed because its first attempt had been applied. The trees may then still differ.
     bool was_overtaken() const { return was_overtaken_; }
     /// Returns "PATH: REASON" for the first target znode that only trimming would have removed,
     /// overwritten or recreated. Returns nullopt if there was no such znode or `trims` is true.

@@ -49,8 +49,8 @@ void Pass::make(Node& node) {
                                              "long to be sent with the request that creates it"});
     }
     target_.make(node.path, node.to.data, node.to.list, [this, &node, parent](Code code) {
-        // If the root of the copied subtree has no parent, Target::make_parents() was denied.
-        // Report that denial.
+        // If the parent of the copied subtree is missing on the target, assume that
+        // Target::make_parents() was denied permission to create it, and report that error instead.
         if (code == Code::no_node && node.path.empty()) code = Code::no_access;
         // A resent create fails with node_exists if its first attempt was applied. Treat the znode
         // as present so that its children are copied in this pass.
@@ -136,8 +136,8 @@ void Pass::finish(Node& node) {
         if (!node.is_deep || from.next_number < node.to.next_number) {
             from.next_number = node.to.next_number;
         }
-        // The ACL is set after the Stat, because it may revoke the copier's permissions. Setting
-        // the ACL increments the ACL version, so subtract 1 here.
+        // The ACL is set after the Stat, because the new ACL may revoke the copier's permissions.
+        // Setting the ACL increments the ACL version, so subtract 1 here to compensate.
         if (sets_list) --from.access_version;
         const auto numbers = [](const ZnodeState& of) {
             return std::tie(of.next_number, of.version, of.access_version, of.created_ms,
@@ -175,8 +175,9 @@ void Pass::open(Node* node, std::uint8_t rights) {
 /// write to `path` that needs `right`. `guard` is the znode whose ACL governs the write, or null
 /// for a parent that was not read.
 ///
-/// If the ACL does not grant `right`, this confirms the denial with Target::denies(): the servers
-/// may skip ACL checks, or match the copier's address to a network in the ACL.
+/// If the ACL does not grant `right`, this confirms the denial with Target::denies(), unless the
+/// creation of `guard` was only simulated. The servers might still allow the write: they may skip
+/// ACL checks, or match the copier's address to a network in the ACL.
 bool Pass::would_be_denied(Node& node, Node* guard, std::uint8_t right, const std::string& path) {
     if (!options_.dry_run || (guard && target_.may(right, guard->to.list))) return false;
     Node unread;
@@ -190,8 +191,7 @@ bool Pass::would_be_denied(Node& node, Node* guard, std::uint8_t right, const st
 }
 
 /// Records the result of a write and returns true if it succeeded. After a failure the pass stops
-/// copying the znode. Otherwise it would go on to copy the version, and the znode would wrongly
-/// look up to date.
+/// copying the znode, because copying its version would make it wrongly look up to date.
 bool Pass::is_done(Node& node, Code code, ChangeKind kind) {
     if (code != Code::ok) {
         const bool is_overtaken = code == Code::node_exists || code == Code::no_node ||

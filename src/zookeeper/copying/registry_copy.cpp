@@ -42,8 +42,9 @@ public:
 
 private:
     /// Returns true if source and target are overlapping subtrees of one ensemble, possibly reached
-    /// under different addresses. That is the case if a subtree's root has the same czxid and ctime
-    /// on both sides. The znode "/" has no czxid, so its pzxid is compared instead.
+    /// under different addresses. That is assumed if one subtree's path contains the other's, and
+    /// either path has the same czxid and ctime on both sides. The znode "/" has no czxid, so its
+    /// pzxid is compared instead. Returns false without comparing if both paths are "/".
     bool do_trees_overlap() {
         const std::string &from = sides_.from.top, &to = sides_.to.top;
         if ((!is_within(from, to) && !is_within(to, from)) || (from + to).empty()) return false;
@@ -126,10 +127,11 @@ private:
         tally_.named.clear();  // so that the final pass reports all remaining differences
     }
 
-    /// Repeats full passes until the trees are known to be equal, or a pass limit is reached. They
-    /// are equal if the source's zxid did not change during a pass. Sessions and unrelated paths
-    /// also advance the zxid, so a pass after the first that finds nothing to write is accepted
-    /// too. A pass whose writes met a conflict proves nothing. A dry run makes only one pass.
+    /// Repeats full passes until the trees are known to be equal, or a pass limit is reached. A dry
+    /// run makes only one pass. The trees count as equal after a pass that met no conflict (see
+    /// Pass::was_overtaken()) and during which the source's zxid did not change. Sessions and
+    /// unrelated paths also advance the zxid, so from the second pass on, the zxid may change as
+    /// long as the pass wrote nothing and no watch events were lost.
     void settle() {
         constexpr int most_calm_passes = 3;  // counts only passes without a reconnect
         constexpr int most_passes = 20;
@@ -150,8 +152,8 @@ private:
         }
     }
 
-    /// Syncs both servers with their leaders. Returns the source's latest zxid, or nullopt on
-    /// failure.
+    /// Sends a sync request to both the source and the target, and waits for the responses. Returns
+    /// the source's latest zxid, or nullopt on failure.
     std::optional<std::int64_t> sync() {
         bool is_synced = true;
         for (Side* side : {&sides_.from, &sides_.to}) {
@@ -162,9 +164,9 @@ private:
         return sides_.from.link.newest_change();
     }
 
-    /// Discards the queued events and sets a recursive watch on the source, unless this is a dry
-    /// run or an earlier attempt failed. Call this only before a full pass, which covers the
-    /// discarded events.
+    /// Discards the queued events. Then sets a recursive watch on the source, unless this is a dry
+    /// run or an earlier attempt to set one failed. Call this only before a full pass, which covers
+    /// the discarded events.
     void watch() {
         changed_.clear();
         has_lost_events_ = false;

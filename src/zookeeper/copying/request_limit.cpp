@@ -2,9 +2,9 @@
 
 namespace quorate::copying {
 
-/// Probes at ZooKeeper's default limit, then one byte above it, and only then at `body_bytes`. The
-/// first probe usually settles all znodes of ordinary size. If the target uses the default limit,
-/// the first two settle all sizes.
+/// Probes at ZooKeeper's default limit, then one byte above it, and then at `body_bytes`, stopping
+/// as soon as the result for `body_bytes` is known. The first probe usually suffices for all znodes
+/// of ordinary size. If the target uses the default limit, the first two suffice for all sizes.
 bool RequestLimit::accepts(std::size_t body_bytes) {
     constexpr std::size_t header_bytes = 8;  // the xid and the opcode
     constexpr std::size_t by_default = zookeeper::longest_frame - header_bytes;

@@ -17,9 +17,10 @@ public:
     /// Probes the target ensemble, `sides.to`.
     explicit RequestLimit(Sides& sides) : sides_(sides) {}
 
-    /// Returns whether a request with a body of that size is accepted. May wait for the server.
+    /// Returns true if the target accepts a request whose body has `body_bytes` bytes. May wait for
+    /// the server.
     bool accepts(std::size_t body_bytes);
-    /// Forgets the rejections, because an operator may raise the limit while a copy runs.
+    /// Forgets which sizes were rejected, because an operator may raise the limit during a copy.
     void forget_rejections() { shortest_rejected_ = unknown; }
 
 private:
@@ -28,7 +29,8 @@ private:
     void probe(std::size_t body_bytes);
 
     Sides& sides_;
-    // Request body sizes in bytes. Invariant: longest_accepted_ < shortest_rejected_.
+    // The bounds that the probes have found for the size of a request body, in bytes.
+    // Invariant: longest_accepted_ < shortest_rejected_.
     std::size_t longest_accepted_ = 0;
     std::size_t shortest_rejected_ = unknown;
 };

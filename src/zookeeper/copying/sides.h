@@ -21,7 +21,8 @@ using Acl = std::vector<registry::Access>;
 
 /// A znode as read from one ensemble.
 struct ZnodeState {
-    /// `ok`, or the error of the first failed read; `no_node` before any read.
+    /// The result of the reads so far: `ok`, or the first error. It is `no_node` before any read.
+    /// Side::read_numbers() and Side::read_numbers_at() do not change it.
     Code code = Code::no_node;
     Acl list;
     std::optional<std::string> data;
@@ -48,7 +49,8 @@ struct Location {
     std::vector<base::HostPort> servers;
     std::string top;  ///< The chroot joined with the copied path; empty for the ensemble's root.
 
-    /// Parses "HOST:PORT,...[/CHROOT]" and a path. Returns bad_argument if either is invalid.
+    /// Parses "HOST:PORT,...[/CHROOT]" and a path. Returns bad_argument if either is invalid, or if
+    /// the resulting subtree is /zookeeper or lies under it.
     static Result<Location> parse(const std::string& servers, const std::string& path);
 };
 

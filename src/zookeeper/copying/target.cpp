@@ -79,8 +79,9 @@ void add_part(Operation operation, std::string_view body, std::string& parts) {
     writer.append(body);
 }
 
-/// Returns the first error in a multi response, or `ok`. If an operation fails, the response marks
-/// all operations as failed, and gives the earlier operations the code `ok`.
+/// Returns the first error in a multi response, or `ok`. If an operation fails, every result in the
+/// response has the type Operation::failed, but the results before that operation carry the code
+/// `ok`.
 Code outcome_of_parts(RecordReader& reader) {
     while (static_cast<Operation>(reader.number()) == Operation::failed && !reader.flag()) {
         reader.number();
@@ -206,7 +207,7 @@ bool Target::accepts_identity(const std::string& identity) {
 }
 
 /// The znode may be created with the temporary ACL from working_list() instead of `list`. In that
-/// case the request must fit with either ACL.
+/// case the request must fit with the larger of the two ACLs.
 bool Target::fits_create(std::string_view path, std::size_t data_bytes, const Acl& list) {
     const std::string named = sides_.to.body_for(path);
     std::size_t bytes = creation(named, "", list).size();
@@ -259,8 +260,8 @@ void Target::forget_rejections() {
 }
 
 /// Returns the size in bytes after which no more operations are added to a multi. The last
-/// operation may overshoot that size, so it is halved until the target accepts twice as much, down
-/// to a minimum of 64 bytes.
+/// operation may overshoot that size, so this returns at most half of a size that the target
+/// accepts, but never less than 64.
 std::size_t Target::transaction_bytes() {
     constexpr std::size_t least = 64;
     std::size_t bytes = most_transaction_bytes;
@@ -337,8 +338,8 @@ void Target::set_numbers(std::string_view path, const ZnodeState& numbers, Callb
     change(Operation::set_stat, body, std::move(callback));
 }
 
-/// The child is created and deleted in one multi, so reads never see it. No version check guards
-/// the multi, so it is not resent after a broken connection.
+/// `scratch_child` is created and deleted in one multi, so reads never see it. No version check
+/// guards the multi, so it is not resent after a broken connection.
 void Target::raise_next_number(std::string_view path, std::uint32_t steps, Callback callback) {
     const std::string child = sides_.to.body_for(std::string(path) + scratch_child);
     std::string step;

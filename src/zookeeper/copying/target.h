@@ -6,8 +6,8 @@
 //   target.make("/web", data, list, [](Code code) { … });
 //   sides.await();
 //
-// The write functions only queue requests, and their callbacks run during Sides::await(). In a dry
-// run, nothing is written and each callback immediately receives Code::ok.
+// The write functions that take a callback queue their requests, and the callbacks run during
+// Sides::await(). In a dry run, nothing is written and each callback immediately receives Code::ok.
 #pragma once
 
 #include <functional>
@@ -46,15 +46,15 @@ public:
     // find_objection(), fits_create(), fits_set() and denies() may wait for the servers. They
     // modify nothing, so dry runs use them too.
     /// Returns the reason why the target cannot store a znode with this path and ACL, or nullopt if
-    /// it can.
+    /// it can. Does not check the request limit; fits_create() does.
     std::optional<std::string> find_objection(std::string_view path, const Acl& list);
     /// Returns true if a create request with this much data is within the target's request limit.
     bool fits_create(std::string_view path, std::size_t data_bytes, const Acl& list);
     /// Returns true if a setData request with this much data is within the target's request limit.
     bool fits_set(std::string_view path, std::size_t data_bytes);
-    /// Returns true if the servers deny the copier the operation on `path` that needs the
-    /// permission `right` (CREATE, DELETE, WRITE or ADMIN). It tests this with a request that is
-    /// built to fail.
+    /// Returns true if the servers deny the copier an operation on `path`. `right` selects the
+    /// operation by its permission: CREATE, DELETE, WRITE or ADMIN. `node` is the znode's state on
+    /// the target. The test is a request that is built to fail.
     bool denies(std::uint8_t right, std::string_view path, const ZnodeState& node);
     /// Forgets the rejected sizes and identities, because the servers may have been reconfigured.
     void forget_rejections();
@@ -75,14 +75,14 @@ public:
                   Callback callback);
     /// Sets the znode's versions, times and sequence counter. Requires supports_set_stat().
     void set_numbers(std::string_view path, const ZnodeState& numbers, Callback callback);
-    /// Advances the znode's sequence counter by creating and deleting a child `steps` times, or as
-    /// many times as fit into one multi.
+    /// Advances the znode's sequence counter by repeatedly creating and deleting a child. It does
+    /// so `steps` times, or fewer if that many do not fit into one multi. May wait for responses.
     void raise_next_number(std::string_view path, std::uint32_t steps, Callback callback);
 
 private:
     bool accepts_identity(const std::string& identity);
     std::size_t transaction_bytes();
-    /// Sends a request, also in a dry run, and waits for its outcome.
+    /// Sends a request, even in a dry run, and waits for its outcome.
     Code call(Operation operation, std::string_view body);
     void change(Operation operation, std::string_view body, Callback callback,
                 Link::Repeat repeat = Link::Repeat::after_a_break);
