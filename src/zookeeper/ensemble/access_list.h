@@ -15,8 +15,8 @@
 
 namespace quorate::ensemble {
 
-/// Returns true if `identity` has the form "digest:USER:PASSWORD", the only form that can be used
-/// to authenticate to an ensemble.
+/// Returns true if `identity` has the form "digest:USER:PASSWORD", the only form with which this
+/// client can authenticate to an ensemble.
 bool is_identity(std::string_view identity);
 
 /// The randomly generated digest user that represents this component.

@@ -28,7 +28,7 @@ std::int64_t version_in(const registry::Part& part) {
         part);
 }
 
-/// Returns true if `part` creates a container or TTL znode, which cannot be sent in a multi.
+/// Returns true if `part` creates a container or TTL znode. Such a part is never sent in a multi.
 bool stands_alone(const registry::Part& part) {
     const auto* create = std::get_if<registry::Create>(&part);
     return create != nullptr && (create->lifetime == registry::Lifetime::container ||
@@ -82,8 +82,8 @@ std::optional<Error> find_problem_in_part(const registry::Part& part) {
     }
     const auto* set = std::get_if<registry::Set>(&part);
     const std::size_t bytes = create ? create->data.size() : set ? set->data.size() : 0;
-    // Use a limit that every ensemble accepts: Apache ZooKeeper with default settings, and Quorate
-    // at any protocol level.
+    // Use a limit that is accepted both by Apache ZooKeeper with default settings and by Quorate at
+    // any protocol level.
     if (bytes > registry::max_data_bytes_of_level_1) {
         return Error{ErrorCode::too_large,
                      path + ": data of " + std::to_string(bytes) +

@@ -4,7 +4,7 @@
 //   Change change(request, parts);
 //   if (auto refused = change.find_refusal()) return complete(*refused);
 //   const auto operations = change.operations(tree);     // sent as one atomic request
-//   if (change.is_decided(operations, answer)) complete(change.outcome(operations, answer));
+//   if (change.is_decided(operations, answer)) complete(change.outcome(operations, answer, tree));
 //   else …                                               // the parents changed: try again
 //
 // This class does no I/O.
@@ -41,12 +41,13 @@ public:
     /// and nullopt otherwise.
     std::optional<RequestDone> find_refusal() const;
     /// Returns the operations to send next, given the znodes known to exist. A container or TTL
-    /// znode cannot be created in a multi, so its missing parents are returned first, on their own.
+    /// znode is never created in a multi, so the operations that create its missing parents are
+    /// returned first, on their own.
     std::vector<Operation> operations(const registry::Tree& tree) const;
     /// Returns true if `answer` is final. Returns false if the caller must call operations() again
-    /// and send the result. That happens if only missing parents were sent so far, or if another
-    /// client created or deleted a parent concurrently. After 20 such conflicts the failure is
-    /// final.
+    /// and send the result. That happens if only the creations of missing parents were sent so far,
+    /// or if another client created or deleted a parent concurrently. After 20 retries for such
+    /// conflicts, the next failure is final.
     bool is_decided(std::span<const Operation> operations, const Answer& answer);
     /// Builds the request's outcome. `tree` should already reflect the write, because it supplies
     /// the versions and zxids that the response omits.

@@ -13,9 +13,9 @@ namespace quorate::ensemble {
 
 namespace {
 
-/// The number of trial threads to start before initializing the C library. The library needs two.
-/// The third is a spare, because the kernel may not yet have released a trial thread when the
-/// library starts its own.
+/// The number of trial threads that are started and joined to check that the C library can start
+/// its own. The library needs two. The third is a spare, because the kernel may not yet have
+/// released a trial thread by the time the library is initialized.
 constexpr std::size_t library_threads = 3;
 
 /// Converts a return code of the C library to an ErrorCode. Returns nullopt for success.

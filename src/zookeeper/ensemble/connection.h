@@ -49,9 +49,10 @@ public:
     /// can be resolved or the library's threads cannot be started.
     bool ready() const { return handle_ != nullptr; }
 
-    /// Sends a read request. Every kind of read except an ACL read also sets a watch.
+    /// Sends a read request. Every kind of read except an ACL read also requests a watch.
     void read(const Read& read, Then then);
-    /// Sends a sync request. `then` runs once the server has all previously committed changes.
+    /// Sends a sync request. `then` runs once the server has all previously committed changes, or
+    /// with an error if the request fails.
     void sync(Then then);
     /// Creates the chroot znode and its ancestors if they are missing.
     void make_root(Then then);

@@ -99,7 +99,7 @@ private:
     std::deque<RequestDone> arrived_;
     bool left_ = false;
 
-    // Accessed only by the component's thread:
+    // The next two fields are accessed only by the component's thread:
     std::deque<RequestDone> pending_;
     bool dispatching_ = false;
     RegistryAlone::Impl registry_{

@@ -29,8 +29,8 @@ void Requests::send_all() {
     }
 }
 
-/// Authenticates with each of `identities` that the session does not have yet, and then retries the
-/// reads that were denied. A session keeps its identities until it ends.
+/// Authenticates with each of `identities` that the session does not have yet. If any was new,
+/// retries the reads that were denied. A session keeps its identities until it ends.
 void Requests::identify(const std::vector<std::string>& identities) {
     bool is_more = false;
     for (const std::string& each : identities) {
@@ -58,8 +58,8 @@ void Requests::send(const std::shared_ptr<QueuedRequest>& asked) {
     });
 }
 
-/// Puts a request that was not applied back at the front of the queue, unless its outcome has
-/// already been reported.
+/// Requeues an unfinished request at the front of the queue, unless its outcome has already been
+/// reported.
 void Requests::wait_again(const std::shared_ptr<QueuedRequest>& asked) {
     const auto open = open_.find(asked->request);
     if (open == open_.end()) return;

@@ -61,7 +61,7 @@ private:
     struct Open {
         base::Nanos deadline{};
         bool sent = false;
-        /// The outcome, while it waits for the local tree to reflect it.
+        /// The ensemble's outcome, held here until the local copy of the tree reflects the write.
         std::optional<RequestDone> outcome = {};
     };
     void send_all();

@@ -28,7 +28,8 @@ public:
     Rounds(std::string hides, Show show) : copy_(std::move(hides)), show_(std::move(show)) {}
 
     void begin(Connection& connection);
-    /// Resumes reading after a reconnect, in which the library has restored the watches.
+    /// Resumes reading after a reconnect within the same session. The C library restores the
+    /// watches itself.
     void resume() { connected_ = true; }
     /// Starts no new rounds until resume() is called. Call this when the connection breaks.
     void pause() { connected_ = false; }

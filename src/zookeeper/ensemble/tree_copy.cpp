@@ -130,7 +130,8 @@ void TreeCopy::take_data(const std::string& path, const Answer& answer) {
     });
 }
 
-/// Stores the Stat of a znode whose data the client may not read. Its data is empty in the copy.
+/// Stores the Stat of a znode whose data the client is not permitted to read. The znode's data is
+/// empty in the copy.
 void TreeCopy::take_stat(const std::string& path, const Answer& answer) {
     tree_.change(path, [&](registry::Node& node) {
         set_stat(node, answer.stat);

@@ -25,7 +25,7 @@
 namespace quorate::ensemble {
 
 struct Read {
-    /// The kind of read. `stat` is the fallback for a znode whose data the client may not read.
+    /// The kind of read. `stat` is the fallback if the client is not permitted to read the data.
     enum class What : std::uint8_t { data, children, access, stat } what = What::data;
     std::string path;
     auto operator<=>(const Read&) const = default;
@@ -42,7 +42,7 @@ public:
     void begin();
     /// Returns the reads of the current round that have not been returned before.
     std::vector<Read> take_reads();
-    /// Starts a new round, which consists of the reads scheduled since the previous round began.
+    /// Starts a new round: makes the reads that were scheduled for it available to take_reads().
     void begin_round();
     /// Returns true if no reads are scheduled for the next round.
     bool is_settled() const { return next_round_.empty(); }
