@@ -1,5 +1,6 @@
-// The part of Server that sends responses. Responses go out in request order, and only once the
-// local tree reflects the request's write.
+// The part of Server that responds to queued requests. Their responses go out in request order, and
+// the response to a write waits until the local tree reflects that write. Some requests, such as
+// pings, bypass the queue and are answered immediately.
 #include <utility>
 
 #include "registry/pages.h"

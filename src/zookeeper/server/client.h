@@ -30,13 +30,13 @@ struct Request {
     Changed changed;
     std::size_t bytes = 0;
     base::Nanos since{};
-    // The progress of a getEphemerals request, which may scan the tree over several turns.
+    // The progress of a getEphemerals request, whose scan may span several calls of Server::turn().
     std::string scanned_until;  ///< The last path scanned so far.
     std::vector<std::string> found;
 };
 
-/// The capacity, in bytes, that an emptied input or output buffer may keep. Connections last for
-/// days, so larger buffers are freed.
+/// The capacity, in bytes, that an emptied input or output buffer may keep. Larger buffers are
+/// freed, because a connection can last for days and would otherwise hold on to the memory.
 inline constexpr std::size_t most_kept = 64 << 10;
 
 struct Client {
@@ -89,12 +89,18 @@ struct Client {
     /// has handled all of `under_way`, this is the number that the next request will get.
     std::uint64_t unasked_from = 0;
 
-    bool is_touched = false;  ///< True while the client is listed in `Server::touched_`.
+    /// True while the client is listed in `Server::touched_`, the connections that
+    /// Server::take_touched() will return. Prevents duplicate entries.
+    bool is_touched = false;
     /// True while output is withheld until the group confirms that the session is alive.
     bool is_held = false;
     base::Nanos held_since{};
-    bool is_heard = false;  ///< True while the session is listed in `Server::heard_`.
-    bool has_news = false;  ///< True while the client is listed in `Server::with_news_`.
+    /// True while the session is listed in `Server::heard_`, the sessions whose activity has yet to
+    /// be reported to the store. Prevents duplicate entries.
+    bool is_heard = false;
+    /// True while the client is listed in `Server::with_news_`, the connections whose requests may
+    /// be able to proceed. Prevents duplicate entries.
+    bool has_news = false;
 
     TrafficStats stats;
     Operation last_operation = Operation::ping;
