@@ -58,7 +58,8 @@ bool IncomingStream::read(std::span<char> scratch, ReadBudget& budget,
         if (!take(rest, budget, out)) return false;
     }
     while (!budget.used_up() && !has_more()) {
-        // Read the body of a long frame directly into the frame's buffer, to avoid a copy.
+        // If the current frame's buffer has enough free space, read directly into it to avoid a
+        // copy.
         const bool straight = in_frame_ && frame_.room - frame_.filled >= scratch.size() / 2;
         char* const into = straight ? frame_.bytes.get() + frame_.filled : scratch.data();
         const std::size_t room =
@@ -136,7 +137,8 @@ bool IncomingStream::keeps_up() {
     if (ioctl(socket_.get(), FIONREAD, &unread) != 0) unread = 0;
     const std::size_t came = frame_.filled - *before + static_cast<std::size_t>(unread);
     frame_.lags = came < least_a_second;
-    // Tolerate any rate above zero, because a disconnected sender must resend the whole frame.
+    // Tolerate any rate above zero, because closing the connection would force the sender to resend
+    // the whole frame.
     frame_.silent_seconds = came == 0 ? frame_.silent_seconds + 1 : 0;
     return frame_.silent_seconds < most_silent_seconds;
 }

@@ -24,8 +24,8 @@ constexpr std::size_t sealed_at_once = 64 * 1024;
 /// allowing for std::string's growth.
 constexpr std::size_t most_kept = 2 * sealed_at_once + 16 * 1024;
 constexpr std::size_t longest_sealed_whole = 256 * 1024;
-/// An upper bound on the bytes that encryption adds to a frame: the header, the authentication tag
-/// and the DeploymentProof.
+/// An upper bound on the bytes that encryption adds to a frame: the ZMTP header, CURVE's own fields
+/// (such as the nonce and the authentication tag) and the DeploymentProof.
 constexpr std::size_t sealing_overhead = 256;
 
 std::size_t length_of(const io::OutgoingFrame& frame) {
@@ -99,8 +99,9 @@ OutgoingStream::StreamEvent OutgoingStream::advance(short revents, base::Nanos n
     if (revents == 0) return StreamEvent::none;
     if (state_ == State::opening) return read_handshake();
     if ((revents & ~POLLOUT) != 0) {
-        // A member sends nothing after the handshake. So the peer has either closed the connection,
-        // or is another program that sends keepalives, which are discarded.
+        // The socket is readable or has failed. A member sends nothing after the handshake, so
+        // either the connection has ended, or the peer is another program that sends keepalives.
+        // Discard any such bytes.
         std::array<char, 256> received;
         const ssize_t got = recv(socket_.get(), received.data(), received.size(), MSG_DONTWAIT);
         const bool alive = got > 0 || (got < 0 && (errno == EAGAIN || errno == EINTR));
@@ -116,7 +117,7 @@ OutgoingStream::StreamEvent OutgoingStream::connected(base::Nanos now) {
     getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &size);
     if (error != 0) return give_up(StreamEvent::unanswered);
     // SO_ERROR misses two failures. If connect() found no route, the socket has no peer address. If
-    // a local port has no listener, the socket may have connected to itself.
+    // the destination is a local port with no listener, the socket may have connected to itself.
     const auto other = remote_address(socket_.get());
     if (!other || other == local_address(socket_.get())) return give_up(StreamEvent::unanswered);
     send_handshake(handshake_->initial_bytes());
@@ -177,8 +178,9 @@ void OutgoingStream::pop() {
     waiting_.pop_front();
 }
 
-/// Accounts for a send of `of` bytes that returned `sent`, and deducts it from the budget `most`.
-/// An error only pauses writing, because poll() will report a broken connection.
+/// Records the result, `sent`, of an attempt to send `of` bytes, and deducts the bytes sent from
+/// the budget `most`. An error does not close the stream, because poll() will report a broken
+/// connection.
 void OutgoingStream::record_send(ssize_t sent, std::size_t of, std::size_t& most) {
     if (sent < 0 && errno == EINTR) return;
     const auto written = static_cast<std::size_t>(std::max<ssize_t>(sent, 0));

@@ -34,10 +34,11 @@ class OutgoingStream {
 public:
     enum class StreamEvent : std::uint8_t {
         none,
-        open,             ///< the handshake has succeeded
-        unanswered,       ///< the dial failed, or the peer did not respond in time
-        lost,             ///< an established connection has closed
-        hung_up,          ///< the peer closed during the handshake, or uses another protocol
+        open,        ///< the handshake has succeeded
+        unanswered,  ///< the dial failed, or the peer did not respond in time
+        lost,        ///< an established connection has closed
+        /// The peer closed during the handshake, uses another protocol, or sent invalid data
+        hung_up,
         other_mechanism,  ///< one side uses CURVE and the other plaintext
         refused,          ///< the peer has rejected this side's key
     };
@@ -49,8 +50,9 @@ public:
     /// Returns the number of queued frames that the kernel has not fully accepted.
     std::size_t waiting() const { return waiting_.size(); }
     std::size_t waiting_bytes() const { return waiting_bytes_; }
-    /// Returns whether the last write() had to stop early. The result stays true until a write()
-    /// empties the queue, even if poll() has since reported that the socket is writable.
+    /// Returns whether the last write() had to stop early. The result stays true even after poll()
+    /// reports that the socket is writable, until a write() empties the queue or the connection
+    /// closes.
     bool is_backlogged() const { return backlogged_; }
 
     static constexpr base::Nanos longest_dial = std::chrono::seconds(1);
@@ -79,8 +81,9 @@ public:
     StreamEvent advance(short revents, base::Nanos now);
     /// Writes queued frames until the queue is empty, the socket is full, or `most` bytes are
     /// written. In the last two cases, writing pauses until poll() reports that the socket is
-    /// writable. A long frame is encrypted over several calls, `most` bytes in each. Does nothing
-    /// unless is_open().
+    /// writable. On an encrypted connection, writing also stops when the session key reaches its
+    /// byte limit, and a long frame is encrypted over several calls, up to `most` bytes in each.
+    /// Does nothing unless is_open().
     void write(std::size_t most);
     /// Works like write(), but lifts the limit on unsent bytes in the kernel, because this may be
     /// the last write before the link closes.

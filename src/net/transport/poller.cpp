@@ -27,7 +27,7 @@ static_assert(POLLIN == EPOLLIN && POLLERR == EPOLLERR && POLLHUP == EPOLLHUP);
 std::size_t Poller::wait(std::span<pollfd> fds, base::Nanos timeout) {
     follow(fds);
     timeout = std::clamp(timeout, base::Nanos(0), longest_sleep);
-    // epoll_wait() counts whole milliseconds, so ppoll() waits for the last fraction.
+    // epoll_wait() counts whole milliseconds, so a timeout below 1 ms uses ppoll() instead.
     const bool is_fraction = timeout > base::Nanos(0) && timeout < std::chrono::milliseconds(1);
     const timespec limit = io::to_timespec(timeout);
     const base::Nanos begun = io::read_monotonic();
@@ -40,8 +40,9 @@ std::size_t Poller::wait(std::span<pollfd> fds, base::Nanos timeout) {
     return static_cast<std::size_t>(std::max(ready, 0));
 }
 
-// Discard the epoll set instead of updating it. A closed descriptor cannot be removed from a set,
-// and stays in the set until a newly forked child has closed its copy of the socket.
+// Discard the epoll set instead of updating it, because a closed descriptor cannot be removed from
+// a set. If a newly forked child still holds a copy of the socket, the stale entry would remain
+// until the child closes that copy.
 void Poller::reset() {
     short_waits_ = 0;
     epoll_ = {};

@@ -1,9 +1,9 @@
 // Provides a faster ppoll() for a loop that passes nearly the same descriptors every time.
 //
-// ppoll() registers with each descriptor and polls all of them again after the wake-up. While the
-// loop is busy and its list does not change, the Poller keeps the list in an epoll set instead.
-// The Poller uses plain ppoll() while the loop is idle, or if no descriptor is free for the epoll
-// set.
+// Each ppoll() call registers with every descriptor, and checks them all again after the wake-up.
+// To avoid that cost, the Poller keeps the list in an epoll set while the loop is busy, the list
+// does not change, and every descriptor is polled only for POLLIN. It uses plain ppoll() otherwise,
+// for timeouts below 1 ms, and if the epoll set cannot be created.
 //
 // Not thread-safe.
 #pragma once
@@ -22,7 +22,8 @@ namespace quorate::net {
 
 class Poller {
 public:
-    /// The loop is busy after `busy_waits` consecutive waits that were shorter than `short_wait`.
+    /// The loop counts as busy after `busy_waits` consecutive waits on the same descriptors, each
+    /// shorter than `short_wait`.
     static constexpr int busy_waits = 256;
     static constexpr base::Nanos short_wait = std::chrono::milliseconds(1);
 

@@ -18,7 +18,8 @@ namespace quorate::net {
 
 struct ReverseConnectionOffer {
     std::string group;  ///< the group being queried; may be empty
-    /// The client's endpoint; the member uses this connection instead of dialling it
+    /// The client's endpoint. The member uses the offered connection instead of dialling this
+    /// endpoint.
     std::string endpoint;
 
     /// The prefix of an offer. No frame of the members' protocol starts with it (wire/prefix.h).

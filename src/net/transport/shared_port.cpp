@@ -33,8 +33,9 @@ std::size_t weight_of(const PassedConnection& connection) {
 /// only if at least one group is present.
 class SharedPort {
 public:
-    /// One group's slot. It is kept when the group leaves, so a group that rejoins keeps its
-    /// position; the first slot receives the frames that name no group.
+    /// One group's slot. Slots are kept until the last group leaves the port, so a group that
+    /// rejoins before then keeps its position. The first slot receives the frames that name no
+    /// group.
     struct Place {
         std::string group;
         int wakeup = -1;  ///< the group's wake-up eventfd; -1 if the group is not present

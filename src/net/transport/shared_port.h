@@ -1,17 +1,18 @@
 // Lets several groups of a Coordinator share one listening port (docs/decisions/017-one-port.md).
 //
-// The workers of all these groups accept connections. Each connection serves one group, which its
-// frames name. The worker that accepts a connection reads the first frames and, if they are for
-// another group, passes the connection to that group's worker. After that the groups are
-// independent.
+// The workers of all these groups accept connections. Each connection serves one group, whose name
+// is in its frames. The worker that accepts a connection reads the first frames and, if they are
+// for another group, passes the connection to that group's worker. From then on, only that worker
+// handles the connection.
 //
 //   auto share = ports.share("tcp://*:5600", "plant.A", security);
 //   poll: (*share)->listener(), (*share)->wakeup()
-//   if ((*share)->owner(named) == PortShare::Owner::other) (*share)->pass_on(named, connection);
+//   if ((*share)->owner(named) == PortShare::Owner::other)
+//       (*share)->pass_on(named, std::move(connection));
 //   for (PassedConnection& each : (*share)->take_passed()) …
 //
-// No call blocks, except share() when it resolves a host name. Workers take a lock only for a
-// connection that is not yet assigned to a group.
+// No call blocks, except share() when it resolves a host name. Once a connection is assigned to a
+// group, reading it takes no lock.
 #pragma once
 
 #include <map>

@@ -19,14 +19,15 @@ namespace {
 constexpr std::size_t stream_bytes_per_turn = 64 * 1024;
 constexpr std::size_t scratch_bytes = 64 * 1024;
 /// The memory limit for incomplete frames, as a multiple of the maximum frame size. Above the
-/// limit, some connections are paused. The unpaused connections may use one more maximum frame size
-/// to finish their frames.
+/// limit, some connections are paused. To finish their frames, the others may together exceed the
+/// limit by the size of one maximum frame.
 constexpr std::size_t unfinished_frames = 4;
-/// How long every connection that needs a larger frame buffer may stay paused. After this time the
-/// inbox frees memory by closing a connection, even if none is below the minimum receive rate.
+/// How long the inbox tolerates a standstill, in which all connections that need a larger frame
+/// buffer are paused. It then frees memory by closing a connection, even if none is below the
+/// minimum receive rate.
 constexpr base::Nanos longest_wait = std::chrono::seconds(5);
-/// How many bytes of a new frame are read while memory is scarce. Short frames, such as heartbeats,
-/// fit.
+/// How many bytes are read from a connection at a time while memory is scarce, unless its frame
+/// buffer has space for more. Short frames, such as heartbeats, fit into one such read.
 constexpr std::size_t first_portion = 4 * 1024;
 constexpr int accepted_at_once = 64;
 constexpr std::ptrdiff_t most_silent = 256;
@@ -207,8 +208,9 @@ void StreamInbox::close_revoked(std::vector<io::TransportEvent>& out) {
     close(over, out);
 }
 
-/// Reads frames from the connection into `out`. Returns false if the connection has ended or was
-/// passed to another group.
+/// Reads frames from the connection into `out`. Returns false if the caller must remove the
+/// connection: it has ended, uses a revoked key, was passed to another group, or was offered as a
+/// reverse connection.
 bool StreamInbox::read(Connection& connection, std::span<char> scratch,
                        IncomingStream::ReadBudget& budget, std::vector<io::TransportEvent>& out) {
     const std::size_t first = out.size();
@@ -410,8 +412,8 @@ void StreamInbox::add(Fd socket, base::Nanos now, bool way_back) {
          proof});
 }
 
-/// Closes the oldest connection that is still in its handshake, if there are too many of them. Idle
-/// connections must not use up all descriptors.
+/// If too many connections are still in their handshake, closes the oldest of them, so that clients
+/// that connect and stay silent cannot use up all descriptors.
 void StreamInbox::make_room(std::vector<io::TransportEvent>& out) {
     const auto is_silent = [](const Connection& each) { return !each.stream.opened(); };
     const auto silent = std::count_if(connections_.begin(), connections_.end(), is_silent);

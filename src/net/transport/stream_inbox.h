@@ -43,7 +43,8 @@ public:
     /// Returns and clears the reverse connections that peers have offered.
     std::vector<ReverseConnection> take_offers() { return std::exchange(offers_, {}); }
 
-    /// Returns whether another host is connected to the local address `own`.
+    /// Returns whether another host has a connection to the local address `own` and has completed
+    /// the handshake on it.
     bool is_reached_at(const SocketAddress& own) const;
     const std::string& bound_endpoint() const { return bound_endpoint_; }
     const io::UnseenDrops& dropped() const { return dropped_; }
@@ -90,8 +91,8 @@ private:
     std::vector<Connection> connections_;
     std::vector<ReverseConnection> offers_;
     std::size_t held_ = 0;  ///< bytes allocated for incomplete frames, over all connections
-    /// When a connection that needs a larger frame buffer was last allowed to read, or none needed
-    /// one
+    /// The last time that the memory limit let incomplete frames grow: either a connection that
+    /// needed a larger buffer was unpaused, or none needed one. Used to detect a standstill.
     base::Nanos shared_at_{};
     const Curve* curve_ = nullptr;
     std::shared_ptr<const AuthorizedKeys> keys_;

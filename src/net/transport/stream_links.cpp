@@ -14,8 +14,8 @@ constexpr base::Nanos closes_within = std::chrono::seconds(1);
 /// The timeout for offering a reverse connection. It allows for the several round trips of the dial
 /// and handshake, even on a slow network.
 constexpr base::Nanos offered_within = std::chrono::seconds(2);
-/// How long a dial may take on a real-time control network. When a link is closed, its queued
-/// frames are dropped at once if it is older than this and has never connected.
+/// How long a dial may take on a real-time control network. Closing a link that is older than this
+/// and has never connected drops its queued frames at once.
 constexpr base::Nanos fast_dial_time = std::chrono::milliseconds(100);
 /// How often a link asks the resolver whether its host name has new addresses.
 constexpr base::Nanos follow_again_after = std::chrono::seconds(1);
@@ -27,8 +27,8 @@ constexpr std::size_t rounds_a_long_dial = 64;
 /// The limit on handshake steps per loop iteration. A CURVE step takes 0.1 ms or more, and must not
 /// delay timers.
 constexpr std::size_t openings_at_once = 8;
-/// The bytes that all links together may write at a time, although each link gets at least
-/// `least_share`. Writing that much takes the kernel 1 to 2 ms.
+/// The bytes that all links together may write at a time; the kernel takes 1 to 2 ms to write them.
+/// Each link gets at least `least_share`, even if the total then exceeds this limit.
 constexpr std::size_t written_at_once = 1024 * 1024;
 constexpr std::size_t least_share = 64 * 1024;
 /// A frame that is queued behind at most this many bytes is not noticeably delayed.
@@ -191,8 +191,9 @@ void StreamLinks::names_resolved() {
 
 /// Returns the timeout for the next dial. An endpoint that was connected before gets a short
 /// timeout: TCP retransmits a SYN only after a second, so a fresh dial reconnects sooner when the
-/// network recovers. Every `rounds_a_long_dial` rounds, the full timeout is used in case the
-/// network has become slower. A new endpoint always gets the full timeout.
+/// network recovers. One in every `rounds_a_long_dial` passes over the link's addresses uses the
+/// full timeout, in case the network has become slower. A new endpoint always gets the full
+/// timeout.
 base::Nanos StreamLinks::dial_timeout_for(const Link& link) const {
     const auto known = opened_in_.find(link.endpoint);
     const bool is_long = known == opened_in_.end() || (link.rounds + 1) % rounds_a_long_dial == 0;
@@ -322,7 +323,8 @@ bool StreamLinks::knock(const std::string& endpoint, const PublicKey& key, const
     const auto where = base::parse_endpoint(endpoint);
     if (!where || where->port == 0 || knocks_ >= knocks_a_second || !lets_in(key)) return false;
     const auto addresses = resolver_.look_up(*where);
-    // The lookup has started for a later call, and counts towards the rate limit
+    // The name is not resolved yet, so only a later call can dial. The lookup itself counts towards
+    // the rate limit.
     if (addresses.empty()) ++knocks_;
     bool sent = false;
     for (const SocketAddress& address : addresses) {
@@ -397,7 +399,8 @@ void StreamLinks::redial_connections_from(const SocketAddress& former, base::Nan
         const auto from =
             link.stream.is_disconnected() ? std::nullopt : local_address(link.stream.socket());
         if (!from || !same_host(*from, former)) return;
-        // The interrupted handshake did not rule out its key, so restart the search
+        // Restart the key search, because an interrupted handshake does not rule out the key that
+        // it was trying.
         link.search.start_again();
         redial(link, now);
     });

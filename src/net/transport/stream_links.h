@@ -87,9 +87,9 @@ public:
     /// Returns and clears the sockets on which an offer has been sent. The caller must receive on
     /// them.
     std::vector<Fd> take_offered() { return std::exchange(offered_, {}); }
-    /// Uses an offered reverse connection for the link to its endpoint, if the link has queued
-    /// frames, is not connected, and the offer comes from that endpoint's host. Otherwise closes
-    /// the connection.
+    /// Uses an offered reverse connection for the link to `offered.endpoint`, if the offer comes
+    /// from that endpoint's host and the link has queued frames but no connection. Otherwise closes
+    /// the offered connection.
     void take_way_back(ReverseConnection offered);
 
     // ---- CURVE keys ----

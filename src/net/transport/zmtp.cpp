@@ -105,8 +105,8 @@ std::string Handshake::initial_bytes() const {
     return part_ == Part::dials ? greeting.substr(0, first_bytes) : greeting;
 }
 
-/// Validates the greeting as it arrives, so that another protocol is rejected at its first wrong
-/// byte.
+/// Checks the greeting's signature and version as they arrive, so that a peer with another protocol
+/// is rejected without waiting for all 64 bytes.
 Handshake::State Handshake::take_greeting(std::string& answer) {
     const auto at = [this](std::size_t place) { return static_cast<unsigned char>(heard_[place]); };
     if (at(0) != 0xff) return State::broken;

@@ -62,9 +62,9 @@ public:
     virtual bool seals() const { return false; }
     /// Encrypts `frame` and appends it, with its header, to `into`.
     virtual void seal(std::string_view /*frame*/, std::string& /*into*/) {}
-    /// Incremental version of seal(), for a long frame. After begin_seal(), the caller appends the
-    /// frame's bytes to `into`, and may call seal_appended() at any point to encrypt the bytes so
-    /// far.
+    /// Incremental version of seal(), for a long frame. The caller calls begin_seal(), appends the
+    /// frame's bytes to `into`, and finishes with end_seal(). In between, it may call
+    /// seal_appended() to encrypt the bytes appended so far.
     virtual void begin_seal(std::size_t /*frame_bytes*/, std::string& /*into*/) {}
     virtual void seal_appended(std::string& /*into*/) {}
     virtual void end_seal(std::string& /*into*/) {}
@@ -95,8 +95,9 @@ public:
     Handshake(std::unique_ptr<Mechanism> mechanism, Part part)
         : mechanism_(std::move(mechanism)), part_(part) {}
 
-    /// Returns the bytes to send first. The dialler sends only the start of its greeting, because
-    /// libzmq could otherwise close the connection before revealing its own mechanism.
+    /// Returns the bytes to send first. The dialler sends only the start of its greeting. Given the
+    /// whole greeting, a libzmq listener with a different mechanism could close the connection
+    /// before revealing which mechanism it uses.
     std::string initial_bytes() const;
     /// Consumes handshake bytes from the front of `bytes`, appends the reply to `answer`, and
     /// returns the state of the handshake.
