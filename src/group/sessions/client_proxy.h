@@ -47,7 +47,8 @@ public:
 
     void asked(io::ClientRequests& requests);
     /// Discards all pending requests and has the server resynchronise. Call when the state machine
-    /// has been replaced or removed, because the results of the skipped entries are unknown.
+    /// has been replaced or removed, because this member may then never apply the entries that
+    /// would produce those requests' results.
     void reset();
 
     // ---- results ----
@@ -104,7 +105,8 @@ private:
     std::deque<std::uint64_t> unsent_;  ///< The keys of the queues that have commands to send.
     MemberId leader_;                   ///< The leader to which the outstanding commands were sent.
     raft::Term term_ = 0;
-    Nanos send_at_{};  ///< The earliest time for the next send, which is delayed after a rejection.
+    /// The earliest time for the next send. A rejected or failed proposal postpones it.
+    Nanos send_at_{};
     Nanos next_check_at_{};  ///< The time of the next check for lost requests.
 
     /// The sessions that were active since this member last sent keepalives to the leader.
@@ -116,7 +118,7 @@ private:
     std::vector<registry::Recorded> records_;
     io::ClientNews news_;
     registry::Tree shown_;
-    /// The number of the latest registry change that was published to the server.
+    /// The sequence number of the latest registry change that was published to the server.
     std::uint64_t changed_at_ = 0;
 };
 

@@ -8,7 +8,7 @@ namespace quorate::group {
 
 namespace {
 
-/// The retry interval for CloseClient, because a proposal may be lost.
+/// The interval at which CloseClient is proposed again, in case the previous proposal was lost.
 constexpr Nanos until_it_is_ended = std::chrono::seconds(1);
 constexpr std::size_t ended_at_once = 1024;
 

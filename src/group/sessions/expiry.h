@@ -2,9 +2,9 @@
 // MemberOptions::container_grace after its last child was removed. A node with a time to live
 // expires when it has no children and has not changed for that time.
 //
-// The leader measures on its CLOCK_MONOTONIC from when it first saw the node's current version. A
-// step of the wall clock therefore cannot expire a node early, and a new leader restarts all
-// timers. Each incarnation has its own instance.
+// A node's timer runs on the leader's CLOCK_MONOTONIC, so a step of the wall clock cannot expire
+// the node early. The timer starts when the leader first sees the node's current version, so a new
+// leader restarts all timers. Each incarnation has its own Expiry.
 #pragma once
 
 #include <functional>

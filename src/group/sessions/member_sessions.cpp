@@ -22,9 +22,9 @@ void SessionLease::on_turn() {
         return;
     }
     if (ask_at_ != base::never && context_.now() < ask_at_) return;
-    // Just before a heartbeat, the leader's lease has only election_min minus one heartbeat left.
-    // Renew three times within that span, so that a lost request or response does not end the
-    // lease.
+    // A session lease ends with the leader's lease, which has only election_min minus one heartbeat
+    // left just before a heartbeat. Renew three times within that span, so that the session lease
+    // survives a lost request or response.
     const Timing& timing = context_.timing();
     const Nanos least =
         std::max<Nanos>(timing.election_min - timing.heartbeat, timing.heartbeat / 4);

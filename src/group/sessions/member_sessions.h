@@ -7,7 +7,7 @@
 //   lease.on_turn();              // renews while this member holds or waits for a lock
 //   manager.asked(member, …);     // on the leader, which confirms the session
 //   lease.answered(kept);
-//   lease.publish();              // after the status, so the quorum is visible first
+//   lease.publish();              // after the status, so the component sees quorum first
 //   lease.withdraw();             // before sending anything that lets others take the locks
 #pragma once
 
@@ -49,7 +49,9 @@ private:
     const GroupState& group_;
     io::Mailbox& mailbox_;
     const AskLeader ask_leader_;
-    std::uint64_t session_ = 0;  ///< This member's session id, or 0 if it is not in a group.
+    /// This member's session id, or 0 if it has not joined, is leaving, or has just withdrawn the
+    /// lease.
+    std::uint64_t session_ = 0;
     /// The session id that the component sees: 0 after a change of session until publish() runs,
     /// and otherwise session_.
     std::uint64_t shown_ = 0;
@@ -57,8 +59,9 @@ private:
     Nanos ask_at_ = base::never;    ///< The time of the next renewal request (CLOCK_MONOTONIC).
 };
 
-/// The leader's side. It renews the session leases of members that have locks. It releases the
-/// locks of an ended session once that session's lease must have expired.
+/// The leader's side of session leases. It renews the leases of members that hold or wait for
+/// locks. It releases the locks of an ended session once that session's lease is certain to have
+/// expired.
 ///
 /// A session lease never outlasts the leader lease under which it was granted. Session leases from
 /// earlier leaders have therefore expired when this leader's lease begins. The exception is a
