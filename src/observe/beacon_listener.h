@@ -19,8 +19,8 @@ public:
     /// is empty, a multicast group is joined on all interfaces.
     BeaconListener(const std::string& address, const std::string& interface);
 
-    /// Returns the announcements received since the last call, reading up to 256 datagrams per
-    /// interface.
+    /// Returns the announcements received since the last call, except those sent by `quorate
+    /// doctor`. Reads up to 256 datagrams per interface.
     std::vector<wire::Announcement> collect();
 
     /// Returns the descriptors to poll. The list is empty if the beacon is off or could not be

@@ -1,15 +1,15 @@
-// Closes another library's listening socket, and the connections that it has accepted, in a child
-// of fork(). civetweb does not expose its descriptors, so the child finds them by their local
-// address.
+// Makes a child of fork() close another library's listening socket and accepted connections. That
+// library, the HTTP server civetweb, does not expose its descriptors, so the child finds them by
+// their local address.
 #pragma once
 
 #include "net/addresses/address.h"
 
 namespace quorate::observe {
 
-/// Registers a port for the object's lifetime. Thread-safe. The caller must hold an io::ForkDelay
-/// from before the port is bound until this object exists, and again from before the object's
-/// destruction until the port is closed.
+/// While this object exists, forked children close the sockets on its port. Thread-safe. The caller
+/// must hold an io::ForkDelay from before the port is bound until this object exists, and again
+/// from before the object's destruction until the port is closed.
 class ForeignPort {
 public:
     /// `bound` is the TCP listener's address, possibly a wildcard, with its actual port.

@@ -88,8 +88,8 @@ std::vector<FoundGroup> DiscoveredMembers::groups(const std::string& wanted) con
     std::set<std::pair<std::string, std::string>> places;
     std::map<std::tuple<std::string, IncarnationId, bool>, FoundGroup> groups;
     for (const auto& [name, seen] : newest_first) {
-        // A member gets a new id when it restarts or abandons its incarnation. Keep only the newest
-        // id for each endpoint.
+        // One endpoint can appear with several ids, for example because a volatile member gets a
+        // new id when it restarts or abandons its incarnation. Keep only the most recently seen id.
         const std::string& endpoint = seen->member.endpoint;
         if (!endpoint.empty() && !places.emplace(name, endpoint).second) continue;
         FoundGroup& group = groups[{name, seen->incarnation, seen->leaderless}];

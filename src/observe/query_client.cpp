@@ -17,17 +17,19 @@ namespace {
 
 using base::Nanos;
 
-/// The retry interval. A member drops queries when too many are queued, and may still be starting.
+/// The interval at which a query is resent. It may have been lost because the member had too many
+/// queries queued, or was still starting.
 constexpr Nanos ask_again_after = std::chrono::milliseconds(400);
 /// How long to wait for a response before probing whether the endpoint refuses connections. The
-/// delay applies only to a member that answered its last query, and usually saves it the probe's
-/// connection.
+/// delay applies only to a member that answered its last query. Such a member usually responds in
+/// time, which avoids the probe's extra connection.
 constexpr Nanos probe_after = std::chrono::milliseconds(20);
 /// The delay before offering a reverse connection, in case a local firewall blocks the response.
 constexpr Nanos offer_way_back_after = std::chrono::milliseconds(50);
 /// The polling interval when there are several transports, since wait() can block on only one.
 constexpr Nanos transport_poll_interval = std::chrono::milliseconds(5);
-/// How long the destructor waits for queued queries to be sent.
+/// The linger time for close_all(). It is zero, so the destructor does not wait for queued queries
+/// to be sent.
 constexpr std::chrono::milliseconds no_linger{0};
 
 /// Returns the local address that routes to `where`, or nullopt if there is none. May block on DNS.
@@ -216,8 +218,9 @@ Result<QueryClient::Answer> QueryClient::end(Question& question) {
         answering_.insert(question.endpoint);
         return std::move(*question.answer);
     }
-    // A connection stays with the group that it first reached. Close it, so that a later query can
-    // reach the requested group if that group has started by then.
+    // On a shared port, a connection stays with the group that it first reached. Close the
+    // connection, so that a later query can reach the requested group if that group has started by
+    // then.
     if (!question.other_group.empty()) question.transport->close(question.endpoint);
     return no_answer(question);
 }

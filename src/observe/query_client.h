@@ -42,15 +42,15 @@ public:
         Result<Answer> answer;
     };
 
-    /// Returns the transport on which the member at `endpoint` will respond, opening it if
-    /// necessary. Fails with no_answer if there is no route to `endpoint`, or with the error from
-    /// opening the transport.
+    /// Returns the transport that receives the responses of the member at `endpoint`, opening it if
+    /// necessary. If the `listen` option is empty, fails with no_answer when the member's host is
+    /// unknown or has no route. Also fails if the transport cannot be opened.
     Result<net::TcpTransport*> reach(const std::string& endpoint);
-    /// Starts a query. On success, wait() returns exactly one Outcome for it within the timeout.
-    /// Fails as reach() does.
+    /// Starts a query. On success, wait() returns exactly one Outcome for it within the timeout,
+    /// unless ask() or keep_only() abandons it first. Fails as reach() does.
     Result<> begin(const std::string& endpoint, wire::Inspect question);
-    /// Blocks until a query finishes, a descriptor in `others` is readable, or the time `until`;
-    /// may return earlier. Returns the outcomes of the finished queries, if any.
+    /// Blocks until a query finishes, a descriptor in `others` is readable, or the time `until` is
+    /// reached; may return earlier. Returns the outcomes of the finished queries, if any.
     std::vector<Outcome> wait(base::Nanos until, std::span<const int> others = {});
     std::size_t under_way() const { return questions_.size(); }
 
@@ -89,8 +89,8 @@ private:
     /// The transports, keyed by listen address. Members on different networks respond to different
     /// addresses.
     std::map<std::string, std::unique_ptr<net::TcpTransport>> transports_;
-    std::map<std::string, net::TcpTransport*>
-        transport_by_endpoint_;        ///< keyed by the member's endpoint
+    /// Caches the result of reach() for each member's endpoint.
+    std::map<std::string, net::TcpTransport*> transport_by_endpoint_;
     std::set<std::string> answering_;  ///< endpoints that answered their last query
     std::list<Question> questions_;
 };
