@@ -21,14 +21,14 @@ constexpr Nanos per_kilobyte = std::chrono::microseconds(1);
 /// The limits on queued requests. Further requests are dropped, and their clients retry.
 constexpr std::size_t most_questions = 1024;
 constexpr std::size_t most_question_bytes = std::size_t{32} << 20;
-/// The limit on the clients whose connections are kept open when idle links are closed. Any further
-/// client may have to be dialled again for a response. This also limits the paginated reads for
-/// which a version of the tree is kept.
+/// The maximum number of clients whose connections are exempt from being closed as idle. This
+/// member may have to dial any further client again to respond to it. The same limit applies to the
+/// number of paginated reads for which a version of the tree is kept.
 constexpr std::size_t max_askers = 64;
 /// The limit on the node data in one response.
 constexpr std::size_t page_bytes = std::size_t{256} << 10;
 /// The state kept for a client (a paginated read or a change result) is discarded after this long
-/// without a request.
+/// without a request. A read that has reached its last page is discarded after half as long.
 constexpr Nanos longest_silence = std::chrono::seconds(10);
 constexpr std::size_t max_visitors = 65536;
 constexpr Nanos sweep_interval = std::chrono::seconds(1);

@@ -56,7 +56,8 @@ private:
         Nanos since{};
         std::optional<RequestDone> outcome;
     };
-    /// The version of the tree that a paginated read uses, so that all its pages are consistent.
+    /// The version of the tree that a paginated read uses, so that all its pages are consistent. If
+    /// too many views exist, a new read gets none, and each of its pages uses the current tree.
     struct View {
         registry::Tree tree;
         Nanos used_at{};

@@ -149,9 +149,9 @@ void Observation::log_drops() {
 }
 
 /// Sets `names` to the recently heard peers that are not in the roster. This also works on a
-/// follower, because a peer that has not joined sends Hellos to all members. The strings in `names`
-/// are reused to avoid allocating, because such a peer may wait to join for as long as the group
-/// runs.
+/// follower, because a peer that has not joined sends Hellos to all members. Such a peer may stay
+/// in the list indefinitely, so the strings in `names` are reused to avoid allocating in every
+/// call.
 void Observation::list_newcomers(std::vector<std::string>& names) const {
     // Outside an incarnation there is no roster and every peer would look like a newcomer, so list
     // none.

@@ -1,5 +1,6 @@
-// Collects a member's diagnostics other than its status: the election history, metrics and log
-// messages. It does not affect the member's behaviour.
+// Collects a member's election history and metrics, and logs related messages. These diagnostics do
+// not affect the member's behaviour. The member's status is published separately
+// (status_publisher.h).
 //
 // Used only by the loop's thread.
 #pragma once
@@ -52,7 +53,8 @@ private:
     const QuorumWatch& watch_;
     io::Mailbox& mailbox_;
     ElectionRecorder elections_;
-    raft::Index measured_until_ = 0;  ///< The last log index after the previous Raft step.
+    /// The last log index after the previous Raft step. measure_proposals() resumes after it.
+    raft::Index measured_until_ = 0;
     std::array<std::uint64_t, drop_causes> logged_drops_{};
     Nanos drops_logged_at_ = base::long_ago;
     std::string logged_beacon_problem_;

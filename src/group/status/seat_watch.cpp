@@ -7,8 +7,8 @@ namespace quorate::group {
 
 namespace {
 
-/// Computes the minimum number of live voters, and of tolerable failures, over all conditions that
-/// a quorum must meet.
+/// Counts the live voters and the tolerable failures. Each result is the minimum over all
+/// conditions that a quorum must meet.
 class QuorumMargin {
 public:
     explicit QuorumMargin(const std::function<bool(MemberId)>& alive) : alive_(alive) {}
@@ -101,9 +101,9 @@ bool SeatWatch::answers(MemberId id, bool judges) const {
     if (id == context_.self) return !context_.leaving;
     if (!group_.has(id) || peers_.is_dead(id) || detection_.suspects(id)) return false;
     if (!judges) return watch_.has_quorum() || watch_.is_alive(id);
-    // Count the voter as alive only by its Raft responses to this leader, because a Hello may be
-    // old or forged. It must also have acknowledged an entry: otherwise it may have no state yet,
-    // and so could not vote.
+    // Only Raft responses to this leader prove that the voter is alive, because a Hello may be old
+    // or forged. The voter must also have acknowledged an entry: otherwise it may have no state
+    // yet, and so could not vote.
     const Raft& raft = *group_.raft;
     return raft.match_index(id) > 0 &&
            raft.heard_promptly_at(id) + context_.timing().election_max > context_.now();

@@ -15,9 +15,10 @@
 
 namespace quorate::group {
 
-/// Returns the number of live voters and of tolerable failures. `committed` is the last committed
-/// configuration, and `latest` is the last configuration in the log. Until `latest` commits, a
-/// quorum of either may be needed, so each count is the minimum over both.
+/// Returns the numbers of seats, live voters and tolerable failures. `committed` is the last
+/// committed configuration, and `latest` is the last configuration in the log. Until `latest`
+/// commits, a quorum of either may be needed, so the counts of live voters and tolerable failures
+/// are each the minimum over both.
 Seats count_seats(const raft::Configuration& committed, const raft::Configuration& latest,
                   const std::function<bool(MemberId)>& alive);
 

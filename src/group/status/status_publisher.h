@@ -1,5 +1,5 @@
-// The `status` directory implements status reporting and diagnostics. Nothing in it affects the
-// member's behaviour, except that external clients can change the registry (inspections.h).
+// The `status` directory implements status reporting and diagnostics. It also lets external clients
+// read and change the registry (inspections.h). It makes no protocol decisions.
 //
 // StatusPublisher publishes the state that the component can query at any time: GroupStatus
 // (quorate/events.h), the leader lease, the commit index and the registry's tree. write() fills in
