@@ -22,9 +22,9 @@ public:
     /// Publishes a new estimate of group time. Only one thread at a time may call it.
     void set(const base::GroupTime& time) {
         if (time.incarnation != incarnation_) {
-            // Each incarnation records its highest reading in another slot of shown_. Otherwise a
-            // reader that still uses the old incarnation's time could record a high value and stall
-            // the new clock.
+            // Switch to the next slot of shown_, which records the highest reading so far. If both
+            // incarnations shared a slot, a reader that still uses the old incarnation's time could
+            // record a high value and stall the new clock.
             ++timeline_;
             shown_[timeline_ % kept].store(0, std::memory_order_release);
             incarnation_ = time.incarnation;
@@ -47,9 +47,9 @@ public:
         return base::Nanos(latest);
     }
 
-    /// Returns the error bound of read(), or nullopt if it is unknown. For an agreed action, pass
-    /// as `then` the value that GroupTime::strayed had at the agreement. The bound then includes
-    /// the error that changes of leader have added to the clock since.
+    /// Returns the error bound of read(), or nullopt if it is unknown. For an agreed action, set
+    /// `then` to the clock's accumulated error (GroupTime::strayed) at the time of the agreement.
+    /// The bound then includes the error that leader changes have added since that time.
     std::optional<base::Nanos> error(const base::Moment& now,
                                      std::optional<base::Nanos> then = {}) const {
         const Seen seen = newest_.load();
@@ -78,7 +78,8 @@ private:
 
 /// The inputs that ActionTime needs in addition to the machine's clocks.
 struct ClockSources {
-    /// The configured error bound of the machine's clock; overrides the kernel's
+    /// The configured error bound of the machine's clock, which overrides the bound that the kernel
+    /// reports. It does not apply to the group clock.
     std::optional<base::Nanos> stated_error;
     const SharedGroupTime& group_time;  ///< must outlive all readers
 };
@@ -97,7 +98,8 @@ public:
         return read_action_clock(clock_);
     }
     /// Returns the clock's error bound, or nullopt if it is unknown. For an agreed action on the
-    /// group clock, `strayed` is the value that GroupTime::strayed had at the agreement.
+    /// group clock, `strayed` is the clock's accumulated error (GroupTime::strayed) at the time of
+    /// the agreement.
     std::optional<base::Nanos> error(std::optional<base::Nanos> strayed = {}) const {
         if (clock_ == ActionClock::group) {
             return sources_.group_time.error(SystemClock().now(), strayed);

@@ -1,7 +1,7 @@
 // Queues events on the component's thread. The events stay in the batches that the worker
 // allocated, and a batch goes back to the worker when its last event has been handled. The
-// component's thread therefore neither allocates nor frees, and never waits for the worker's malloc
-// arena.
+// component's thread therefore queues and pops events without allocating or freeing memory, and so
+// without waiting for the worker's malloc arena.
 //
 //   queue.push_back(batch);                                 // component: as they arrive
 //   { const HeldEvent event = queue.pop(); handle(*event); }
@@ -18,14 +18,15 @@
 
 namespace quorate::group {
 
-/// The events of one iteration of the worker's loop. A batch is never empty.
+/// The events of one iteration of the worker's loop, or the final outcomes that the component's
+/// thread creates after leaving the group. A batch is never empty.
 struct EventBatch {
     static EventBatch* make(base::RecyclingVector<Event> events);
 
     base::RecyclingVector<Event> events;
-    /// The next batch that the worker posted, or null. It is set only if this batch was still
-    /// waiting in the mailbox then; the link saves the worker a socket message
-    /// (InprocMailbox::post_batch()).
+    /// The next batch that the worker posted, or null. The worker sets this link only if this batch
+    /// is still in the mailbox when it posts the next one. The link saves the worker a socket
+    /// message (InprocMailbox::post_batch()).
     EventBatch* posted_next = nullptr;
 
     // The remaining fields are written by the component's thread.

@@ -54,9 +54,9 @@ Result<std::unique_ptr<zmq::context_t>> start_libzmq(const std::string& user) {
     }
 }
 
-/// Passes enough messages from `from` to `to` that later sends need not allocate. libzmq's pipe
-/// alternates between two chunks of 256 messages, and allocates the second one only when the first
-/// is used up.
+/// Sends one chunk of messages from `from` to `to`, so that later sends need not allocate. libzmq's
+/// pipe alternates between two chunks of 256 messages, and allocates the second one only when the
+/// first is used up.
 void warm_up(InprocSocket& from, InprocSocket& to) {
     constexpr int messages_per_chunk = 256;
     for (int i = 0; i < messages_per_chunk; ++i) {

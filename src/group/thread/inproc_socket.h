@@ -68,7 +68,7 @@ struct InprocEnds {
 /// thread that closes sockets.
 class InprocContext {
 public:
-    /// Creates a context, which blocks for about a millisecond. `user` names the group in error
+    /// Creates a context. The call blocks for about a millisecond. `user` names the group in error
     /// messages. Fails with not_permitted if the process is out of descriptors or threads, or if
     /// sched_setscheduler(2) is denied. libzmq itself would abort the process in those cases.
     static Result<std::unique_ptr<InprocContext>> open(const std::string& user);

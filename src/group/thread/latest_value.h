@@ -39,8 +39,8 @@ public:
     bool follow() {
         unsigned newest = newest_.load();
         if (newest == now_.load()) return false;
-        // Claim the slot, then verify that it is still the newest. Otherwise the worker may have
-        // missed the claim and be overwriting the slot.
+        // Claim the slot, then verify that it is still the newest. If it is not, the worker may
+        // have missed the claim and be overwriting the slot, so retry.
         do {
             newest = newest_.load();
             now_.store(newest);
@@ -48,8 +48,8 @@ public:
         return true;
     }
     const Value& now() const { return values_[now_.load()]; }
-    /// Returns the value that now() had at the last mark_notified(), which is the last value
-    /// reported to the component's views.
+    /// Returns the value that now() had at the last mark_notified(). The component compares it with
+    /// now() to find the changes that it has yet to report.
     const Value& last_notified() const { return values_[notified_.load()]; }
     void mark_notified() { notified_.store(now_.load()); }
 

@@ -45,9 +45,9 @@ public:
     }
 
     /// Measures, at most once per period, the average processor time that a sleep spends on its
-    /// system call and context switches. end() counts that time as work. If it counted as a pause,
-    /// a worker that an ordinary thread wakes for each request would starve that thread.
-    /// `read_cpu_time` returns the worker's processor time.
+    /// system call and context switches. end() counts that overhead as work. If the overhead
+    /// counted as a pause, an ordinary thread that wakes the worker for each request would be
+    /// starved by the worker. `read_cpu_time` returns the worker's processor time.
     template <class Read>
     void calibrate(base::Nanos now, Read read_cpu_time) {
         if (now < calibrated_ + period || sleeps_ == 0) return;
@@ -60,9 +60,10 @@ public:
 
 private:
     static constexpr base::Nanos period = std::chrono::milliseconds(10);
-    /// The ratio of work time to pause time. To avoid Linux's throttling, ordinary threads need
-    /// only 5% of the processor. The pauses are longer because other real-time threads may use half
-    /// of the processor, and therefore half of each pause.
+    /// The ratio of work time to pause time, which makes the worker pause for 20% of the time.
+    /// Linux does not throttle the worker as long as ordinary threads get 5% of the processor. The
+    /// margin allows for other real-time threads, which may use half of the processor, and
+    /// therefore half of each pause.
     static constexpr int work_for_each_rest = 4;
     static constexpr base::Nanos longest = std::chrono::microseconds(2500);
 

@@ -33,7 +33,7 @@ struct ProbedCall {
 /// only make system calls.
 __attribute__((no_sanitize("address", "thread"))) int make_probed_call(void* argument) {
     ProbedCall& call = *static_cast<ProbedCall*>(argument);
-    // A limit of one byte also stops a core dump to a pipe, which a limit of zero does not.
+    // Prevent a core dump. An RLIMIT_CORE of one byte, unlike zero, also stops a dump to a pipe.
     static constexpr std::uint64_t no_core[2] = {1, 1};
     if (call.limits_core_dump) syscall(SYS_prlimit64, 0, RLIMIT_CORE, no_core, nullptr);
     call.reached = true;

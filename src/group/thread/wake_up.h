@@ -77,9 +77,10 @@ private:
     static constexpr unsigned raised = 1;
     static constexpr unsigned polled = 2;  ///< get() has been called
     bool is_raised() const { return (state_ & raised) != 0; }
-    /// Returns true if get() has been called, in which case wait() must use the descriptor. Such a
-    /// flag cannot be lowered until raise() has written to the descriptor. A waiter that checked
-    /// only the `raised` bit would spin until then, and could starve the raising thread.
+    /// Returns true if get() has been called, in which case wait() must use the descriptor. After
+    /// get(), lower() has no effect until raise() has written to the descriptor. A waiter that
+    /// checked only the `raised` bit would spin until that write, and could starve the raising
+    /// thread.
     bool is_polled() const { return (state_ & polled) != 0; }
 
     Descriptor event_;
@@ -90,8 +91,8 @@ private:
 
 /// A set of flags and descriptors that one thread waits for together. Other threads may only call
 /// get(). An empty set stays usable in a forked child, because a program may construct its
-/// Coordinator before it daemonizes. After the first add(), a forked child closes the set's epoll
-/// descriptor, like any other Descriptor.
+/// Coordinator before it daemonizes. If the process forks after the first add(), the set's epoll
+/// descriptor is closed in the child, like any other Descriptor.
 class WakeSet {
 public:
     WakeSet();
@@ -99,8 +100,8 @@ public:
     WakeSet(const WakeSet&) = delete;
     WakeSet& operator=(const WakeSet&) = delete;
 
-    /// Adds a flag that no other thread uses yet, and that outlives every later call on this set.
-    /// Returns false if the kernel refuses to watch another descriptor.
+    /// Adds `flag`. No other thread may be using the flag yet, and it must outlive every later call
+    /// on this set. Returns false if the kernel refuses to watch another descriptor.
     bool add(WakeFlag& flag);
     bool add(int fd);
     /// Returns a descriptor that is readable while a flag is raised or an added descriptor is

@@ -37,8 +37,9 @@ public:
     std::size_t enough() const { return std::max<std::size_t>(enough_, 1); }
     /// Returns the time at which the delay ends, or base::never if there is no delay.
     base::Nanos until() const { return until_; }
-    /// Returns true if a delay is running, has not timed out, and expects more commands than the
-    /// `waiting` ones in the mailbox. Otherwise ends any delay and returns false.
+    /// Returns true if a delay is running, has not timed out, and still expects more commands.
+    /// Otherwise ends any delay and returns false. `waiting` is the number of commands in the
+    /// mailbox.
     bool goes_on(std::size_t waiting, base::Nanos now) {
         if (until_ == base::never) return false;
         if (waiting < enough_ && now < until_) return true;
