@@ -11,7 +11,8 @@
 // CLOCK_MONOTONIC restarts at boot, so an action on that clock is reported as missed if it predates
 // the last reboot.
 //
-// This object outlives the incarnation, so an alarm that has already fired is still reported.
+// This object outlives the incarnation, so an action whose alarm fires just before the incarnation
+// ends is still reported.
 #pragma once
 
 #include <set>
@@ -35,8 +36,8 @@ public:
 
     /// Sets the alarm for `action` if this member is in its electorate. If the action needs the
     /// group time and that is still unknown, follow() sets the alarm later. Reports the action as
-    /// missed instead if the clock is unsuitable, was reset by a reboot, or has passed the
-    /// scheduled time.
+    /// missed instead if the clock is unsuitable or was reset by a reboot, or if the scheduled time
+    /// has passed according to the clock or to acted_before().
     void arm(const consensus::Action& action);
     void woke(const io::ActionWoke& woke);
     /// Cancels the alarm and posts ActionCancelled. Posts no event if the action is not armed here,
@@ -44,27 +45,29 @@ public:
     void cancel(PollId poll);
     void disarm_all(const std::string& why);
     /// Call when the group time becomes known or its accumulated error changes. Arms the actions
-    /// that were waiting for the group time. Reports an action as missed if the timeline on which
-    /// it was agreed has been lost.
+    /// that were waiting for the group time. Reports an action on the group clock as missed if a
+    /// leader has reset that clock since the action was agreed on (see GroupClock::lost).
     void follow(const GroupClock& clock);
-    /// Sets the time of the last action that this member ran before its restart. arm() reports
-    /// actions scheduled up to that time as missed, so that no action runs twice even if the clock
-    /// has been set back. The loop's recover() clears the value once it has re-armed the stored
-    /// actions.
+    /// Sets the scheduled time of the last action that this member ran, or stored as missed, before
+    /// its restart. arm() reports actions scheduled up to that time as missed, so that no action
+    /// runs twice even if the clock has been set back. The loop's recover() clears the value once
+    /// it has re-armed the stored actions.
     void acted_before(Nanos moment) { acted_before_ = moment; }
     /// Records that the host has rebooted since this member's previous run.
     void note_reboot() { clock_is_new_ = true; }
     /// Records that `poll` may have been opened before the host's last reboot.
     void opened_before_start(PollId poll) { opened_before_start_.insert(poll); }
-    /// Returns true if the action is scheduled on the CLOCK_MONOTONIC of an earlier boot.
+    /// Returns true if the action may have been scheduled on the CLOCK_MONOTONIC of an earlier
+    /// boot.
     bool is_by_former_clock(const consensus::Action& action) const;
     /// Call after installing a snapshot or entering an incarnation. Arms the actions in `machine`,
     /// except those in `known`, which this member has handled before. Disarms the actions that were
-    /// cancelled. Reports an armed action as missed if `machine` no longer shows whether it was
-    /// cancelled.
+    /// cancelled. Reports an armed action as missed if it is not due yet and `machine` no longer
+    /// shows whether it was cancelled.
     void restored(const consensus::StateMachine& machine, const std::set<PollId>& known);
     /// Reports an agreed action that this member learns of only from a snapshot, and that is
-    /// already past (ActionMissed) or cancelled (ActionCancelled).
+    /// already past (ActionMissed) or cancelled (ActionCancelled). Does nothing if this member is
+    /// not in the action's electorate.
     void report_missed(const consensus::PollClosed& closed, const Payload& topic);
 
 private:

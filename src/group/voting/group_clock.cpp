@@ -49,14 +49,15 @@ void GroupClock::lead(const Moment& now, raft::Term term) {
     const std::optional<Nanos> error = time_.error_at(now);
     if (!time_.has_begun()) {
         time_.offset = -now.raw;
-        // This member restarted and leads without ever having learned the group time. It starts a
-        // new timeline, with an accumulated error far from that of any earlier timeline.
+        // This member leads without ever having learned the group time, so it starts the clock at
+        // zero. After term 1, an earlier leader may have run the clock already, so choose an
+        // accumulated error far from any earlier leader's.
         if (term > 1) time_.strayed = std::min<Nanos>(term * 3 * lost, max_accumulated_error / 2);
     }
-    // If reported_error_ exceeds this member's accumulated error, then it has heard from later
-    // leaders whose clocks it never measured. Other members may follow those clocks. So count the
-    // error that those leaders added twice: once for their shift away from this member's timeline,
-    // and once for the shift back to it now.
+    // If reported_error_ exceeds time_.strayed, this member has heard from later leaders whose
+    // clocks it never measured. Other members may follow those clocks. So count the error that
+    // those leaders added twice: once for their shift away from this member's clock, and once for
+    // the shift back to it now.
     const Nanos not_measured = std::max(reported_error_ - time_.strayed, Nanos{0});
     time_.strayed += 2 * not_measured + error.value_or(lost) + Nanos{1};
     if (time_.strayed > max_accumulated_error) time_.strayed = lost;
@@ -155,8 +156,8 @@ void Timekeeper::show() {
     if (news) news_();
 }
 
-/// Call as late as possible, because any delay before the frame is sent widens the follower's
-/// interval.
+/// Call as late as possible, because any delay before the frame is sent increases the error bound
+/// of the follower's estimate.
 std::optional<wire::Tick> Timekeeper::tick_for(MemberId follower) {
     if (!keeps()) return std::nullopt;
     return clock_.tick_for(follower, context_.clock.now());

@@ -58,8 +58,8 @@ public:
     /// Makes this member the time source for `term`. Repeated calls for the same term are harmless.
     void lead(const Moment& now, raft::Term term);
     bool leads() const { return leads_; }
-    /// Stops being the time source, if this member was. Another leader may have been in office
-    /// unnoticed for the duration `unheard`, so the error bound grows as if from that long ago.
+    /// Stops being the time source, if this member was. Another leader may have taken over
+    /// unnoticed up to `unheard` ago, so the error bound includes the clock drift since that time.
     void rest(const Moment& now, Nanos unheard);
     /// Records an AppendReply that just arrived. `its_raw` is the follower's raw clock when it sent
     /// the reply.
@@ -85,7 +85,8 @@ private:
     const std::int64_t drift_ppm_;
     GroupTime time_;
     bool leads_ = false;
-    /// The Moment::raw time of the last resume from suspend, or of enter().
+    /// When the last resume from suspend was detected, or enter() was called (Moment::raw). learn()
+    /// ignores the timestamps of replies that this member sent earlier.
     Nanos awake_since_ = base::long_ago;
     Nanos reported_error_{};  ///< The accumulated error that the most recent leader reported.
     struct Answer {

@@ -150,9 +150,9 @@ void OwnVotes::retire(PollId poll) {
                   [&](const auto& vote) { return machine_.find_result(vote.first) == nullptr; });
 }
 
-/// The entries that counted this member's votes may have been compacted, so read their status from
-/// the snapshot. Otherwise the member would resend the votes forever, and each resend would
-/// lengthen the log that it is trying to catch up with.
+/// Reads from the snapshot which of this member's votes have been counted, because the entries that
+/// counted them may have been compacted. Without this check, the member would resend the votes
+/// forever, and each resend would lengthen the log that it is trying to catch up with.
 void OwnVotes::restored() {
     for (auto next = votes_.begin(); next != votes_.end();) {
         const PollId poll = (next++)->first;

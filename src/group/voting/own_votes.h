@@ -41,9 +41,9 @@ public:
     /// time and that time is still unknown. The request fails if that wait outlasts election_max,
     /// request_timeout or `deadline`.
     void cast(const io::SendVote& vote, Nanos deadline = base::never);
-    /// Posts a VoteRequest to the component, for a poll whose electorate includes this member.
-    /// If the poll is on an action and this member's clock does not meet the action's requirements,
-    /// also votes no automatically. It does not do so while merely waiting for the group time.
+    /// Posts a VoteRequest to the component, for a poll whose electorate includes this member. If
+    /// the poll is on an action and this member's clock is unsuitable for it, also votes no
+    /// automatically, unless this member is only waiting to learn the group time.
     void ask(const consensus::Poll& poll);
     /// Calls ask() for each open poll that still needs this member's vote, except the polls in
     /// `already_asked`.
@@ -81,7 +81,7 @@ private:
     void send_uncounted();
     /// Returns true if the component should receive the poll's result. That is the case if this
     /// member has joined the group, if it was in the poll's electorate (`had_vote`), or if the
-    /// component has a callback for the result.
+    /// component requested the poll and is waiting for the result.
     bool should_report(PollId poll, bool had_vote) const {
         return context_.joined || had_vote || context_.outbox.expects_result(poll);
     }

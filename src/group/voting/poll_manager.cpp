@@ -30,7 +30,7 @@ void PollManager::collect(const consensus::CastVote& vote) {
     with_it.electorate = poll->electorate;
     Collected& collected = collected_[vote.poll];
     for (const consensus::CastVote& earlier : collected.votes) (void)with_it.count(earlier);
-    if (!with_it.count(vote)) return;  // already counted or buffered, or the member has no vote
+    if (!with_it.count(vote)) return;  // already counted or buffered, or the voter is not eligible
     if (collected.votes.empty()) {
         collected.until = context_.now() + context_.timing().heartbeat / 4;
     }
