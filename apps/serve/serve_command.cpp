@@ -243,7 +243,7 @@ int serve_command(const Arguments& arguments) {
         if (map.count("metrics") > 0) given.metrics = map["metrics"].as<std::string>();
         if (map.count("file") > 0) given.file = map["file"].as<std::string>();
         if (!given.file.empty()) return serve(given);
-        complain("serve", "the configuration file is missing: quorate serve FILE");
+        complain("serve", "no configuration file was given: run quorate serve FILE");
     } catch (const po::too_many_positional_options_error&) {
         complain("serve",
                  "too many arguments: expected one configuration file; see quorate serve --help");

@@ -83,10 +83,10 @@ std::optional<Error> find_problem(const GroupSpec& spec) {
                                                   ") must be an odd number from 1 to 15"};
     }
     if (spec.durable && spec.kind == Kind::default_kind) {
-        return Error{
-            ErrorCode::bad_argument,
-            "GroupSpec::durable requires Kind::coordinated: a group of kind membership has no "
-            "replicated state to store"};
+        return Error{ErrorCode::bad_argument,
+                     "GroupSpec::durable requires Kind::coordinated: a leaderless group (kind "
+                     "membership) has no "
+                     "replicated state to store"};
     }
     if (auto problem = find_problem(spec.timing)) return problem;
     if (spec.refound_after) return find_problem(*spec.refound_after, spec.timing);

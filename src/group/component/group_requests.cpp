@@ -111,7 +111,7 @@ std::optional<Error> Group::Impl::find_why_never() const {
     lock.unlock();
     if (kind == Kind::membership) {
         return Error{ErrorCode::not_coordinated,
-                     "a group of kind membership has no registry: use Kind::coordinated"};
+                     "a leaderless group (kind membership) has no registry: use Kind::coordinated"};
     }
     if (role == Role::witness) {
         return Error{ErrorCode::bad_argument,

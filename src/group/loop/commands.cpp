@@ -339,9 +339,10 @@ void GroupLoop::Impl::on_command(io::Command& command, std::unique_ptr<StagedCop
         return;
     }
     if (context_.is_leaderless() && needs_a_leader(command)) {
-        context_.failed(request_of(command), ErrorCode::not_coordinated,
-                        "this request needs a leader, and a group of kind membership has none: use "
-                        "Kind::coordinated");
+        context_.failed(
+            request_of(command), ErrorCode::not_coordinated,
+            "this request needs a leader, and a leaderless group (kind membership) has none: use "
+            "Kind::coordinated");
         return;
     }
     const bool waits = !early_requests_.empty() || is_joining_first_group();

@@ -143,7 +143,8 @@ std::optional<std::string> QuorumWatch::check_quorum() {
     // founding. It must leave then, because those peers wait for its registry before they found.
     const std::size_t others_needed = context_.options.spec.founders() - (why ? 1 : 0);
     if (count_founders(context_, peers_) < others_needed) return std::nullopt;
-    return "enough members are available to found a new incarnation that keeps the registry";
+    return "the quorum was lost because voters left, and enough members are now available to found "
+           "the group again with the same registry";
 }
 
 std::optional<std::string> QuorumWatch::reason_to_abandon() const {

@@ -106,7 +106,8 @@ void Inspections::answer(MemberId to, const std::string& reply_to, std::uint64_t
 /// Returns an error if this member has no registry to read or change, otherwise nullopt.
 std::optional<Error> Inspections::check_registry_available() const {
     if (context_.is_leaderless()) {
-        return Error{ErrorCode::not_coordinated, "a group of kind membership has no registry"};
+        return Error{ErrorCode::not_coordinated,
+                     "a leaderless group (kind membership) has no registry"};
     }
     if (context_.options.member.role == Role::witness) {
         return Error{
