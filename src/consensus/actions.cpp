@@ -10,8 +10,8 @@ namespace quorate::consensus {
 std::optional<Error> StateMachine::find_problem_in_terms(const OpenPoll& command) const {
     if (!command.action->leaves_time(command.stamp)) {
         return Error{ErrorCode::too_late,
-                     "too late for the action: it must be agreed at least its margin (default: one "
-                     "heartbeat) before its scheduled time; schedule it later"};
+                     "too late for the action: its scheduled time must be more than its margin "
+                     "(default: one heartbeat) in the future; schedule it later"};
     }
     const auto open = std::count_if(polls_.begin(), polls_.end(), [](const auto& entry) {
         return entry.second.action.has_value();
@@ -62,8 +62,8 @@ std::optional<Error> StateMachine::find_problem_in(const CancelAction& command) 
     }
     if (!terms->leaves_time(command.stamp)) {
         return Error{ErrorCode::too_late,
-                     "cannot cancel the action: the deadline for that was its margin (default: one "
-                     "heartbeat) before its scheduled time"};
+                     "cannot cancel the action: the time left until its scheduled time is within "
+                     "its margin (default: one heartbeat)"};
     }
     return std::nullopt;
 }

@@ -13,9 +13,9 @@ namespace {
 constexpr std::size_t max_change_bytes = std::size_t{32} << 20;
 
 Error of_a_later_level() {
-    return {
-        ErrorCode::refused,
-        "the group's protocol level does not support this operation until all members are updated"};
+    return {ErrorCode::refused,
+            "the group's protocol level does not support this operation: upgrade all members, and "
+            "run the group at its full size"};
 }
 
 }  // namespace

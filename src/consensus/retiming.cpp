@@ -12,7 +12,7 @@ std::optional<Error> find_refusal_of_retiming(std::uint16_t level) {
     return Error{ErrorCode::refused,
                  "changing the timing needs protocol level " + std::to_string(level_of_retiming) +
                      ", but the group uses level " + std::to_string(level) +
-                     ": update all members, and run all of them at the same time"};
+                     ": upgrade all members, and run the group at its full size"};
 }
 
 base::Nanos StateMachine::longest_lease() const {
@@ -41,8 +41,8 @@ void StateMachine::take(std::uint64_t index, const Retime& command, Effects& eff
         effects.push_back(
             Retimed{retiming_->requester, retiming_->request,
                     same ? Error{ErrorCode::unknown_outcome,
-                                 "superseded by a later request for the same timing, which will "
-                                 "receive the outcome"}
+                                 "superseded by a later request for the same timing: the outcome "
+                                 "is reported to that request"}
                          : Error{ErrorCode::too_late,
                                  "superseded by a later request for a different timing"}});
         retiming_.reset();

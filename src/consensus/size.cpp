@@ -44,7 +44,7 @@ std::optional<Error> StateMachine::find_problem_in(const Resize& command) const 
             "cannot resize to " + std::to_string(wanted.size) + ": that size needs a quorum of " +
                 std::to_string(wanted.seat_floor()) +
                 " voters immediately, but the group has only " + std::to_string(spec().seats()) +
-                " seats; grow in steps (2 to 3, 3 to 5, or 1 to 2 if the group is durable)"};
+                " voting seats; grow in steps (2 to 3, 3 to 5, or 1 to 2 if the group is durable)"};
     }
     if (witnesses() > max_witnesses(wanted)) {
         return Error{ErrorCode::bad_argument,
@@ -71,9 +71,9 @@ void StateMachine::take(std::uint64_t index, const Resize& command, Effects& eff
             growing_->requester,
             growing_->request,
             {again ? ErrorCode::unknown_outcome : ErrorCode::too_late,
-             again
-                 ? "superseded by a later request for the same size, which will receive the outcome"
-                 : "the resize was cancelled before all members had acknowledged it"}});
+             again ? "superseded by a later request for the same size: the outcome is reported to "
+                     "that request"
+                   : "the resize was cancelled before all members had acknowledged it"}});
         growing_.reset();
     }
     if (command.size > spec().size) {

@@ -27,7 +27,7 @@ def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser("python3 -m quorate.riaps", description=__doc__, allow_abbrev=False,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    add("file", type=Path, help="a .riaps model in the same directory as its components, or one component, TYPE.py")
+    add("file", type=Path, help="a .riaps model (in its components' directory), or a single component file TYPE.py")
     add("words", nargs="*", metavar="WORD", help="the actor to run (for a model), then parameters as NAME=VALUE")
     add("--size", action="append", default=[], metavar="[TYPE=]N",
         help="planned number of members for all groups, or for groups of one TYPE "

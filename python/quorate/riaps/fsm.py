@@ -76,10 +76,10 @@ class FSM(Component):
         return _noting(partial(_exits.__setitem__, state))
 
     def handleNoTransition(self, event: Enum) -> None:
-        self.logger.info("no state has a transition for %s", event)
+        self.logger.info("no state has a transition for event %s", event)
 
     def handleUnhandledEvent(self, event: Enum, state: Enum) -> None:
-        self.logger.info("state %s has no transition for %s", state, event)
+        self.logger.info("state %s has no transition for event %s", state, event)
 
     def handleNondeterminism(self, event: Enum, state: Enum) -> None:
         self.logger.error("state %s has several enabled transitions for %s; took the first", state, event)

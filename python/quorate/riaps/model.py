@@ -122,7 +122,7 @@ class Model:
         names = re.findall(r"(?:^|,)\s*(\w+)", formals)
         values = {**self._arguments(formals, {}), **given}
         for name in sorted(values.keys() ^ names):
-            raise BuildError(f"{owner} {'needs a value for' if name in names else 'has no parameter'} {name}")
+            raise BuildError(f"{owner} {'needs a value for parameter' if name in names else 'has no parameter'} {name}")
         return values
 
 

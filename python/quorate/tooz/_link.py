@@ -125,7 +125,7 @@ class Link:
 
     def _rejoin_as_observer(self) -> None:
         if not (self._own.place and self._own.why_out.startswith("group_full")):
-            self.failure = self._own.why_out or "the member has left the group"
+            self.failure = self._own.why_out or "this coordinator has left the Quorate group"
             return
         LOG.warning("group %s is full, so %s joins as an observer; set role=observer in its URL, because a group can "
                     "split if more members start than its size allows", self.group.name(), self._name)

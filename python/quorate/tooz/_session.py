@@ -72,7 +72,7 @@ class Session:
     def problem(self) -> str:
         """Returns the reason why the session is unusable, or "" if it is usable."""
         if os.getpid() != self._process:
-            return "the coordinator was started before fork(): stop it and start it again"
+            return "the coordinator was started before fork(): call stop() and then start() in the child process"
         return "the coordinator was stopped" if self._stopped else self.link.failure
 
     def check(self) -> None:

@@ -37,15 +37,14 @@ std::optional<Error> find_problem_in_join(const std::string& component, const st
     }
     if (auto problem = find_problem(spec)) return problem;
     if (spec.kind == Kind::membership && options.role == Role::witness) {
-        return Error{
-            ErrorCode::bad_argument,
-            "cannot use Role::witness in a leaderless group (kind membership), which has no seats: "
-            "use the role member or observer"};
+        return Error{ErrorCode::bad_argument,
+                     "cannot use Role::witness in a leaderless group (kind membership), which has "
+                     "no voters: use the role member or observer"};
     }
     if (options.peers < 2 * std::size_t{spec.size}) {
         return Error{ErrorCode::bad_argument,
-                     "peers (" + std::to_string(options.peers) +
-                         ") must be at least twice the size (" + std::to_string(spec.size) +
+                     "the option peers (" + std::to_string(options.peers) +
+                         ") must be at least twice the group's size (" + std::to_string(spec.size) +
                          "), to track both the members and their replacements"};
     }
     const bool keeps = !options.data_dir.empty();

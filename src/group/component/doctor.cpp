@@ -92,7 +92,8 @@ Finding examine_clock(const MemberOptions& member, const KernelClock& kernel) {
             std::string(
                 "Specify your time service's maximum error (MemberOptions::clock_error), or run "
                 "chrony with \"rtcsync\" in chrony.conf. If chrony already runs that way, repeat "
-                "this check later: 1 in 500 of its bounds is mistaken for a bound of 0.") +
+                "this check later: the check rejects about 1 in 500 of chrony's valid bounds, "
+                "because they look like a bound that was set to 0.") +
                 instead};
     }
     return {"clock", Verdict::warning, "the kernel reports that the clock is unsynchronised", why,
@@ -109,16 +110,16 @@ Finding examine_suspension(const std::filesystem::path& sys, base::Nanos slept) 
         return {"suspension", Verdict::ok, "this machine cannot be suspended", "", ""};
     }
     if (slept >= shortest) {
-        return {"suspension", Verdict::ok, "the kernel counted the time of an earlier suspend", "",
-                ""};
+        return {"suspension", Verdict::ok,
+                "the kernel counts suspended time, as an earlier suspend showed", "", ""};
     }
     const std::string suspended = word_in(sys / "power/suspend_stats/success");
     const bool was_suspended = !suspended.empty() && suspended != "0";
     // A kernel that took the time from a clock at its start measures suspensions by it.
     const std::string measures = was_suspended ? "" : kernels_own_clock(sys / "class/rtc");
     if (!measures.empty()) {
-        return {"suspension", Verdict::ok, "the kernel measures suspend time with " + measures, "",
-                ""};
+        return {"suspension", Verdict::ok,
+                "the kernel measures suspended time with the hardware clock " + measures, "", ""};
     }
     return {"suspension", Verdict::warning,
             was_suspended
@@ -145,13 +146,13 @@ Finding examine_scheduling(const RealTime& wanted) {
     const char* why = "A member with these options cannot start: join fails with not_permitted.";
     if (const auto any = try_thread({}, "group"); !any) {
         return {"real_time", Verdict::failed, any.error().message, why,
-                "Raise the limit that the message names, or stop the processes that use up the "
-                "threads."};
+                "Raise RLIMIT_NPROC or the cgroup's pids.max, or stop other processes that use "
+                "many threads."};
     }
     if (const auto context = InprocContext::open("a group"); !context) {
         return {"real_time", Verdict::failed, context.error().message,
                 "No member can start, whatever its options: join fails with not_permitted.",
-                "Lift the restriction that the message names."};
+                "Raise the limit or grant the permission named in this finding."};
     }
     const struct {
         const ThreadOptions& options;
@@ -161,7 +162,7 @@ Finding examine_scheduling(const RealTime& wanted) {
         const auto tried = try_scheduling(options, thread);
         if (tried) continue;
         return {"real_time", Verdict::failed, tried.error().message, why,
-                "Grant the permission that the message names, or remove the option."};
+                "Apply the remedy named in this finding, or remove the scheduling option."};
     }
     const ThreadOptions nothing;
     if (wanted.group != nothing || wanted.io != nothing || wanted.action != nothing) {

@@ -46,9 +46,9 @@ Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
     auto outstanding = reserve_requests(member.mailbox_commands);
     if (!outstanding) return outstanding.error();
     auto queue_full = std::make_shared<const Error>(
-        Error{ErrorCode::would_block,
-              std::to_string(member.mailbox_commands) +
-                  " requests are outstanding: dispatch their outcomes, then try again"});
+        Error{ErrorCode::would_block, std::to_string(member.mailbox_commands) +
+                                          " requests are outstanding: call dispatch() "
+                                          "until some have completed, then try again"});
     auto started =
         group::GroupThread::start(std::move(options), shared, published_, actuator_, events_wait_);
     if (!started) return started.error();

@@ -225,7 +225,7 @@ Request Group::send_to_member(MemberId to, Payload data, Completion done) {
     if (!to) {
         return Error{
             ErrorCode::unknown_member,
-            "cannot reply: no direct message has been dispatched yet; specify the recipient"};
+            "no recipient was given, and there is no direct message to reply to: pass a member id"};
     }
     return impl().issue(io::SendToMember{0, to, std::move(data)}, std::move(done));
 }

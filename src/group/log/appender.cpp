@@ -71,7 +71,8 @@ std::optional<Error> Appender::take(consensus::Command& command, Payload& bytes)
                 return Error{
                     ErrorCode::refused,
                     "this registry change needs a higher protocol level than the group's (" +
-                        std::to_string(group_.machine->level()) + "): upgrade all members"};
+                        std::to_string(group_.machine->level()) +
+                        "): upgrade all members, and run the group at its full size"};
             }
         }
     }

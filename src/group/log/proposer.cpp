@@ -132,10 +132,10 @@ Payload Proposer::message_to_retry(RequestId request) const {
 void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     const std::optional<RequestId> serial = inside_.retries.find(again.of);
     if (!serial) {
-        context_.failed(again.request, ErrorCode::too_late,
-                        "cannot retry the request: it is not an ordered message or a registry "
-                        "change, its final outcome was already reported, it is too old, or the "
-                        "group was reset");
+        context_.failed(
+            again.request, ErrorCode::too_late,
+            "cannot retry the request: only a recent ordered message or registry change can be "
+            "retried, and only until its final outcome is reported or the group is reset");
         return;
     }
     const Retries::Unknown& unknown = inside_.retries.at(*serial);
@@ -275,8 +275,8 @@ void Proposer::too_old(RequestId serial) {
 
 void Proposer::term_began(raft::Term term) {
     fail_all(requests_.end_before_term(term),
-             "a leader was elected while the request was pending: check whether the request "
-             "took effect before repeating it");
+             "the outcome is unknown because a leader was elected while the request was pending: "
+             "check whether the request took effect before repeating it");
 }
 
 void Proposer::on_heartbeat() {

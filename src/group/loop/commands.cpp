@@ -93,7 +93,7 @@ struct GroupLoop::Impl::Commands {
         const MemberId to = command.to ? command.to : loop.messages_.last_direct_from();
         if (!to) {
             context.failed(command.request, ErrorCode::unknown_member,
-                           "no receiver was given, and there is no direct message to reply to");
+                           "no recipient was given, and there is no direct message to reply to");
             return;
         }
         if (const auto error = loop.messages_.check_receiver(to)) {
@@ -162,8 +162,8 @@ struct GroupLoop::Impl::Commands {
         }
         if (command.at <= loop.action_clocks_.read(clock) + command.timeout) {
             context.failed(command.request, ErrorCode::too_late,
-                           "the action is scheduled before its vote times out: use a later time or "
-                           "a shorter timeout");
+                           "the action's time must be later than now plus the vote's timeout: use "
+                           "a later time or a shorter timeout");
             return;
         }
         loop.proposer_.ask(command.request, poll, deadline);
@@ -179,7 +179,7 @@ struct GroupLoop::Impl::Commands {
         const std::size_t peers = context.options.member.peers;
         if (peers < 2 * std::size_t{command.size}) {
             context.failed(command.request, ErrorCode::bad_argument,
-                           "peers (" + std::to_string(peers) +
+                           "the option peers (" + std::to_string(peers) +
                                ") must be at least twice the requested size (" +
                                std::to_string(command.size) +
                                "): rejoin with a larger value of peers first");

@@ -223,8 +223,8 @@ void GroupLoop::Impl::take_hello_reply(const wire::Header& from, const wire::Hel
     if (is_outdated_copy(from)) {
         return refuse(
             "the data directory is an outdated copy: the group has seen newer state from this "
-            "member, which could now vote twice. Start from the latest data directory, or run "
-            "`quorate repair` on this one",
+            "member. With this copy, the member could vote twice in one term. Start from the "
+            "latest data directory, or run `quorate repair` on this one",
             from.sender);
     }
     const GroupSpec& ours = context_.options.spec;
