@@ -99,7 +99,7 @@ Result<Json> parse_strict_json(std::string_view text) {
     // nlohmann::json treats a NUL as the end of its input, and would ignore the rest.
     if (const std::size_t at = text.find('\0'); at != text.npos) {
         return invalid_json("NUL character at byte " + std::to_string(at + 1) +
-                            R"(: the text must be UTF-8, with \u0000 for a NUL in a string)");
+                            R"(: write it as \u0000 in a string, or convert the text to UTF-8)");
     }
     JsonChecker checker(text);
     if (!Json::sax_parse(text, &checker)) return invalid_json(checker.problem());

@@ -35,16 +35,17 @@ inline constexpr ExitStatus exit_statuses[] = {
      "registry copy is incomplete"},
     {exit_usage, "invalid usage or configuration, or a system limit or permission is insufficient"},
     {exit_no_answer,
-     "cannot listen on an address, or the member or server was not found or did not respond"},
+     "cannot listen on an address, or the queried member or server was not found or did not "
+     "respond"},
     {exit_internal,
      "internal error, a failed system call, a limit of fewer than 64 file descriptors, or a "
      "benchmark that cannot run"},
     {exit_data_dir,
      "the data directory is unusable (for example, it is in use or damaged), or its disk has "
      "failed"},
-    {exit_output, "cannot write to standard output (a member keeps running instead)"},
+    {exit_output, "cannot write to standard output (this does not stop a running member)"},
     {exit_refused,
-     "the group rejected this member, or (serve) the other servers formed a separate ensemble"},
+     "the group rejected this member, or the peers of quorate serve formed a separate ensemble"},
 };
 
 /// What a subcommand that could not begin, for that reason, exits with.

@@ -193,8 +193,8 @@ Manual recover_manual() {
     return {.usage = {"recover --data-dir DIR [--yes]"},
             .about =
                 "Starts a new group from one stopped member's data, after the group has\n"
-                "permanently lost more than half of its members. It prints what is kept and what\n"
-                "may be lost. It needs confirmation, either on a terminal or with --yes.\n",
+                "permanently lost its quorum. It prints what is kept and what may be lost. It\n"
+                "needs confirmation, either on a terminal or with --yes.\n",
             .options = data_options(false, true),
             .chapters = {{"Examples", std::string(create_example_directory) +
                                           "  # Make its data the start of a new group:\n"
@@ -244,7 +244,7 @@ int recover_command(const Arguments& arguments) {
             if (!aside) return fail("recover", aside.error());
             std::cout << "Done. " << describe_moved_files(*aside)
                       << "Start this member first. Run `quorate repair` on every "
-                         "other member before you start it.\n";
+                         "other member before you\nstart that member.\n";
             return exit_ok;
         });
 }

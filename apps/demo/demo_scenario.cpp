@@ -232,7 +232,7 @@ void act_together(DemoHarness& demo, int tries = 3) {
     act["event"] = "action_due";
     const Events acts = demo.await_event(members, act);
     demo.narrate(members[0]->name() +
-                 " requests a vote on a timed action: all members \"close breaker 7\" in 1.5 s." +
+                 " requests a vote on a timed action: \"close breaker 7\", due in 1.5 s." +
                  outcome + " All members then act within " +
                  milliseconds(last(acts, "actual_ns") - last(acts, "scheduled_ns")) +
                  " of the scheduled time.");

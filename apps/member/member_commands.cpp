@@ -208,7 +208,7 @@ constexpr Command command_table[] = {
     {{"send-ordered", "TEXT", "like send, but through the log, in total order"},
      parse_send<command::SendOrdered>},
     {{"send-leader", "TEXT", "send a message to the leader"}, parse_send<command::SendToLeader>},
-    {{"send-member", "MEMBER TEXT", "send to one member; - replies to the last direct message"},
+    {{"send-member", "MEMBER TEXT", "send to MEMBER (- is the sender of the last direct message)"},
      parse_send_member},
     {{"ask", "MEMBER TIMEOUT_MS TEXT", "send a question to one member and wait for its answer"},
      parse_ask},
@@ -216,7 +216,7 @@ constexpr Command command_table[] = {
     {{"publish", "TOPIC TEXT", "send a message to the subscribers of TOPIC"}, parse_publish},
     {{"subscribe", "[TOPIC]", "receive the messages whose topic begins with TOPIC"},
      parse_subscribe},
-    {{"set-property", "NAME [VALUE]", "set a property of this member, or remove it if no VALUE"},
+    {{"set-property", "NAME [VALUE]", "set a property of this member; omit VALUE to remove it"},
      parse_set_property},
     {{"create", "[--ephemeral] [--sequential] [--parents] PATH [DATA]", "create a registry node"},
      parse_create},
@@ -253,7 +253,7 @@ constexpr Command command_table[] = {
       "change the group's timing; all values are in ms"},
      parse_retime},
     {{"help", "", "list these commands"}, parse_plain<command::Help>},
-    {{"leave", "", "leave the group; exit if this process is in no other"},
+    {{"leave", "", "leave the group, and exit unless still in another group"},
      parse_plain<command::Leave>},
 };
 

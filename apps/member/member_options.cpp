@@ -25,9 +25,9 @@ OptionGroups member_options() {
         ("group", none(), "group to join, as TYPE.INSTANCE (required)")
         ("name", none(), "name that other members see, 1 to 64 characters (default: host name and process id)")
         ("kind", text("coordinated"), "coordinated: a Raft group with a leader; membership (alias: default): only membership and messaging")
-        ("size", text("3"), "planned number of members, running or not and excluding observers, 1 to 1000")
+        ("size", text("3"), "planned number of members, whether running or not, 1 to 1000; observers do not count")
         ("max-voters", text("7"), "maximum number of Raft voters (seats); an odd number from 1 to 15")
-        ("role", text("member"), "member; observer (never a Raft voter, and takes no part in founding); or witness (a Raft voter that stores no application data and never leads)");
+        ("role", text("member"), "member; observer (never a Raft voter, and takes no part in founding the group); or witness (a Raft voter that stores no application data and never leads)");
     all.add("Leadership").add_options()
         ("priority", none(), "leadership priority, 0 to 255; the leader hands over to an up-to-date member with a higher priority (default: 0, or 1 for quorate run)")
         ("component-timeout", text("0"), "give up leadership after this many ms without a line on standard input, up to 86400000; 0 disables the timeout");
@@ -48,7 +48,7 @@ OptionGroups member_options() {
         ("election-min-ms", text("150"), "minimum election timeout, in ms; less than --election-max-ms")
         ("election-max-ms", text("300"), "maximum election timeout, in ms; less than --peer-timeout-ms")
         ("peer-timeout-ms", text("1000"), "evict a member after this many ms without a message from it, up to 86400000")
-        ("refound-after-ms", text("10000"), "without --data-dir: found the group again after this many ms without a quorum; at least --election-max-ms, or never");
+        ("refound-after-ms", text("10000"), "abandon the group and form it again after this many ms without a quorum; at least --election-max-ms, or never; does not apply with --data-dir");
     all.add("Timed actions and real time").add_options()
         ("clock", text("realtime"), "clock for timed actions: realtime, tai, monotonic (one host only), or group (the group's own timeline)")
         ("clock-error-us", none(), "error bound of the clock for timed actions, in microseconds, 0 to 3600000000; not for --clock group (default: the kernel's estimate)")
@@ -269,7 +269,8 @@ OptionGroups doctor_options() {
     all.add("Connectivity check")
         .add_options()(
             "expect", po::value<std::string>()->default_value("0"),
-            "number of other members or doctors that must be discovered within 5 s, 0 to 1000");
+            "number of peers that must be discovered within 5 s, 0 to 1000; a peer is a member or "
+            "another run of quorate doctor");
     return all;
 }
 

@@ -180,8 +180,8 @@ MemberCommand parse_view(Words words) {
 
 MemberCommand parse_transaction(Words words) {
     const std::string usage =
-        R"(expects a JSON array of {"do": "check", "create", "set" or "remove", "path": "...", )"
-        R"("data": "...", "version": N})";
+        R"(expects a JSON array of parts such as {"do": "set", "path": "...", "data": "...", )"
+        R"("version": N}, where "do" is check, create, set or remove)";
     if (Words(words).at_end()) return command::Bad{usage};
     const auto list = parse_strict_json(words.remaining_text());
     if (!list) return command::Bad{usage + "; " + list.error().message};
