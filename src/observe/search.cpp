@@ -162,8 +162,8 @@ Error Search::not_found_error() const {
         const char* before = "; other groups found: ";
         for (const std::string& group : other_groups_) why += std::exchange(before, ", ") + group;
         why +=
-            "; specify the beacon that its members use (InspectorOptions::beacon) or a member's "
-            "endpoint (InspectorOptions::seeds)";
+            "; specify the group's beacon (InspectorOptions::beacon) or a member's endpoint "
+            "(InspectorOptions::seeds)";
     }
     if (failure_) why += (why.empty() ? "" : "; ") + failure_->message;
     return {ErrorCode::no_answer, "no member of " + options_.group + " was found: " + why};
