@@ -21,9 +21,10 @@ Result<Index> Raft::change_configuration(Moment, std::vector<MemberId> voters,
             "only the leader can change the configuration: send the request to the leader"};
     }
     if (leading_.transfer || change_in_progress() || !established()) {
-        return Error{ErrorCode::would_block,
-                     "a leadership transfer, a configuration change or this leader's first entry "
-                     "is still pending: retry when it has completed"};
+        return Error{
+            ErrorCode::would_block,
+            "cannot change the configuration yet: retry when no leadership transfer or "
+            "other change is in progress and the leader has committed an entry in its term"};
     }
     const Configuration& now_in_force = configuration();
     const std::uint32_t wanted_seats = seats.value_or(now_in_force.seats);
@@ -41,7 +42,8 @@ Result<Index> Raft::change_configuration(Moment, std::vector<MemberId> voters,
     if (!is_sound(*next)) {
         return Error{ErrorCode::bad_argument,
                      "invalid configuration: expected at least one seat, each member listed once "
-                     "as a voter or a learner, and at most half of the voters as witnesses"};
+                     "as a voter or a learner, and at most half of the voters as witnesses; "
+                     "every witness must be a voter"};
     }
     if (next->is_witness(options_.self)) {
         return Error{ErrorCode::bad_argument,

@@ -24,7 +24,7 @@ Result<> Raft::transfer_leadership(Moment now, MemberId target) {
         if (!is_among(target, voters) || configuration().is_witness(target)) {
             return Error{
                 ErrorCode::unknown_member,
-                "cannot transfer leadership to that member: choose a voter that is not a witness"};
+                "cannot transfer leadership: the target must be a voter and must not be a witness"};
         }
         if (target == options_.self) return Done{};
         if (wish_of(target) < 0) {
