@@ -40,9 +40,10 @@ bool rest(const std::stop_token& stop, Duration time) {
 /// null `source` means that only witnesses respond.
 const char* find_why_no_registry(const StatusSample* source) {
     if (source == nullptr)
-        return "Only a witness is responding, and a witness does not store the registry.";
+        return "Only witnesses are responding, and they do not store the registry.";
     const GroupStatus& status = source->response->status;
-    if (status.state == State::outside) return "There is no registry until the group has formed.";
+    if (status.state == State::outside)
+        return "No registry is available until a responding member has joined the group.";
     return status.incarnation ? nullptr : "A leaderless group (kind membership) has no registry.";
 }
 

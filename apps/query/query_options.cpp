@@ -300,7 +300,7 @@ Manual members_manual() {
         "Lists the members of a group as one running member sees them. Each line has a\n"
         "member's id, name, role and address, and marks voters, the leader, and members\n"
         "that have gone silent.\n",
-        "  # List the members of its group:\n"
+        "  # List the members of the group:\n"
         "  quorate members --group plant.A\n");
 }
 Manual watch_manual() {
@@ -318,7 +318,7 @@ Manual elections_manual() {
         "elections",
         "Lists the recent elections that a running member has seen, oldest first, with\n"
         "the cause, the winner, the duration and the votes of each.\n",
-        "  # List the elections of its group:\n"
+        "  # List the elections that this member has seen:\n"
         "  quorate elections --group plant.A\n");
 }
 

@@ -61,7 +61,7 @@ std::string title_of(const ElectionRecord& election) {
         case ElectionOutcome::kept:
             return who(election.leader_name, election.leader) + " remained the leader";
         case ElectionOutcome::given_up:
-            return "the incarnation was abandoned without a leader";
+            return "this member left the group's incarnation before a leader was elected";
     }
     return "";
 }

@@ -140,7 +140,7 @@ void add_copy_options(po::options_description& described) {
         ("to-auth", text(), "USER:PASSWORD for TO; visible to other users in the process list")
         ("map", po::value<std::vector<std::string>>(), "replace an identity in ACLs, as SCHEME:ID=SCHEME:ID; may be repeated")
         ("patience-ms", text()->default_value(std::to_string(usual.patience.count())), "fail if FROM or TO is unreachable for this many ms, 0 to 4294967295; --follow has no limit once both have been reached")
-        ("most-steps", text()->default_value(std::to_string(usual.most_steps)), "maximum number of increments to reproduce a node's version or sequence counter on Apache ZooKeeper, 0 to 4294967295");
+        ("most-steps", text()->default_value(std::to_string(usual.most_steps)), "if TO is Apache ZooKeeper, how many times copy may increment a node's version or sequence counter to match FROM, 0 to 4294967295");
     // clang-format on
 }
 

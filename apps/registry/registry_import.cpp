@@ -53,9 +53,10 @@ Result<ImportedNode> parse_node(const std::string& line) {
     if (!is_node_description(*json)) {
         if (auto known = check_json_keys(*json, {"path", "data"}); !known) return known.error();
     } else if (json->at("ephemeral") != false) {
-        return Error{ErrorCode::bad_argument,
-                     "an ephemeral node cannot be imported: remove the line, or use export, which "
-                     "omits such nodes"};
+        return Error{
+            ErrorCode::bad_argument,
+            "an ephemeral node cannot be imported: remove the line, or create the input with "
+            "quorate registry export, which omits ephemeral nodes"};
     }
     auto path = json_string_at(*json, "path");
     if (!path) return path.error();

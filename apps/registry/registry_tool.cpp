@@ -199,7 +199,7 @@ constexpr Operation operation_table[] = {
     {"tree", "[PATH]", "print a node and all its descendants", 0, 1, tree},
     {"watch", "PATH", "poll a node and print it when it has changed", 1, 1, watch},
     {"export", "[PATH]", "print a subtree as JSON lines, without ephemeral nodes", 0, 1, write_out},
-    {"import", "", "create or update nodes from export's format on stdin", 0, 0, read_in},
+    {"import", "", "create or update nodes from JSON lines on standard input", 0, 0, read_in},
     {"copy", "FROM TO [PATH]", "copy a subtree between two ZooKeeper ensembles", 2, 3, nullptr},
 };
 

@@ -42,8 +42,8 @@ Finding examine_tcp_reset() {
     return {"tcp_reset", Verdict::warning,
             "quorate run cannot reset its program's TCP connections: neither pidfd_getfd nor "
             "SOCK_DESTROY is permitted",
-            "After a partition, the program's last write can arrive when another member's program "
-            "is already active.",
+            "After a partition, data that the stopped program had sent can still be delivered "
+            "while another member's program is active.",
             "Grant CAP_NET_ADMIN, or set SO_LINGER {1, 0} on the program's sockets."};
 }
 
@@ -55,14 +55,17 @@ Finding examine_deadline(int guard_priority, int program_priority, const KillTim
         (guard_priority > 0 ? "real-time priority " + std::to_string(guard_priority)
                             : "no real-time priority");
     if (timer.works() && !KillTimer::can_be_starved()) {
-        return {"guard", Verdict::ok,
-                guard + ", and a kernel timer kills the program even if it starves the guard", "",
-                ""};
+        return {
+            "guard", Verdict::ok,
+            guard + ", and a kernel timer enforces the lease even if the program starves the guard",
+            "", ""};
     }
     const std::string what =
-        guard + (timer.works() ? ", and a real-time program can delay this kernel's timers"
-                               : ", and its kernel timer does not work (it needs Linux 5 or later, "
-                                 "and TCP on 127.0.0.1)");
+        guard +
+        (timer.works()
+             ? ", and on this kernel a real-time program can delay the guard's backup kill timer"
+             : ", and its backup kill timer does not work (the timer needs "
+               "Linux 5 or later, and TCP on 127.0.0.1)");
     const bool is_top = guard_priority == top_priority;
     if (is_top && program_priority < top_priority) {
         return {"guard", Verdict::ok, what + ": keep the program below priority 99", "", ""};

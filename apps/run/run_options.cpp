@@ -17,7 +17,7 @@ OptionGroups run_options() {
         ("warm", po::bool_switch(), "keep PROGRAM running on every member; it reads the lines \"active EPOCH TERM\" and \"standby\" from descriptor $QUORATE_FD")
         ("alive-within", none(), "kill PROGRAM unless it sends WATCHDOG=1 with sd_notify(3) at least this often, in ms, 1 ms to 1 year (default: no watchdog)")
         ("start-within", none(), "time allowed for PROGRAM's first WATCHDOG=1 or READY=1, in ms, 1 ms to 1 year (default: --alive-within)")
-        ("stop-within", none(), "send SIGTERM (with --warm, the line \"standby\") to PROGRAM this many ms before the lease expires; at least 1 and less than --election-min-ms, and shortened with a warning if the timing leaves less (default: 33 with --profile lan)")
+        ("stop-within", none(), "send SIGTERM (with --warm, the line \"standby\") to PROGRAM this many ms before an unrenewed lease expires; at least 1 and less than --election-min-ms; a value too long for the group's timing is shortened with a warning (default: 33 with --profile lan)")
         ("on-active", none(), "shell command to run before PROGRAM becomes active; the member gives up the lease if it fails or runs for over 10 s")
         ("on-standby", none(), "shell command to run at startup, and whenever PROGRAM stops being active; killed after 10 s")
         ("clean-up", po::bool_switch(), "run only the --on-standby command and exit, without joining the group; PROGRAM is not needed");
@@ -156,8 +156,8 @@ Manual run_manual() {
             "must read these lines in the same thread that acts.\n"
             "\n"
             "SIGINT, SIGTERM and SIGHUP stop both PROGRAM and the member. Standard input goes\n"
-            "to PROGRAM, so --component-timeout detects a hang of quorate run itself; its\n"
-            "default, 0, means the value of --election-max-ms here.\n",
+            "to PROGRAM, so --component-timeout does not monitor input: it detects a hang of\n"
+            "quorate run itself, and its default, 0, means the value of --election-max-ms.\n",
         .options = run_options(),
         .chapters =
             {{"The environment of PROGRAM",

@@ -142,7 +142,8 @@ bool RunSession::clear_up_after_guard() {
     guard_.reset();
     if (!exits_)
         output_.complain(
-            "the guard process that supervises the program was killed or stalled: restarting it");
+            "the guard process, which supervises the program, died or stalled: starting a new "
+            "guard");
     if (program_ != 0) take({GuardReport::Kind::ended, SIGKILL});
     plan_.owes_standby = may_act() || state_ == LeaseState::released;
     state_ = LeaseState::no_guard;

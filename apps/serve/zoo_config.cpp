@@ -46,7 +46,7 @@ Result<std::uint64_t> parse_my_id(const std::string& text) {
         const auto [end, error] = std::from_chars(word.data(), last, number);
         if (error != std::errc() || end != last) {
             if (id) break;
-            return wrong("myid must hold only the N of this server's server.N, not " +
+            return wrong("myid must hold only the N from the server.N line for this server, not " +
                          quoted(without_controls(word.substr(0, max_shown))));
         }
         if (id && *id != number) {
@@ -54,7 +54,8 @@ Result<std::uint64_t> parse_my_id(const std::string& text) {
         }
         id = number;
     }
-    if (!id) return wrong("myid is empty: write the N of this server's server.N into it");
+    if (!id)
+        return wrong("myid is empty: it must hold the N from the server.N line for this server");
     return *id;
 }
 
@@ -66,14 +67,16 @@ Result<EnsembleConfig> take_servers(ZooSettings& settings) {
     const bool names_file = settings.has("dynamicConfigFile");
     const std::string file = settings.take("dynamicConfigFile");
     if (names_file && file.empty() && own_lines.empty()) {
-        return wrong("dynamicConfigFile is empty: name the file, or remove the line to run alone");
+        return wrong(
+            "dynamicConfigFile is empty: set it to a file name, or remove the line to run "
+            "standalone");
     }
     if (file.empty()) return parse_ensemble(own_lines);
     const std::string where = "dynamicConfigFile: ";
     if (!own_lines.empty())
         return wrong(where +
-                     "the main file also has server.N lines: remove either those lines or "
-                     "dynamicConfigFile");
+                     "this setting cannot be combined with server.N lines in the same file: remove "
+                     "either those lines or dynamicConfigFile");
     const auto text = read_text_file(file);
     if (!text) return wrong(where + text.error().message);
     ZooSettings dynamic(*text);
@@ -112,8 +115,8 @@ std::optional<Error> take_server_identity(const Result<std::string>& my_id, bool
                                           ZooConfig& config) {
     const auto& servers = config.ensemble.servers;
     if (!my_id) {
-        return wrong("myid in dataDir must hold the N of this server's server.N: " +
-                     my_id.error().message);
+        return wrong(my_id.error().message +
+                     "; myid in dataDir must hold the N from the server.N line for this server");
     }
     const auto own_id = parse_my_id(*my_id);
     if (!own_id) return own_id.error();
