@@ -42,8 +42,8 @@ std::optional<Error> find_problem_in_path(std::string_view path) {
     while (!path.empty()) {
         if (!is_valid_component(take_part(path))) {
             return problem(
-                "invalid path: each component must be non-empty UTF-8 without control or reserved "
-                "characters, and not . or ..");
+                "invalid path: each component must be non-empty UTF-8, must not be . or .., and "
+                "must not contain control characters, U+E000 to U+F8FF or U+FFF0 to U+FFFF");
         }
     }
     return std::nullopt;

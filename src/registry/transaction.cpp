@@ -259,7 +259,8 @@ std::optional<Error> Transaction::find_excess_in_data(std::string_view path,
         "data too large: " + std::to_string(data.size()) +
             (data.size() > max_data_bytes
                  ? " bytes, the limit is 16 MiB"
-                 : " bytes, the limit is 1,000,000 bytes until all members are updated"));
+                 : " bytes, the limit is 1,000,000 bytes until every member runs a version of "
+                   "quorate that supports 16 MiB"));
 }
 
 bool Transaction::has_room(std::size_t bytes, std::size_t former) const {
