@@ -185,7 +185,8 @@ Turn::Turn(Need need, std::initializer_list<py::handle> objects) : outer_(innerm
     if (need_ == needed) {
         if (Component::in_actuator) {
             raise({ErrorCode::bad_argument,
-                   "an actuator may only send and query its group: make this call from a handler"});
+                   "an actuator may only send to its group and query it: make this call from a "
+                   "handler"});
         }
         if (!component_->enter()) {
             raise({ErrorCode::would_block,

@@ -352,7 +352,7 @@ py::object run_handler(const SharedObject& handler, std::initializer_list<py::ha
         result.attr("close")();
         throw py::type_error(
             "a handler cannot be a coroutine function: use `async for event in group`, "
-            "or create a task in a regular function");
+            "or a regular handler that calls asyncio.create_task()");
     }
     return result;
 }

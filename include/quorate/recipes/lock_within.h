@@ -45,7 +45,7 @@ Result<Lock> lock_within(Dispatcher& dispatcher, Registry& registry, const std::
         if (in_vain > 1000) {
             return Error{ErrorCode::bad_argument,
                          path + ": cannot wait for the lock inside a handler or with pull_events(), "
-                                "where dispatch() runs no handlers"};
+                                "where dispatch() runs no handlers: use Lock::on_granted()"};
         }
     }
     lock.on_granted({});
