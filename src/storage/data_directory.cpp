@@ -74,8 +74,8 @@ Result<consensus::Founding> refound(const consensus::StateMachine& machine, Memb
     const consensus::MemberRecord* record = machine.find_member(self);
     if (record == nullptr) {
         return unusable_directory(path,
-                                  "the member had left the group or been evicted: recover from "
-                                  "another member's directory");
+                                  "it belongs to a member that left the group or was evicted: "
+                                  "recover from another member's directory");
     }
     if (record->role != Role::member) {
         return unusable_directory(
@@ -159,7 +159,7 @@ Result<std::string> recover_data(const std::string& path) {
     if (!metadata_file) return metadata_file.error();
     std::uint64_t seed = 0;
     if (getrandom(&seed, sizeof seed, 0) != sizeof seed) {
-        return unusable_directory(path, "getrandom() failed, so no new ids can be generated");
+        return unusable_directory(path, "getrandom() failed, so recovery cannot generate new ids");
     }
     base::Random random(seed);
     const storage::Survey found = survey(**folder, metadata_file->metadata.owner);

@@ -162,7 +162,8 @@ Result<std::unique_ptr<RealFolder>> RealFolder::lock(const std::string& path) {
         return Error{
             ErrorCode::unusable_data,
             "the data directory " + path +
-                " is in use by another member: stop that process, or use another directory"};
+                " is in use by another member, or by a repair or recovery: stop the member, wait "
+                "for the repair or recovery to finish, or use another directory"};
     }
     return std::unique_ptr<RealFolder>(new RealFolder(path, std::move(folder), std::move(held)));
 }
