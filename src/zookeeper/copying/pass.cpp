@@ -135,7 +135,7 @@ Pass::Plan Pass::plan_for(Node& node) {
         sides_.failure =
             Error{ErrorCode::not_empty,
                   "TO has the ephemeral znode " + shown(node) +
-                      ", so clients are using it: check that FROM and TO are not swapped, then "
+                      ", so clients are using TO: check that FROM and TO are not swapped, then "
                       "stop those clients or copy only paths that they do not use"};
         return Plan::skip;
     }
@@ -217,7 +217,9 @@ Pass::Plan Pass::plan_for_both(Node& node) {
     // source's. So a newer "/" is not a conflict if it is unmodified or has the source's data.
     const bool is_root = sides_.to.whole(node.path) == "/";
     if (is_newer && !trims_ && !(is_root && (to.version == 0 || to.data == from.data))) {
-        spare(node, "the znode on TO is newer or unrelated: use CopyOptions::trim to overwrite it");
+        spare(node,
+              "the znode on TO is newer than the znode on FROM, or unrelated to it: use "
+              "CopyOptions::trim to overwrite the znode on TO");
         return Plan::children_only;
     }
     // Check whether only recreating the znode can make it equal. No server can lower the counter

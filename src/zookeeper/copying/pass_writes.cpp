@@ -14,7 +14,7 @@ constexpr auto every_version = static_cast<std::uint32_t>(-1);
 
 std::string why_refused(Code code, const ZnodeState& source) {
     if (code == Code::no_access) {
-        return "an ACL on TO forbids the change: log in there as the super user";
+        return "an ACL on TO forbids the change: log in to TO as the super user";
     }
     if (code == Code::unusable_access_list) return "TO rejected the znode's ACL as invalid";
     if (code == hung_up || code == Code::bad_arguments) {

@@ -178,9 +178,9 @@ private:
         if (!sides_.await() || can_watch_) return;
         sync();  // reconnects, because a server without addWatch closes the connection
         if (options_.follow_while) {
-            sides_.report({.text = "FROM does not support recursive watches, or denied this one: "
-                                   "following FROM by "
-                                   "repeated full passes instead"});
+            sides_.report({.text =
+                               "FROM does not support recursive watches or refused to set one, so "
+                               "the copy detects changes by reading the whole tree repeatedly"});
         }
     }
 

@@ -175,8 +175,8 @@ std::optional<std::string> Target::find_objection(std::string_view path, const A
         return "on TO the znode would be in /zookeeper, which is reserved for the servers";
     for (const registry::Access& entry : list) {
         if (entry.identity.starts_with("digest:") && entry.identity.ends_with(":x")) {
-            return "FROM masks the password digests in the znode's ACL: log in there as the super "
-                   "user";
+            return "FROM masks the password digests in the znode's ACL: log in to FROM as the "
+                   "super user";
         }
     }
     if (auto excess = supports_set_stat_ ? find_excess_for_quorate(whole, list)
@@ -286,9 +286,9 @@ Acl Target::working_list() {
     if (own.starts_with("ip:") && !options_.dry_run &&
         !std::exchange(has_warned_of_address_, true)) {
         sides_.report(
-            {.text = "no login was given for TO, so znodes whose ACLs would block the copy "
-                     "grant all permissions to " +
-                     own + " until they are fully copied"});
+            {.text = "no login was given for TO: if a znode's ACL would block the copy, the copy "
+                     "will grant all permissions to " +
+                     own + " on that znode until the znode is fully copied"});
     }
     return {{own, registry::may_do_all}};
 }

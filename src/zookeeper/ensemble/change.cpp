@@ -98,10 +98,12 @@ std::optional<RequestDone> Change::find_refusal() const {
     for (std::size_t i = 0; i < parts_.size(); ++i) {
         if (auto wrong = find_problem_in_part(parts_[i])) return refused(i, std::move(*wrong));
         if (parts_.size() > 1 && stands_alone(parts_[i])) {
-            return refused(i, {ErrorCode::bad_argument,
-                               path_of_part(parts_[i]) +
-                                   ": cannot create a container or expiring (TTL) node in a "
-                                   "transaction on an ensemble: create it in a separate request"});
+            return refused(i,
+                           {ErrorCode::bad_argument,
+                            path_of_part(parts_[i]) +
+                                ": on an ensemble, a container or expiring (TTL) node cannot be "
+                                "created together with other operations: create it in a separate "
+                                "request"});
         }
     }
     return std::nullopt;

@@ -177,9 +177,10 @@ Request OpenedRegistry::Impl::issue(ensemble::QueuedRequest asked, Completion do
                      "this registry's session was closed by leave(): call open_registry() again"};
     }
     if (outstanding_.size() >= MemberOptions{}.mailbox_commands) {
-        return Error{ErrorCode::would_block, std::to_string(outstanding_.size()) +
-                                                 " requests are outstanding: dispatch their "
-                                                 "outcomes, then try again"};
+        return Error{ErrorCode::would_block,
+                     std::to_string(outstanding_.size()) +
+                         " requests are outstanding, which is the limit: call dispatch() "
+                         "until some of them have completed, then try again"};
     }
     asked.request = ++last_request_;
     if (asked.change) asked.change->number(asked.request);
@@ -290,8 +291,8 @@ Result<RequestDone> OpenedRegistry::Impl::await(const Request& request, Duration
         pollfd more{events_wait_.get(), POLLIN, 0};
         if (group::wait_until({&more, 1}, deadline) == group::Woken::timeout) {
             return Error{ErrorCode::unknown_outcome,
-                         "timed out waiting for the request: call await() again or dispatch() to "
-                         "receive its outcome"};
+                         "timed out waiting for the request: to receive its outcome, call await() "
+                         "again or call dispatch()"};
         }
     }
 }

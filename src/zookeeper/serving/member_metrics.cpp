@@ -73,7 +73,8 @@ void add_leader_metrics(const GroupStatus& status, const GroupMetrics& group,
             ++(member.role == Role::observer ? observers : member.voter ? voters : without_seat);
     }
     to.gauge("learners", heard, "Other servers in contact with the leader, including observers.");
-    to.gauge("followers", heard, "Same as learners, under the name used up to ZooKeeper 3.5.");
+    to.gauge("followers", heard,
+             "Alias of the learners metric; ZooKeeper used this name up to 3.5.");
     to.gauge("synced_followers", voters, "Voting followers that are in sync with the leader.");
     to.gauge("synced_non_voting_followers", without_seat,
              "Non-voting followers that are in sync with the leader.");
