@@ -117,7 +117,7 @@ void describe_standing(Describer& to) {
     to.gauge("term", "The current Raft term.", [](const GroupMetrics& m) { return m.term; });
     to.gauge("epoch", "The epoch of the group's incarnation; 0 if this member has not joined one.",
              [](const GroupMetrics& m) { return m.epoch; });
-    to.gauge("commit_index", "Index of the last committed log entry.",
+    to.gauge("commit_index", "Index of the last log entry that this member knows to be committed.",
              [](const GroupMetrics& m) { return m.commit_index; });
     to.gauge("log_entries", "Number of log entries held in memory.",
              [](const GroupMetrics& m) { return m.log_entries; });
@@ -129,7 +129,8 @@ void describe_standing(Describer& to) {
 
 void describe_leadership(Describer& to) {
     to.labelled("leader_changes_total",
-                "Number of times that this member saw a leader elected, by the election's trigger.",
+                "Number of times that this member saw a leader elected. The trigger label gives "
+                "the cause of the election.",
                 MetricType::Counter, [](FamilyBuilder& family, const NamedMetrics& of) {
                     for (std::size_t i = 0; i < election_triggers; ++i) {
                         const auto trigger = static_cast<ElectionTrigger>(i);
@@ -155,12 +156,14 @@ void describe_leadership(Describer& to) {
 
 void describe_worker(Describer& to) {
     to.histogram("loop_lateness_seconds",
-                 "How long after their deadlines the worker's loop iterations began.",
+                 "Delay from the deadline of a worker loop iteration to its start.",
                  [](const GroupMetrics& m) -> const DurationHistogram& { return m.loop_lateness; });
     to.histogram(
-        "action_lateness_seconds", "How long after their scheduled times timed actions fired.",
+        "action_lateness_seconds", "Delay from a timed action's scheduled time to its firing.",
         [](const GroupMetrics& m) -> const DurationHistogram& { return m.actions.lateness; });
-    to.counter("actions_missed_total", "Number of timed actions that could not be fired in time.",
+    to.counter("actions_missed_total",
+               "Number of timed actions that this member missed, for example because it woke up "
+               "late or its clock was not synchronised.",
                [](const GroupMetrics& m) { return m.actions.missed; });
     to.gauge("mailbox_commands",
              "Number of requests from the component that are queued for the worker thread.",

@@ -59,8 +59,9 @@ void GroupLoop::Impl::recover(io::LogStore::Stored stored) {
     // replay_from.
     const MemberOptions& member = context_.options.member;
     ReplayedLog again = replay_log(stored, member.role, member.replay_from);
-    context_.log_info("recovered from the data directory: run " + std::to_string(context_.run) +
-                      ", applied index " + std::to_string(stored.applied));
+    context_.log_info("recovered from the data directory: this is run " +
+                      std::to_string(context_.run) + ", applied index " +
+                      std::to_string(stored.applied));
     sizes_.came_back(again.machine->coming_size());
     armed_actions_.acted_before(stored.acted);
     if (stored.rebooted) armed_actions_.note_reboot();
@@ -183,7 +184,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     inside_->own_votes.fail_early(ErrorCode::lost,
                                   "the group was reset, and its open polls were lost");
     inside_->syncs.fail_all(ErrorCode::no_quorum,
-                            "the group was reset: retry after the next joined event");
+                            "the group was reset: retry when this member has joined again");
     for (const auto& [id, poll] : group_.machine->open_polls())
         inside_->own_votes.report_lost(poll);
     armed_actions_.disarm_all("the group was reset after the action was agreed");
@@ -191,7 +192,9 @@ void GroupLoop::Impl::give_up(const std::string& why) {
     fail_early_requests(ErrorCode::no_quorum,
                         "the group was reset before the request was sent to a leader");
     inside_->leadership_transfer.fail("the group was reset during the leadership transfer");
-    questions_.end_all(ErrorCode::lost, "the group was reset, and this member has a new id");
+    questions_.end_all(
+        ErrorCode::lost,
+        "the group was reset before the question was answered, and this member has a new id");
     leave_incarnation();
     reset_identity();
     joining_.stop();
@@ -254,7 +257,8 @@ bool GroupLoop::Impl::is_overruled() {
 /// happen in a durable group after a data directory was restored from a backup. A member with a
 /// data directory stops, and a member without one abandons its incarnation.
 void GroupLoop::Impl::give_way_to(MemberId leader) {
-    if (context_.run == 0) return give_up("the leader's log conflicts with committed entries");
+    if (context_.run == 0)
+        return give_up("the leader's log conflicts with this member's committed entries");
     refuse(
         "committed entries in the data directory conflict with the group's log: this member or the "
         "others were restored from an outdated copy. Run `quorate repair` on this data directory "

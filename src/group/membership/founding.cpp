@@ -157,7 +157,7 @@ void Founding::answered(const wire::Header& from, const wire::FoundingAck& answe
 void Founding::on_turn() {
     const Nanos age = context_.time.elapsed - own_->sent;
     if (age >= age_limit()) {
-        abandon("too few members accepted in time");
+        abandon("too few members accepted it in time");
         return;
     }
     const Nanos timeout = context_.timing().election_min / 2;

@@ -15,9 +15,9 @@ Nanos Leadership::hung_at() const {
 void Leadership::on_turn() {
     if (const bool hung = context_.now() >= hung_at(); hung != hung_) {
         hung_ = hung;
-        context_.log_info(
-            hung ? "declining leadership: the component has been unresponsive for component_timeout"
-                 : "the component is responsive again");
+        context_.log_info(hung ? "declining leadership: the component is unresponsive "
+                                 "(component_timeout has expired)"
+                               : "the component is responsive again");
     }
     declines_ = hung_ || context_.now() < resigned_until_;
     report_lease();  // The lease may have expired.

@@ -39,8 +39,9 @@ std::optional<Error> Messages::check_receiver(MemberId to) const {
     const MemberRecord* member = group_.find(to);
     if (!context_.joined) return Error{ErrorCode::unknown_member, not_in_the_group};
     if (member == nullptr) {
-        return Error{ErrorCode::unknown_member,
-                     "member " + to.hex() + " is not in the roster: check the list of members"};
+        return Error{
+            ErrorCode::unknown_member,
+            "member " + to.hex() + " is not in the roster: use an id that members() returns"};
     }
     if (member->role == Role::witness) {
         return Error{ErrorCode::unknown_member,
@@ -111,12 +112,12 @@ void Messages::flush(Batch& batch) {
         if (taken) {
             context_.done(request);
         } else {
-            context_.failed(request, ErrorCode::would_block,
-                            to_group
-                                ? "the message was not sent to at least one member, whose send "
-                                  "queue is full: send less, or wait until that member is evicted"
-                                : "the send queue to that member is full: retry when earlier "
-                                  "requests have completed");
+            context_.failed(
+                request, ErrorCode::would_block,
+                to_group ? "at least one member missed the message because the send queue to it is "
+                           "full: send less, or wait until that member catches up or is evicted"
+                         : "cannot send the message: the send queue to its recipient is full; "
+                           "retry after a short delay");
         }
     }
 }

@@ -19,9 +19,9 @@ void Questions::ask(io::Ask& command) {
         return;
     }
     asked_.erase(number);
-    context_.failed(
-        command.request, ErrorCode::would_block,
-        "the send queue to that member is full: retry when earlier requests have completed");
+    context_.failed(command.request, ErrorCode::would_block,
+                    "cannot ask the question: the send queue to its recipient is full; retry after "
+                    "a short delay");
 }
 
 void Questions::answer(io::Answer& command) {
@@ -29,16 +29,17 @@ void Questions::answer(io::Answer& command) {
         std::find_if(waiting_.begin(), waiting_.end(),
                      [&](const Waiting& waiting) { return waiting.question == command.question; });
     if (question == waiting_.end() || !group_.has(question->from)) {
-        context_.failed(command.request, ErrorCode::too_late,
-                        "cannot answer the question: it was already answered, it is too old, or "
-                        "its sender is no longer in the group");
+        context_.failed(
+            command.request, ErrorCode::too_late,
+            "cannot answer the question: it is unknown or already answered, it was dropped to make "
+            "room for newer questions, or its sender is no longer in the group");
         return;
     }
     if (!send(question->from, wire::AppMessage::Address::answer, question->number,
               std::move(command.data))) {
         context_.failed(command.request, ErrorCode::would_block,
                         "cannot answer the question: the send queue to its sender is full; retry "
-                        "when earlier requests have completed");
+                        "after a short delay");
         return;
     }
     waiting_.erase(question);
@@ -90,7 +91,7 @@ void Questions::on_heartbeat() {
         if (!group_.has(asked.to)) {
             context_.failed(
                 asked.request, ErrorCode::unknown_member,
-                "the member left the group or was evicted before answering the question");
+                "the recipient left the group or was evicted before answering the question");
         } else if (asked.until <= context_.now()) {
             context_.failed(asked.request, ErrorCode::timeout, "timed out waiting for the answer");
         } else {

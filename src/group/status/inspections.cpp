@@ -110,13 +110,14 @@ std::optional<Error> Inspections::check_registry_available() const {
                      "a leaderless group (kind membership) has no registry"};
     }
     if (context_.options.member.role == Role::witness) {
-        return Error{
-            ErrorCode::bad_argument,
-            "this member is a witness and has no copy of the registry: query another member"};
+        return Error{ErrorCode::bad_argument,
+                     "the queried member is a witness and has no copy of the registry: query "
+                     "another member"};
     }
     if (!group_.machine || !context_.joined) {
-        return Error{ErrorCode::no_quorum,
-                     "this member has not joined a group yet: retry, or query another member"};
+        return Error{
+            ErrorCode::no_quorum,
+            "the queried member has not joined a group yet: retry, or query another member"};
     }
     return std::nullopt;
 }

@@ -82,7 +82,7 @@ void InprocSocket::receive_bytes(void* data, std::size_t size) {
     const auto received = undisturbed(
         [&] { return socket_->recv(zmq::mutable_buffer(data, size), zmq::recv_flags::dontwait); });
     QUORATE_CHECK(received && received->size == size,
-                  "a message must be sent before it is counted and received");
+                  "a message of the expected size must be waiting when the inproc socket is read");
 }
 
 InprocContext::InprocContext(std::unique_ptr<zmq::context_t> context)

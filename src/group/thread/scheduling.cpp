@@ -39,14 +39,14 @@ Result<> set_policy(const ThreadOptions& options, const std::string& thread, Sec
                           ? pthread_setschedparam(pthread_self(), policy, &parameters)
                           : EPERM;
     if (error == 0) return Done{};
-    return refused(
-        "cannot set ThreadOptions::policy " + std::string(to_string(options.policy)) +
-            " with ThreadOptions::priority " + std::to_string(options.priority) + " for the " +
-            thread + " thread",
-        error,
-        "grant the process CAP_SYS_NICE, or raise its limit RLIMIT_RTPRIO (ulimit -r, "
-        "LimitRTPRIO=) to that priority; a seccomp filter (SystemCallFilter=) must allow "
-        "sched_setscheduler");
+    return refused("cannot set ThreadOptions::policy " + std::string(to_string(options.policy)) +
+                       " with ThreadOptions::priority " + std::to_string(options.priority) +
+                       " for the " + thread + " thread",
+                   error,
+                   "grant the process CAP_SYS_NICE, or raise its limit RLIMIT_RTPRIO (ulimit -r, "
+                   "LimitRTPRIO=) to that priority; if the process has a seccomp filter "
+                   "(SystemCallFilter=), the filter must allow "
+                   "sched_setscheduler");
 }
 
 Result<> set_processors(const ThreadOptions& options, const std::string& thread,
@@ -64,7 +64,9 @@ Result<> set_processors(const ThreadOptions& options, const std::string& thread,
                           : EPERM;
     if (error != 0 && error != EINVAL) {
         return refused("cannot set ThreadOptions::cpus " + list + " for the " + thread + " thread",
-                       error, "a seccomp filter (SystemCallFilter=) must allow sched_setaffinity");
+                       error,
+                       "if the process has a seccomp filter (SystemCallFilter=), the filter must "
+                       "allow sched_setaffinity");
     }
     // The kernel leaves processors out that it has not, or that the cpuset forbids, as long as one
     // remains: that would be a silent fallback.
@@ -77,7 +79,7 @@ Result<> set_processors(const ThreadOptions& options, const std::string& thread,
     return Error{ErrorCode::not_permitted,
                  "cannot set ThreadOptions::cpus " + list + " for the " + thread +
                      " thread: some of these CPUs are not available to this process; choose "
-                     "from those that `taskset -p` lists, or widen the process's cpuset"};
+                     "from those that `taskset -cp PID` lists, or widen the process's cpuset"};
 }
 
 }  // namespace

@@ -93,7 +93,7 @@ bool is_fatal_system_call(long number) {
 }
 
 Result<> make_scheduling_reapplicable(const std::string& user) {
-    std::string reason = "a seccomp filter kills the caller";
+    std::string reason = "a seccomp filter kills this process if it makes the call";
     if (!is_fatal_system_call(SYS_sched_setscheduler)) {
         const int error = reapply_scheduling();
         if (error == 0) return Done{};

@@ -31,7 +31,7 @@ Nanos still_to_slew(const KernelClock& reading) {
 base::Nanos read(clockid_t clock) {
     timespec time{};
     QUORATE_CHECK(clock_gettime(clock, &time) == 0,
-                  "cannot read a clock that Linux always provides");
+                  "clock_gettime() must succeed for a standard Linux clock");
     return std::chrono::seconds(time.tv_sec) + base::Nanos(time.tv_nsec);
 }
 

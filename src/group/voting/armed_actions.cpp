@@ -108,7 +108,7 @@ void ArmedActions::follow(const GroupClock& clock) {
             if (!cancel_alarm(armed)) continue;
             miss(action,
                  "the group clock was reset after the action was agreed on, because the leader "
-                 "could not continue the previous group time");
+                 "could not keep that clock continuous");
         } else if (armed->second.waits_for_time && !clocks_.waits_for_group_time(terms)) {
             known.push_back(action);
         } else {

@@ -125,11 +125,12 @@ Finding judge_refusal(const Error& error) {
         return {"listen", Verdict::failed, error.message,
                 "A member with these options cannot start.",
                 error.code == ErrorCode::not_permitted
-                    ? "Raise the thread limit, or stop the processes that use up the threads."
+                    ? "Raise RLIMIT_NPROC (`ulimit -u`) or the cgroup's pids.max, or stop other "
+                      "processes that count towards these thread limits."
                     : "Correct the option that the error names."};
     }
     return {"listen", Verdict::failed, error.message,
-            "A member with these options exits with status 69.",
+            "A member with these options cannot start: `quorate member` exits with status 69.",
             "Choose another address or port. If the port is in use, `ss -ltnp` shows the process, "
             "which may be a member that is already running."};
 }
@@ -162,10 +163,11 @@ bool examine_keys(const MemberOptions& member, std::vector<Finding>& findings) {
     }
     const auto opened = Curve::open(security);
     if (!opened) {
-        findings.push_back({"keys", Verdict::failed, opened.error().message,
-                            "A member with these options exits with status 64.",
-                            "Correct Security::secret_key or Security::authorized_keys; `quorate "
-                            "keygen` generates a key pair."});
+        findings.push_back(
+            {"keys", Verdict::failed, opened.error().message,
+             "A member with these options cannot start: `quorate member` exits with status 64.",
+             "Correct Security::secret_key or Security::authorized_keys; `quorate "
+             "keygen` generates a key pair."});
         return false;
     }
     const Curve& curve = **opened;

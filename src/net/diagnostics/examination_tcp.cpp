@@ -214,8 +214,8 @@ void judge_inbound(const EndpointChecks& others, const MemberOptions& member,
         findings.push_back({"tcp_in", Verdict::warning,
                             "inbound TCP from " + names_of(checks) + " was not tested: " + why,
                             "A member with these options cannot be in the same group as that peer.",
-                            "If they belong in the same group, correct the key or address settings "
-                            "of this member or the peer."});
+                            "If this member and the peer belong in the same group, correct their "
+                            "key or address settings."});
     }
     if (const auto came = with(DeliveryStatus::arrived); !came.empty()) {
         findings.push_back({"tcp_in", Verdict::ok,
@@ -308,7 +308,7 @@ void judge_trials(const TcpChecks& checks, const ExaminationOptions& options,
                                 " was not tested, because the `keys` or `listen` check failed",
                             "This host's firewall may still block connections from other members.",
                             "If a member is already running here, run `quorate doctor` on another "
-                            "host to test the connection to it."});
+                            "host to test the connection to that member."});
     }
     judge_inbound(others, member, endpoint, findings);
     judge_long_packets(others, findings);

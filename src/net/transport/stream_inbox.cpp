@@ -344,14 +344,15 @@ void StreamInbox::report_handshake_failure(const Connection& connection,
     if (connection.stream.state() == State::other_mechanism) {
         out.push_back(
             io::SecurityNotice{"refused a plaintext connection: set Security::secret_key on both "
-                               "processes or on neither"});
+                               "this process and the connecting process, or on neither"});
     }
     if (connection.stream.state() == State::refused) {
         const auto from = remote_address(connection.stream.socket());
         out.push_back(io::SecurityNotice{
             "refused a connection from " + (from ? from->host() : "an unknown host") +
             ": its key " + to_text(connection.proof->sender()) + " is not in " +
-            curve_->ring().directory() + "; to authorize it, copy its .pub file there"});
+            curve_->ring().directory() +
+            "; to authorize the key, copy its .pub file into that directory"});
     }
 }
 
