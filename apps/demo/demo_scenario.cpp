@@ -1,5 +1,5 @@
-// The scenario of `quorate demo`. Each step acts on the members, waits until they have reported the
-// expected events, and only then prints its narration.
+// The scenario of `quorate demo`. A step typically sends commands to the members and waits for the
+// expected events. It narrates a result only after the members have reported it.
 #include <algorithm>
 #include <array>
 #include <cstdio>

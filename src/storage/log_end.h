@@ -22,10 +22,12 @@ struct LogEnd {
     SavedState state;
     raft::Index last = 0;  ///< index of the last log entry
     MemberId self;
-    std::uint64_t run = 0;    ///< how many times the member has been started
-    raft::Index applied = 0;  ///< index of the last entry delivered to the component
-    base::Nanos acted{};      ///< actions scheduled up to this time must not run again
-    std::uint64_t boot = 0;   ///< the machine's boot id when the last run started; 0 if unknown
+    std::uint64_t run = 0;  ///< how many times the member has been started
+    /// The last index recorded as delivered to the component. It may lag behind the delivery, and
+    /// is reset to 0 when a snapshot is received from the leader.
+    raft::Index applied = 0;
+    base::Nanos acted{};     ///< actions scheduled up to this time must not run again
+    std::uint64_t boot = 0;  ///< the machine's boot id when the last run started; 0 if unknown
     std::uint64_t acted_boot = 0;  ///< the machine's boot id when `acted` was recorded
 
     void note_act(base::Nanos at);

@@ -14,7 +14,7 @@ namespace [[gnu::visibility("default")]] quorate {
 
 /// Starts removing the subtree at `path`, and returns without blocking. `done` is called once: with
 /// success, with no_node if the node did not exist, or with the error that prevented a complete
-/// removal. The root "/" itself is never removed. Use it only on the component's thread.
+/// removal. The function never removes the root "/". Use it only on the component's thread.
 void remove_all(Registry& registry, std::string path, Completion done = {});
 
 }  // namespace quorate

@@ -268,8 +268,9 @@ struct GroupLoop::Impl::Commands {
     void operator()(io::RetryOrdered& command) const { loop.proposer_.retry(command, staged); }
 };
 
-/// Handles the backlog and then `commands`, in order, until this iteration's copy budget is spent.
-/// Appends the unhandled commands to the backlog.
+/// Handles the backlog and then `commands`, in order, until this loop iteration has copied its
+/// limit of bytes (core/copy_budget.h). Appends the remaining commands to the backlog, except
+/// ActionWoke, which is always handled at once.
 void GroupLoop::Impl::take_commands(std::span<io::Command> commands) {
     while (!backlog_.empty() && try_command(backlog_.front())) backlog_.pop_front();
     for (io::Command& command : commands) {

@@ -242,8 +242,9 @@ wire::HelloReply Introductions::reply_to(const wire::Hello& hello) {
 }
 
 void Introductions::reply_to_outdated_run(const wire::Header& from, const wire::Hello& hello) {
-    // sender_ writes the peer's latest known run number into the reply's header. Register the
-    // peer's endpoint first, because Links closes links to unknown endpoints.
+    // The reply's header carries the peer's highest known run (start number), from which the peer
+    // learns that its data directory is an old copy. Add the peer's endpoint to the Hello targets
+    // first, because Links closes links to unknown endpoints.
     const std::string& endpoint = hello.self.endpoint;
     if (peers_.find_greeting(endpoint) == nullptr) peers_.greet(endpoint, context_.now());
     sender_.send(from.sender, endpoint, reply_to(hello));

@@ -18,7 +18,8 @@ inline bool in_a_crowd(const Context& context, const Peers& peers) {
     return peers.peer_count() > context.options.crowd;
 }
 
-/// Returns the interval between Hellos to one endpoint during discovery. It is normally one
+/// Returns the base interval between Hellos to one endpoint, from which
+/// Introductions::greeting_interval() derives the actual interval. The base is normally one
 /// heartbeat. In a large group it is the heartbeat multiplied by the number of peers, but at most
 /// half the time after which a silent peer is forgotten.
 inline Nanos greeting_beat(const Context& context, const Peers& peers) {

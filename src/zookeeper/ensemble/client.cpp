@@ -99,7 +99,8 @@ void Client::on_time() {
     if (is_due(connect_at_)) connect();
     if (connected_ && rounds_.lacks_root() && root_at_ <= now) make_root();
     if (is_due(confirm_at_)) confirm();
-    // The session's confirmation has lapsed. Wake the component so that lock holders notice.
+    // No recent sync has confirmed that the session is alive. Wake the component, so that lock
+    // holders see that they can no longer rely on their locks.
     if (is_due(unconfirmed_at_)) wake_watchers();
     if (is_due(wake_at_)) front_.wake();
 }
