@@ -210,7 +210,9 @@ struct RegistryPart {
     set @4 :Data;
     setAccess @5 :List(Access);
     remove @6 :Void;
-    setStat @8 :SetStat;  # overwrites the node's counters and timestamps; requires protocol level 2
+    setStat @8 :SetStat;
+    # Sets the node's versions and timestamps, and raises (never lowers) childrenEver. Requires
+    # protocol level 2.
   }
   lacksData @7 :Bool;       # for create and set: the data is null, which ZooKeeper distinguishes from empty
 }

@@ -14,8 +14,9 @@ group::StatusSummary Group::Impl::summary() const {
 
 std::optional<FencingToken> Group::Impl::fencing_token() const {
     const group::StatusSummary now = summary();
-    // Read `lease_until` first and the clock second. In the opposite order, a thread preempted
-    // between the two reads could take an expired lease for a valid one.
+    // summary() has already read `lease_until`, and the clock must be read after it. In the
+    // opposite order, a thread preempted between the two reads could take an expired lease for a
+    // valid one.
     if (group::read_elapsed() >= now.lease_until) return std::nullopt;
     return FencingToken{now.epoch, now.term};
 }

@@ -55,9 +55,10 @@ public:
     /// accepts commands at the moment, the change is queued instead of failed: the wait is usually
     /// short, and most components would only retry.
     void change_registry(io::SendTransaction& change);
-    /// Proposes an ordered message or registry change again, under its original number. If its
-    /// outcome has become known meanwhile, reports that instead. `staged` is null, or a copy of
-    /// message_to_retry() with header space as for send_ordered().
+    /// Proposes the ordered message or registry change `again.of` again. The retry reuses the
+    /// original request id, so the command is applied at most once. The outcome is reported under
+    /// `again.request`, without a new proposal if it is already known. `staged` is null, or a copy
+    /// of message_to_retry() with header space as for send_ordered().
     void retry(const io::RetryOrdered& again, StagedCopy* staged = nullptr);
     /// Returns the data that a retry of `request` would send. Returns an empty payload unless
     /// `request` is an ordered message that can still be retried.

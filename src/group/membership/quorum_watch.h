@@ -56,7 +56,8 @@ public:
     bool is_led() const {
         return seen_.leader_heard_at + 2 * context_.timing().election_max >= context_.now();
     }
-    /// Returns when this member became the leader, or never if it is not the leader.
+    /// Returns the time at which this member became the leader, or base::never if it is not the
+    /// leader.
     Nanos led_since() const { return seen_.led_since; }
 
     // ---- the quorum ----
