@@ -112,8 +112,9 @@ TEST_F(Consensus, is_decided_all_the_same_when_the_leader_is_killed_that_had_ask
     write(third(), "set point 0.8\n");  // what it reads from now on; it has the other one open
     EXPECT_EQ(::write(file, "set point 0.8\n", 14), 14);
     close(file);
-    // Whether the leader's own vote was counted before it died is between yes and no.
-    expect_everywhere("decision [0-9]+: (yes|no), [123] yes and 0 no of 3");
+    // If the leader's vote was committed before it died, all three votes count. Otherwise its
+    // removal decides the poll, before or after the votes of the other two.
+    expect_everywhere("decision [0-9]+: (yes, 3|no, [0-2]) yes and 0 no of 3");
     expect_everywhere(both);
 }
 
