@@ -1,9 +1,18 @@
-"""Members in the test's own process."""
+"""Shared fixtures and markers."""
 
 from collections.abc import Iterator
 
 import pytest
-from members import Plant
+from members import MALLOC_IS_FORK_SAFE, Plant
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "forks: runs Python in a child that is forked while a member is running")
+
+
+def pytest_runtest_setup(item):
+    if item.get_closest_marker("forks") and not MALLOC_IS_FORK_SAFE:
+        pytest.skip("AddressSanitizer can deadlock in a forked child; builds without it run this test")
 
 
 @pytest.fixture

@@ -1,5 +1,6 @@
 """What the tests of the Python package share. ctest sets PYTHONPATH, and QUORATE: the path of the executable."""
 
+import ctypes
 import json
 import re
 import signal
@@ -18,6 +19,9 @@ T = TypeVar("T")
 PATIENCE = 20.0
 # The leader stays on a busy machine, too.
 CALM = quorate.Timing(heartbeat=0.05, election_min=0.5, election_max=1.0, peer_timeout=5.0)
+# Unlike glibc, the AddressSanitizer of g++ 12 does not lock its allocator across fork(). If a member's thread is
+# allocating at that moment, the child inherits a locked mutex and deadlocks in malloc().
+MALLOC_IS_FORK_SAFE = not hasattr(ctypes.CDLL(None), "__asan_init")
 
 
 def free_beacon() -> str:

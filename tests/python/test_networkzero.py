@@ -258,6 +258,7 @@ def test_nodes_may_wait_at_the_address_of_their_master(room: Room) -> None:
     assert [each.line() for each in nodes.values()] == ["for x", "for y"]
 
 
+@pytest.mark.forks
 def test_a_forked_child_is_a_program_of_its_own(room: Room) -> None:
     room.run("""
         import multiprocessing

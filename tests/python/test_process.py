@@ -101,6 +101,7 @@ def test_a_signals_handler_may_close_it(plant: Plant) -> None:
     assert child.end() == (0, "", "left")
 
 
+@pytest.mark.forks
 def test_a_forked_child_leaves_its_parents_member_alone(plant: Plant) -> None:
     child = Child(
         plant,

@@ -5,6 +5,7 @@ import signal
 import sys
 from pathlib import Path
 
+import pytest
 from members import Program, until
 
 import quorate
@@ -25,6 +26,7 @@ multiprocessing.get_context("fork").Pool(1).map(work, [0])
 """
 
 
+@pytest.mark.forks
 def test_restarts_on_the_same_port_and_directory_while_a_worker_lives(tmp_path: Path) -> None:
     program = Program(sys.executable, "-c", CRASHING, tmp_path)
     try:

@@ -290,6 +290,7 @@ def test_components_may_stop_each_other(plant: Plant) -> None:
     until(lambda: len(returned) == 2)
 
 
+@pytest.mark.forks
 def test_in_a_forked_child_the_components_of_its_parent_have_stopped(plant: Plant) -> None:
     component = plant.make(Component)
     if not (child := os.fork()):

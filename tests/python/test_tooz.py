@@ -232,6 +232,7 @@ def test_coordinators_that_share_a_member_end_each_by_itself(site: Site) -> None
     assert counted == [40]
 
 
+@pytest.mark.forks
 def test_a_forked_child_holds_nothing_of_its_parent(site: Site) -> None:
     parent = site.here("anna")
     lock = parent.get_lock(b"disk")

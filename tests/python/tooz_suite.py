@@ -5,11 +5,12 @@ Usage: tooz_suite.py one|three [ARGUMENTS OF PYTEST]
 one: the URL has no size. three: two members are there, and the tests' coordinators compete for the third place."""
 
 import importlib.util
+import multiprocessing
 import os
 import pathlib
 import sys
 
-from members import free_beacon
+from members import MALLOC_IS_FORK_SAFE, free_beacon
 
 SKIPPED = 77
 # members.CALM
@@ -25,6 +26,8 @@ def main(size: str, *arguments: str) -> int:
     import pytest
     from tooz import coordination  # type: ignore[import]
 
+    if not MALLOC_IS_FORK_SAFE:
+        multiprocessing.set_start_method("spawn")  # for the tests that use a process pool
     url = f"quorate://suite?beacon={free_beacon()}&{CALM_IN_URL}" + {"one": "", "three": "&size=3"}[size]
     # These keep the group alive between the tests. A founding for each test would take half a minute in all.
     for number in range(1 if size == "one" else 2):
@@ -32,7 +35,9 @@ def main(size: str, *arguments: str) -> int:
     os.environ["TOOZ_TEST_URL"] = url
     folder = pathlib.Path(coordination.__file__).parent / "tests"
     files = [str(folder / name) for name in OF_ANY_DRIVER]
-    return int(pytest.main(["-p", "no:cacheprovider", "-k", f"not ({OF_OTHERS})", *files, *arguments]))
+    # These tests wait without deadlines, so print every thread's stack if one hangs.
+    options = ["-p", "no:cacheprovider", "-o", "faulthandler_timeout=120", "-k", f"not ({OF_OTHERS})"]
+    return int(pytest.main([*options, *files, *arguments]))
 
 
 if __name__ == "__main__":
