@@ -43,7 +43,7 @@ void PersistentNode::drop() {
 
 void PersistentNode::set(std::string data) {
     how_.data = Payload(std::move(data));
-    to_write_ = stage_ != Stage::absent;
+    to_write_ = stage_ != Stage::absent || may_be_there_;
     restart();
 }
 
@@ -85,7 +85,9 @@ void PersistentNode::reconcile() {
         if (!own && !wanted_) stage_ = Stage::absent;
         return;
     }
-    if (may_be_there_ && adopt()) return;
+    // An adopted node may need to be removed or updated, and no change to the tree will prompt
+    // that.
+    if (may_be_there_ && adopt()) return follow();
     if (wanted_ && !failed_permanently_ && can_be_made()) make();
 }
 
@@ -120,7 +122,7 @@ bool PersistentNode::adopt() {
         const bool named = how_.numbered ? candidate.starts_with(name) : candidate == name;
         if (!named || entry.node->session != backend_->session().session()) continue;
         PartDone found;
-        found.path = std::string(registry::parent_of(how_.path)) + "/" + std::string(candidate);
+        found.path = how_.path + std::string(candidate.substr(name.size()));
         found.created_at = entry.node->created_at;
         mark_created(std::move(found));
         return true;

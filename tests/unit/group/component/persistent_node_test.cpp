@@ -112,5 +112,43 @@ TEST(PersistentNode, IsRemovedThoughNobodySaidThatItWasMade) {
     EXPECT_TRUE(owner.node->is_over());
 }
 
+/// The node was created, but neither the request nor its retry reported the node's path.
+class UnconfirmedNode : public testing::Test, protected NodeOwner {
+protected:
+    void SetUp() override {
+        dispatch();
+        registry::Registry applied;
+        ASSERT_FALSE(applied.apply({.session = 7, .at = 3}, std::span(&last, 1)).error);
+        published.show_registry(applied.tree());
+        published.registry().follow();
+        end_request(ErrorCode::unknown_outcome);
+        dispatch();
+        end_request(ErrorCode::too_late);
+    }
+};
+
+TEST_F(UnconfirmedNode, IsAdoptedDirectlyUnderTheRoot) {
+    dispatch();
+    EXPECT_EQ(node->path(), "/here");
+    EXPECT_NE(node->find(), nullptr);
+    EXPECT_EQ(asked, 1);
+}
+
+TEST_F(UnconfirmedNode, IsRemovedOnAdoptionIfItWasDropped) {
+    node->drop();
+    dispatch();
+    const auto* removal = std::get_if<registry::Remove>(&last);
+    ASSERT_NE(removal, nullptr);
+    EXPECT_EQ(removal->path, "/here");
+}
+
+TEST_F(UnconfirmedNode, IsUpdatedOnAdoptionIfItsDataChanged) {
+    node->set("new");
+    dispatch();
+    const auto* update = std::get_if<registry::Set>(&last);
+    ASSERT_NE(update, nullptr);
+    EXPECT_EQ(update->data.view(), "new");
+}
+
 }  // namespace
 }  // namespace quorate::group
