@@ -7,7 +7,7 @@ from members import MALLOC_IS_FORK_SAFE, Plant
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "forks: runs Python in a child that is forked while a member is running")
+    config.addinivalue_line("markers", "forks: the test forks while a member runs; skipped under AddressSanitizer")
 
 
 def pytest_runtest_setup(item):
