@@ -49,6 +49,14 @@ std::optional<Error> find_problem_in_path(std::string_view path) {
     return std::nullopt;
 }
 
+bool is_numbered(std::string_view name) {
+    if (name.size() < sequence_number_width) return false;
+    const std::string_view number = name.substr(name.size() - sequence_number_width);
+    const auto is_digit = [](char each) { return each >= '0' && each <= '9'; };
+    return (number.front() == '-' || is_digit(number.front())) &&
+           std::all_of(number.begin() + 1, number.end(), is_digit);
+}
+
 std::string_view parent_of(std::string_view path) {
     const std::size_t last = path.rfind('/');
     return path.substr(0, std::max<std::size_t>(last, 1));

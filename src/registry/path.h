@@ -12,6 +12,7 @@ namespace quorate::registry {
 
 inline constexpr std::size_t max_path_bytes = 4096;
 inline constexpr std::size_t max_depth = 64;
+inline constexpr std::size_t sequence_number_width = 10;
 
 /// Returns an error if `path` exceeds max_path_bytes or max_depth, otherwise nullopt.
 std::optional<Error> find_excess_in_path(std::string_view path);
@@ -19,6 +20,9 @@ std::optional<Error> find_excess_in_path(std::string_view path);
 std::optional<Error> find_problem_in_path(std::string_view path);
 /// Returns true if `name` is a valid path component.
 bool is_valid_component(std::string_view name);
+/// Returns true if `name` ends with a ZooKeeper sequence number: ten digits, or a minus sign and
+/// nine digits after the counter has overflowed.
+bool is_numbered(std::string_view name);
 
 /// parent_of() returns the part of `path` before its last "/", or "/" if that part is empty.
 /// name_in() returns the part after the last "/". Both require `path` to start with "/".

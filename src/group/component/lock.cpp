@@ -14,6 +14,7 @@
 #include "group/component/persistent_node.h"
 #include "group/component/registry_impl.h"
 #include "quorate/recipes/contenders.h"
+#include "registry/path.h"
 
 namespace quorate {
 
@@ -31,21 +32,10 @@ constexpr base::Nanos until_confirmed = std::chrono::milliseconds(10);
 
 enum class Queues { not_at_all, alone, shared };
 
-/// Returns true if `name` ends with a ZooKeeper sequence number: ten digits, or a minus sign and
-/// nine digits after the counter has overflowed.
-bool is_numbered(std::string_view name) {
-    constexpr std::size_t width = 10;
-    if (name.size() < width) return false;
-    const std::string_view number = name.substr(name.size() - width);
-    const auto is_digit = [](char each) { return each >= '0' && each <= '9'; };
-    return (number.front() == '-' || is_digit(number.front())) &&
-           std::all_of(number.begin() + 1, number.end(), is_digit);
-}
-
 /// Classifies a child of the lock's node. Client libraries use different names, but all contenders
 /// are ephemeral sequential nodes. A contender without a known shared marker is exclusive.
 Queues how_it_queues(std::string_view name, bool ephemeral) {
-    if (!ephemeral || !is_numbered(name)) return Queues::not_at_all;
+    if (!ephemeral || !registry::is_numbered(name)) return Queues::not_at_all;
     const bool shares =
         name.find(shared_mark) != name.npos || name.find(shared_mark_of_curator) != name.npos;
     return shares ? Queues::shared : Queues::alone;

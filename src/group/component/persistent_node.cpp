@@ -1,5 +1,6 @@
 #include "group/component/persistent_node.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -43,7 +44,7 @@ void PersistentNode::drop() {
 
 void PersistentNode::set(std::string data) {
     how_.data = Payload(std::move(data));
-    to_write_ = stage_ != Stage::absent || may_be_there_;
+    to_write_ = stage_ != Stage::absent;
     restart();
 }
 
@@ -85,9 +86,7 @@ void PersistentNode::reconcile() {
         if (!own && !wanted_) stage_ = Stage::absent;
         return;
     }
-    // An adopted node may need to be removed or updated, and no change to the tree will prompt
-    // that.
-    if (may_be_there_ && adopt()) return follow();
+    if (may_be_there_) return adopt();
     if (wanted_ && !failed_permanently_ && can_be_made()) make();
 }
 
@@ -109,37 +108,64 @@ bool PersistentNode::can_be_made() {
     return !taken;
 }
 
-/// Searches for a node that an earlier, unconfirmed request may have created. The node must belong
-/// to the current session and have the path `how_.path`, apart from any sequence number. If there
-/// is one, records it as this object's node and returns true.
-bool PersistentNode::adopt() {
-    may_be_there_ = false;
-    const registry::Node* parent = backend_->tree().find(registry::parent_of(how_.path));
-    const std::string_view name = registry::name_in(how_.path);
-    if (parent == nullptr || name.empty()) return false;
+const registry::Node* PersistentNode::find_parent() const {
+    return backend_->tree().find(registry::parent_of(how_.path));
+}
+
+/// Returns a node that the unconfirmed request may have created and that no PersistentNode owns, or
+/// null if there is none.
+const registry::ChildEntry* PersistentNode::find_unconfirmed() const {
+    const registry::Node* parent = find_parent();
+    if (parent == nullptr) return nullptr;
     for (const registry::ChildEntry& entry : parent->children) {
-        const std::string_view candidate = registry::view(entry.name);
-        const bool named = how_.numbered ? candidate.starts_with(name) : candidate == name;
-        if (!named || entry.node->session != backend_->session().session()) continue;
-        PartDone found;
-        found.path = how_.path + std::string(candidate.substr(name.size()));
-        found.created_at = entry.node->created_at;
-        mark_created(std::move(found));
-        return true;
+        const registry::Node& node = *entry.node;
+        if (node.session != backend_->session().session() || node.created_at <= requested_at_)
+            continue;
+        std::string_view name = registry::view(entry.name);
+        if (how_.numbered) {
+            if (!registry::is_numbered(name)) continue;
+            name.remove_suffix(registry::sequence_number_width);
+        }
+        const auto owns = [&](const auto& other) { return other->created_at_ == node.created_at; };
+        if (name == registry::name_in(how_.path) && std::none_of(all_.begin(), all_.end(), owns))
+            return &entry;
     }
-    return false;
+    return nullptr;
+}
+
+/// Takes ownership of the node that an unconfirmed request created, if there is one.
+void PersistentNode::adopt() {
+    // A matching node may belong to another object that is still waiting for its response.
+    const auto competes = [this](const auto& other) {
+        return other->stage_ == Stage::being_made && other->how_.path == how_.path;
+    };
+    if (std::any_of(all_.begin(), all_.end(), competes)) return try_later();
+    may_be_there_ = false;
+    if (const registry::ChildEntry* entry = find_unconfirmed()) {
+        // The data differs after a set(), or if two unconfirmed objects adopt each other's nodes.
+        to_write_ = registry::view(entry->node->data) != how_.data.view();
+        PartDone found;
+        found.path = how_.path;
+        found.path += registry::view(entry->name).substr(registry::name_in(how_.path).size());
+        found.created_at = entry->node->created_at;
+        mark_created(std::move(found));
+    }
+    // Send any pending creation, write or removal now, because the tree may not change again.
+    follow();
 }
 
 void PersistentNode::make() {
     stage_ = Stage::being_made;
     to_write_ = false;
+    const registry::Node* parent = find_parent();
+    requested_at_ = parent != nullptr ? parent->children_at : 0;
     std::vector<registry::Part> parts{how_};
     // The parents are persistent and shared with other components, so they must not get this node's
     // access list. Create them with a separate operation in the same transaction.
-    const std::string_view parent = registry::parent_of(how_.path);
-    if (how_.make_parents && !how_.access.empty() && backend_->tree().find(parent) == nullptr) {
+    if (how_.make_parents && !how_.access.empty() && parent == nullptr) {
         parts.insert(parts.begin(),
-                     registry::Create{.path = std::string(parent), .make_parents = true});
+                     registry::Create{.path = std::string(registry::parent_of(how_.path)),
+                                      .make_parents = true});
     }
     const Request asked =
         backend_->ask(std::move(parts),

@@ -2,16 +2,17 @@
 // again in each new session, and removes it when it is no longer wanted. Lock and Presence are
 // built on it.
 //
-//   auto node = std::make_shared<PersistentNode>(backend, create, callback);
+//   auto node = std::make_shared<PersistentNode>(backend, all, create, callback);
 //   node->want();        // schedules the creation for the next dispatch
 //   node->follow();      // call when the tree or the session has changed
 //   if (const registry::Node* own = node->find()) …
 //   node->drop();
 //
 // If the outcome of a creation or removal is unknown, the request is retried with the same id until
-// the outcome is known, and no other request is sent meanwhile. So a duplicate node is never
-// created, and a node that is being removed is never mistaken for a live one. The class is used
-// only on the component's thread.
+// the outcome is known, and no other request is sent meanwhile. If the retry cannot report the
+// outcome, as on a ZooKeeper ensemble, the object searches the tree for its node and adopts it.
+// This avoids a duplicate node, and a node that is being removed is never mistaken for a live one.
+// The class is used only on the component's thread.
 #pragma once
 
 #include <cstdint>
@@ -39,9 +40,15 @@ public:
     /// creation error is reported once.
     using StatusCallback = std::function<void(const PartDone&)>;
 
-    PersistentNode(std::shared_ptr<const RegistryBackend> backend, registry::Create how,
-                   StatusCallback callback)
-        : backend_(std::move(backend)), how_(std::move(how)), callback_(std::move(callback)) {}
+    using List = std::vector<std::shared_ptr<PersistentNode>>;
+
+    /// `all` lists the registry's PersistentNodes, and must stay valid while `backend` is usable.
+    PersistentNode(std::shared_ptr<const RegistryBackend> backend, const List& all,
+                   registry::Create how, StatusCallback callback)
+        : backend_(std::move(backend)),
+          all_(all),
+          how_(std::move(how)),
+          callback_(std::move(callback)) {}
 
     void want();
     void drop();
@@ -77,7 +84,9 @@ private:
     bool can_be_made();
     void make();
     void made(const RequestDone& done);
-    bool adopt();
+    void adopt();
+    const registry::ChildEntry* find_unconfirmed() const;
+    const registry::Node* find_parent() const;
     void remove();
     void removed(const RequestDone& done);
     void write();
@@ -92,6 +101,7 @@ private:
     void try_later();
 
     const std::shared_ptr<const RegistryBackend> backend_;
+    const List& all_;
     registry::Create how_;
     const StatusCallback callback_;
     Stage stage_ = Stage::absent;
@@ -108,6 +118,8 @@ private:
     std::optional<ErrorCode> reason_;  ///< the last creation error, to suppress repeats
     std::string path_;
     std::uint64_t created_at_ = 0;
+    /// The parent's `children_at` when the creation was requested. The requested node is newer.
+    std::uint64_t requested_at_ = 0;
     std::weak_ptr<TreeListener> dependent_;
 };
 

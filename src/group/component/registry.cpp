@@ -460,8 +460,8 @@ std::size_t Registry::Impl::run_due_listeners() {
 
 std::shared_ptr<group::PersistentNode> Registry::Impl::keep(
     registry::Create how, group::PersistentNode::StatusCallback callback) {
-    kept_.push_back(
-        std::make_shared<group::PersistentNode>(backend_, std::move(how), std::move(callback)));
+    kept_.push_back(std::make_shared<group::PersistentNode>(backend_, kept_, std::move(how),
+                                                            std::move(callback)));
     request_notifications();
     return kept_.back();
 }

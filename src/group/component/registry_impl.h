@@ -116,7 +116,7 @@ private:
     View session_handler_;
     std::uint64_t seen_session_ = 0;  ///< the session id last reported to watches; 0 if none
     std::vector<std::weak_ptr<View::Watching>> session_views_;
-    std::vector<std::shared_ptr<group::PersistentNode>> kept_;
+    group::PersistentNode::List kept_;
     std::vector<std::weak_ptr<group::TreeListener>> listeners_;
     std::vector<std::weak_ptr<View::Watching>> views_;
     std::size_t prune_threshold_ = 16;  ///< the size of views_ at which expired views are erased

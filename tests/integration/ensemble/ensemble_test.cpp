@@ -136,6 +136,32 @@ TEST(Ensemble, shows_what_became_of_a_request_whose_answer_was_lost) {
     EXPECT_EQ(registry.find("/a").data(), "1");
 }
 
+// Barrier and Partition announce such nodes, and count one participant for each.
+TEST(Ensemble, KeepsOneSequentialNodePerPresenceIfResponsesAreLost) {
+    Divided world;
+    Registry& registry = world.here->registry();
+    ASSERT_TRUE(world.await([&] { return registry.session() == Session::connected; }));
+    ASSERT_TRUE(world.here->await(registry.create(
+        "/all/", "plain", {.ephemeral = true, .sequential = true, .make_parents = true})));
+
+    world.relay.loses_answers(true);
+    const Presence first = registry.announce("/all/", "first", {.sequential = true});
+    const Presence second = registry.announce("/all/", "second", {.sequential = true});
+    ASSERT_TRUE(
+        world.await([&] { return world.there->registry().find("/all").children().size() > 1; }));
+    world.relay.breaks(true);
+    ASSERT_TRUE(world.await([&] { return registry.session() == Session::suspended; }));
+    world.relay.loses_answers(false);
+    world.relay.breaks(false);
+
+    ASSERT_TRUE(world.await([&] {
+        return first.exists() && registry.find(first.path()).data() == "first" && second.exists() &&
+               registry.find(second.path()).data() == "second";
+    }));
+    EXPECT_EQ(registry.find("/all").children().size(), 3u);
+    EXPECT_EQ(registry.find("/all/0000000000").data(), "plain");
+}
+
 TEST(Ensemble, that_is_not_there_is_said_in_time) {
     Divided world;
     world.relay.breaks(true);

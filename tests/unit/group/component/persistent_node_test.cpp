@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "group/component/persistent_node.h"
 #include "registry/registry.h"
 
 namespace quorate::group {
@@ -16,6 +15,10 @@ struct NodeOwner {
     NodeOwner() {
         published.session().show(7, base::never);
         node->want();
+    }
+    std::shared_ptr<PersistentNode> add(registry::Create how) {
+        return all.emplace_back(std::make_shared<PersistentNode>(
+            backend, all, std::move(how), [this](const PartDone& done) { told.push_back(done); }));
     }
     void dispatch() {
         now += 1s;
@@ -51,9 +54,9 @@ struct NodeOwner {
                                                           .never = [] { return std::nullopt; },
                                                           .in_child = [] { return false; },
                                                           .monotonic = [this] { return now; }});
-    const std::shared_ptr<PersistentNode> node = std::make_shared<PersistentNode>(
-        backend, registry::Create{.path = "/here", .lifetime = registry::Lifetime::ephemeral},
-        [this](const PartDone& done) { told.push_back(done); });
+    PersistentNode::List all;
+    std::shared_ptr<PersistentNode> node =
+        add({.path = "/here", .lifetime = registry::Lifetime::ephemeral});
 };
 
 TEST(PersistentNode, IsAskedForAnewWhereNobodyRemembersWhyItWasRefused) {
@@ -112,22 +115,41 @@ TEST(PersistentNode, IsRemovedThoughNobodySaidThatItWasMade) {
     EXPECT_TRUE(owner.node->is_over());
 }
 
-/// The node was created, but neither the request nor its retry reported the node's path.
-class UnconfirmedNode : public testing::Test, protected NodeOwner {
+/// Creations whose outcome neither the request nor its retry reports.
+class UnconfirmedNode : public ::testing::Test, protected NodeOwner {
 protected:
-    void SetUp() override {
-        dispatch();
-        registry::Registry applied;
-        ASSERT_FALSE(applied.apply({.session = 7, .at = 3}, std::span(&last, 1)).error);
-        published.show_registry(applied.tree());
+    static registry::Create sequential(std::string prefix) {
+        return {
+            .path = std::move(prefix), .lifetime = registry::Lifetime::ephemeral, .numbered = true};
+    }
+    std::shared_ptr<PersistentNode> request(registry::Create how) {
+        auto added = add(std::move(how));
+        added->want();
+        added->follow();
+        return added;
+    }
+    void apply(const registry::Part& part) {
+        ASSERT_FALSE(applied_.apply({.session = 7, .at = ++at_}, std::span(&part, 1)).error);
+        published.show_registry(applied_.tree());
         published.registry().follow();
+    }
+    void lose_outcome() {
         end_request(ErrorCode::unknown_outcome);
         dispatch();
         end_request(ErrorCode::too_late);
     }
+    void create_and_lose_outcome() {
+        dispatch();
+        apply(last);
+        lose_outcome();
+    }
+
+    registry::Registry applied_;
+    std::uint64_t at_ = 0;
 };
 
 TEST_F(UnconfirmedNode, IsAdoptedDirectlyUnderTheRoot) {
+    create_and_lose_outcome();
     dispatch();
     EXPECT_EQ(node->path(), "/here");
     EXPECT_NE(node->find(), nullptr);
@@ -135,6 +157,7 @@ TEST_F(UnconfirmedNode, IsAdoptedDirectlyUnderTheRoot) {
 }
 
 TEST_F(UnconfirmedNode, IsRemovedOnAdoptionIfItWasDropped) {
+    create_and_lose_outcome();
     node->drop();
     dispatch();
     const auto* removal = std::get_if<registry::Remove>(&last);
@@ -143,11 +166,44 @@ TEST_F(UnconfirmedNode, IsRemovedOnAdoptionIfItWasDropped) {
 }
 
 TEST_F(UnconfirmedNode, IsUpdatedOnAdoptionIfItsDataChanged) {
+    create_and_lose_outcome();
     node->set("new");
     dispatch();
     const auto* update = std::get_if<registry::Set>(&last);
     ASSERT_NE(update, nullptr);
     EXPECT_EQ(update->data.view(), "new");
+}
+
+TEST_F(UnconfirmedNode, IsAdoptedIfItsNameIsOnlyASequenceNumber) {
+    node = request(sequential("/"));
+    create_and_lose_outcome();
+    dispatch();
+    EXPECT_EQ(node->path(), "/0000000000");
+    EXPECT_EQ(asked, 1);
+}
+
+TEST_F(UnconfirmedNode, IsNotConfusedWithAnOlderNodeOrALongerPrefix) {
+    apply(sequential("/n-"));
+    node = request(sequential("/n-"));
+    apply(sequential("/n-0"));
+    create_and_lose_outcome();
+    dispatch();
+    EXPECT_EQ(node->path(), "/n-0000000002");
+}
+
+TEST_F(UnconfirmedNode, IsNotConfusedWithTheNodeOfAnotherObject) {
+    node = request(sequential("/n-"));
+    lose_outcome();
+    const auto other = request(sequential("/n-"));
+    apply(last);
+    dispatch();
+    EXPECT_EQ(asked, 2) << "the node's owner is not known yet";
+    std::exchange(open, {})(made_as("/n-0000000000", at_));
+    dispatch();
+    EXPECT_EQ(node->find(), nullptr);
+    EXPECT_NE(other->find(), nullptr);
+    EXPECT_EQ(asked, 3);
+    EXPECT_TRUE(std::holds_alternative<registry::Create>(last));
 }
 
 }  // namespace
