@@ -62,9 +62,10 @@ private:
             }
             constexpr int until_a_flag_is_looked_at_ms = 5;
             poll(all.data(), all.size(), until_a_flag_is_looked_at_ms);
-            if (broken_) close_all();
+            const bool broken = broken_;  // read once: close_all() invalidates the indexes in `all`
+            if (broken) close_all();
             if ((all[0].revents & POLLIN) != 0) take();
-            if (broken_) continue;
+            if (broken) continue;
             for (std::size_t i = (all.size() - 1) / 2; i > 0; --i) {
                 const Pair pair = pairs_[i - 1];
                 const bool lives =
