@@ -44,7 +44,7 @@ void PersistentNode::drop() {
 
 void PersistentNode::set(std::string data) {
     how_.data = Payload(std::move(data));
-    to_write_ = stage_ != Stage::absent;
+    to_write_ = stage_ != Stage::absent || may_be_there_;
     restart();
 }
 
@@ -119,7 +119,7 @@ const registry::ChildEntry* PersistentNode::find_unconfirmed() const {
     if (parent == nullptr) return nullptr;
     for (const registry::ChildEntry& entry : parent->children) {
         const registry::Node& node = *entry.node;
-        if (node.session != backend_->session().session() || node.created_at <= requested_at_)
+        if (node.session != backend_->session().session() || node.created_at <= created_after_)
             continue;
         std::string_view name = registry::view(entry.name);
         if (how_.numbered) {
@@ -133,17 +133,20 @@ const registry::ChildEntry* PersistentNode::find_unconfirmed() const {
     return nullptr;
 }
 
-/// Takes ownership of the node that an unconfirmed request created, if there is one.
+/// Takes ownership of the node that an unconfirmed request created, if there is one, and sends the
+/// next request. Defers both while the node may belong to an object that still awaits its response.
 void PersistentNode::adopt() {
-    // A matching node may belong to another object that is still waiting for its response.
-    const auto competes = [this](const auto& other) {
-        return other->stage_ == Stage::being_made && other->how_.path == how_.path;
+    const registry::ChildEntry* entry = find_unconfirmed();
+    const auto may_own = [&](const auto& other) {
+        return other->stage_ == Stage::being_made && other->how_.path == how_.path &&
+               other->created_after_ < entry->node->created_at;
     };
-    if (std::any_of(all_.begin(), all_.end(), competes)) return try_later();
+    if (entry != nullptr && std::any_of(all_.begin(), all_.end(), may_own)) return try_later();
     may_be_there_ = false;
-    if (const registry::ChildEntry* entry = find_unconfirmed()) {
-        // The data differs after a set(), or if two unconfirmed objects adopt each other's nodes.
-        to_write_ = registry::view(entry->node->data) != how_.data.view();
+    if (entry != nullptr) {
+        // Two unconfirmed objects with the same sequential prefix may adopt each other's nodes.
+        if (how_.numbered && registry::view(entry->node->data) != how_.data.view())
+            to_write_ = true;
         PartDone found;
         found.path = how_.path;
         found.path += registry::view(entry->name).substr(registry::name_in(how_.path).size());
@@ -158,7 +161,7 @@ void PersistentNode::make() {
     stage_ = Stage::being_made;
     to_write_ = false;
     const registry::Node* parent = find_parent();
-    requested_at_ = parent != nullptr ? parent->children_at : 0;
+    created_after_ = parent != nullptr ? parent->children_at : 0;
     std::vector<registry::Part> parts{how_};
     // The parents are persistent and shared with other components, so they must not get this node's
     // access list. Create them with a separate operation in the same transaction.
@@ -178,8 +181,16 @@ void PersistentNode::make() {
 }
 
 void PersistentNode::made(const RequestDone& done) {
+    const bool was_retry = open_ != 0;
     if (is_open(done)) return;
     if (!done.error && !done.parts.empty()) {
+        // If the connection to an ensemble breaks, success can be reported before the tree shows
+        // the node. A retry waits for the tree to catch up.
+        if (!was_retry && backend_->usable() &&
+            backend_->tree().find(done.parts.back().path) == nullptr) {
+            open_ = done.request;
+            return try_later();
+        }
         mark_created(done.parts.back());
         return follow();
     }

@@ -118,8 +118,8 @@ private:
     std::optional<ErrorCode> reason_;  ///< the last creation error, to suppress repeats
     std::string path_;
     std::uint64_t created_at_ = 0;
-    /// The parent's `children_at` when the creation was requested. The requested node is newer.
-    std::uint64_t requested_at_ = 0;
+    /// The parent's `children_at` when the creation was requested; 0 if the parent was missing.
+    std::uint64_t created_after_ = 0;
     std::weak_ptr<TreeListener> dependent_;
 };
 

@@ -111,6 +111,16 @@ std::vector<registry::Access> list_of(const std::vector<Access>& access) {
     return list;
 }
 
+/// Erases the nodes that have no owner and no remaining work. Destroys them only once `nodes` is
+/// consistent again, because a node's callback may own a Presence, whose destructor reads `nodes`.
+void erase_finished(group::PersistentNode::List& nodes) {
+    group::PersistentNode::List finished;
+    for (auto& node : nodes) {
+        if (node->is_over() && node.use_count() == 1) finished.push_back(std::move(node));
+    }
+    if (!finished.empty()) std::erase(nodes, nullptr);
+}
+
 }  // namespace
 
 registry::Create creation(std::string path, std::string data, const NodeOptions& options) {
@@ -367,7 +377,7 @@ std::size_t Registry::Impl::dispatch() {
     std::size_t handled = notify_session();
     const bool changed = session_has_changed() || checked_tree_ != trees_read_;
     handled += changed ? run_all_listeners() : run_due_listeners();
-    std::erase_if(kept_, [](const auto& node) { return node->is_over() && node.use_count() == 1; });
+    erase_finished(kept_);
     std::erase_if(listeners_, [](const auto& listener) { return listener.expired(); });
     handled += notify_views();
     const bool others = published_.is_watched() && publish_watched_paths();

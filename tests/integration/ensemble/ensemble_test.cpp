@@ -136,7 +136,7 @@ TEST(Ensemble, shows_what_became_of_a_request_whose_answer_was_lost) {
     EXPECT_EQ(registry.find("/a").data(), "1");
 }
 
-// Barrier and Partition announce such nodes, and count one participant for each.
+// Barrier and Partition name their nodes by sequence number alone, and count them as participants.
 TEST(Ensemble, KeepsOneSequentialNodePerPresenceIfResponsesAreLost) {
     Divided world;
     Registry& registry = world.here->registry();
@@ -148,7 +148,7 @@ TEST(Ensemble, KeepsOneSequentialNodePerPresenceIfResponsesAreLost) {
     const Presence first = registry.announce("/all/", "first", {.sequential = true});
     const Presence second = registry.announce("/all/", "second", {.sequential = true});
     ASSERT_TRUE(
-        world.await([&] { return world.there->registry().find("/all").children().size() > 1; }));
+        world.await([&] { return world.there->registry().find("/all").children().size() == 3; }));
     world.relay.breaks(true);
     ASSERT_TRUE(world.await([&] { return registry.session() == Session::suspended; }));
     world.relay.loses_answers(false);

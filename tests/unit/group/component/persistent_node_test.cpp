@@ -182,6 +182,19 @@ TEST_F(UnconfirmedNode, IsAdoptedIfItsNameIsOnlyASequenceNumber) {
     EXPECT_EQ(asked, 1);
 }
 
+TEST_F(UnconfirmedNode, IsNotCreatedTwiceIfTheTreeLagsBehindTheResponse) {
+    node = request(sequential("/n-"));
+    std::exchange(open, {})(made_as("/n-0000000000", 1));
+    dispatch();
+    ASSERT_EQ(asked, 1);
+    ASSERT_EQ(asked_again, 1);
+    apply(last);
+    end_request(ErrorCode::too_late);
+    dispatch();
+    EXPECT_NE(node->find(), nullptr);
+    EXPECT_EQ(asked, 1);
+}
+
 TEST_F(UnconfirmedNode, IsNotConfusedWithAnOlderNodeOrALongerPrefix) {
     apply(sequential("/n-"));
     node = request(sequential("/n-"));
