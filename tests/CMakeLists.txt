@@ -9,11 +9,13 @@ target_link_libraries(test_flags INTERFACE quorate_flags)
 add_library(own_network OBJECT EXCLUDE_FROM_ALL own_network.cpp)
 target_link_libraries(own_network PRIVATE GTest::gtest test_flags)
 
-# quorate_test(NAME SOURCES… LINK LIBRARIES… [SERIAL] [SLOTS N]): a GoogleTest program whose tests ctest runs one by one.
+# quorate_test(NAME SOURCES… LINK LIBRARIES… [SERIAL] [SLOTS N] [BUSY PATTERNS…]): a GoogleTest program whose tests ctest
+# runs one by one.
 # SERIAL: no other test runs at the same time. SLOTS: each test's share of the six slots of script/test: 1 (the default)
 # for a test that mostly waits, 3 for one that occupies a core. Plain script/test skips labels that end in .slow.
+# BUSY: GoogleTest filter patterns for the tests that occupy a core, in a program whose other tests mostly wait.
 function(quorate_test name)
-  cmake_parse_arguments(arg "SERIAL" "TIMEOUT;SLOTS" "SOURCES;LINK;LABELS" ${ARGN})
+  cmake_parse_arguments(arg "SERIAL" "TIMEOUT;SLOTS" "SOURCES;LINK;LABELS;BUSY" ${ARGN})
   if(NOT arg_SLOTS)
     set(arg_SLOTS 1)
   endif()
@@ -39,9 +41,14 @@ function(quorate_test name)
     return()
   endif()
   # On a busy machine asking for the list may take its time.
-  gtest_discover_tests(${name} DISCOVERY_TIMEOUT 300 PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS "${arg_LABELS}"
-                       RUN_SERIAL ${arg_SERIAL} PROCESSORS ${arg_SLOTS}
-                       ${environment})
+  set(discovery DISCOVERY_TIMEOUT 300 PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS "${arg_LABELS}" RUN_SERIAL ${arg_SERIAL}
+                ${environment})
+  if(arg_BUSY)
+    list(JOIN arg_BUSY ":" busy)
+    gtest_discover_tests(${name} TEST_FILTER "${busy}" ${discovery} PROCESSORS 3)
+    list(PREPEND discovery TEST_FILTER "-${busy}")
+  endif()
+  gtest_discover_tests(${name} ${discovery} PROCESSORS ${arg_SLOTS})
 endfunction()
 
 set(QUORATE_TESTS_LEFT_OUT "" CACHE STRING "Folders of tests that aren't built")

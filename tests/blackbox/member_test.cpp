@@ -161,12 +161,19 @@ TEST(Member, stays_on_hold_when_standard_input_closes) {
     expect_clean_end(process);
 }
 
+/// Returns more commands than a member accepts while its output is blocked. The member executes all
+/// buffered commands before it exits, so the lines are long enough for a pipe to hold only a few.
+std::string flood_of_sends() {
+    const std::string line = "send " + std::string(100, 'x') + "\n";
+    std::string flood;
+    for (int i = 0; i < 60'000; ++i) flood += line;
+    return flood;
+}
+
 TEST(Member, ends_with_its_input_although_nobody_reads_its_output) {
     GroupOfMembers group(1);
     Process& process = group[0].process;
-    std::string flood;
-    for (int i = 0; i < 60'000; ++i) flood += "send x\n";
-    ASSERT_TRUE(process.write_until_full(flood, milliseconds(1000)));
+    ASSERT_TRUE(process.write_until_full(flood_of_sends(), milliseconds(1000)));
     process.close_input();
     EXPECT_EQ(process.await_exit_unread(milliseconds(10000)), 0);
 }
@@ -174,9 +181,7 @@ TEST(Member, ends_with_its_input_although_nobody_reads_its_output) {
 TEST(Member, ends_on_a_signal_although_nobody_reads_its_output) {
     GroupOfMembers group(1);
     Process& process = group[0].process;
-    std::string flood;
-    for (int i = 0; i < 60'000; ++i) flood += "send x\n";
-    ASSERT_TRUE(process.write_until_full(flood, milliseconds(1000)))
+    ASSERT_TRUE(process.write_until_full(flood_of_sends(), milliseconds(1000)))
         << "a member whose output nobody reads takes no more commands";
     process.send_signal(SIGTERM);
     EXPECT_EQ(process.await_exit_unread(milliseconds(6000)), 0);

@@ -14,7 +14,7 @@ TEST(Paused, a_receiver_stopped_for_4_seconds_gets_every_message_in_order) {
     constexpr int count = 4000;
     const std::string filling(400, '.');  // more than its kernel takes for it
     // As a group over a wide area is set, but nobody is evicted where the machine is busy.
-    GroupOfMembers group(3, {"--profile", "wan", "--peer-timeout-ms", "20000"});
+    GroupOfMembers group(3, {"--profile", "wan", "--peer-timeout-ms", "120000"});
     Member& sender = group.leader();
     Member& receiver = group.follower();
     Watch watch(group.others(receiver));
