@@ -57,8 +57,8 @@ set(CMAKE_VISIBILITY_INLINES_HIDDEN ON)
 find_program(CCACHE ccache)
 if(CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
-  # Clones and worktrees share cached objects if no object contains its checkout's path. Debug builds keep that path,
-  # because a debugger uses it to find the sources.
+  # Relative paths let clones and worktrees share cached objects. g++ does not remap the paths in sanitizer reports, which
+  # may therefore name another checkout. Debug builds keep absolute paths, so that a debugger finds the sources.
   if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR})
     add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
