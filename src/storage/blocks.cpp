@@ -4,6 +4,8 @@
 
 #include <charconv>
 
+#include "base/little_endian.h"
+
 namespace quorate::storage {
 
 namespace {
@@ -18,16 +20,12 @@ const char* prefix_of(FileKind kind) {
 
 void put_word(std::string& bytes, std::uint64_t value) {
     char text[word];
-    for (std::size_t i = 0; i < word; ++i) text[i] = static_cast<char>(value >> (8 * i));
+    base::store_le64(text, value);
     bytes.append(text, word);
 }
 
 std::uint64_t word_at(std::string_view bytes, std::size_t place) {
-    std::uint64_t value = 0;
-    for (std::size_t i = 0; i < word; ++i) {
-        value |= std::uint64_t{static_cast<unsigned char>(bytes[place * word + i])} << (8 * i);
-    }
-    return value;
+    return base::load_le64(bytes.data() + place * word);
 }
 
 std::uint64_t checksum(const FileKey& key, std::string_view bytes) {
