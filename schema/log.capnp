@@ -123,6 +123,7 @@ struct Command {
     # Proposed only by the leader, once the leases granted under the former timing have expired.
     # Holds the log index of the Retime entry.
     finishRetime @19 :UInt64;
+    controlMachine @20 :ControlMachine;  # requires protocol level 4
   }
 }
 
@@ -146,6 +147,43 @@ struct OrderedMessage {
   again @6 :Bool;
   # Set by Group::send_ordered_as_leader(): the sender was the leader in the entry's term.
   asLeader @7 :Bool;
+  # The message is a command for a user state machine; requires protocol level 4. `sentNs` is then
+  # the leader's time. `data` holds the length of the machine's name (1 byte), the name, zeros up to
+  # a multiple of 8 bytes, and the command.
+  forMachine @8 :Bool;
+}
+
+# One step of a checkpoint of a user state machine (src/consensus/machine_commands.h).
+struct ControlMachine {
+  enum Step { attach @0; open @1; report @2; decide @3; upload @4; abandon @5; }
+  from :group {
+    high @0 :UInt64;
+    low @1 :UInt64;
+  }
+  machine @2 :Text;
+  step @3 :Step;
+  checkpoint @4 :UInt64;       # the id of the machine's latest checkpoint, as the sender knows it
+  report @5 :SnapshotReport;   # for `report`
+  offset @6 :UInt64;           # for `upload`: the position of `data` in the snapshot
+  data @7 :Data;
+}
+
+# Describes one replica's snapshot of a user state machine. A snapshot holds the user's state,
+# followed by the replies to recent commands (src/group/component/recent_replies.h).
+struct SnapshotReport {
+  replica :group {
+    high @0 :UInt64;
+    low @1 :UInt64;
+  }
+  hasSnapshot @2 :Bool;
+  leads @3 :Bool;
+  needsConfirmation @4 :Bool;
+  failures @5 :UInt64;
+  # SipHash-2-4 of the user's state, with a key of zeros. If the replica does not compare snapshots,
+  # the value of `failures`.
+  checksum @6 :UInt64;
+  stateBytes @7 :UInt64;
+  totalBytes @8 :UInt64;
 }
 
 # A registry transaction. Either all parts are applied, in order, or none is.
@@ -350,8 +388,9 @@ struct CastVote {
 #   2. this message;
 #   3. the topics of `polls` and `actions`, in list order;
 #   4. the ZooKeeper client sessions (src/consensus/clients.cpp), if there are any;
-#   5. the registry's tree (src/registry/image.h), unless the registry was never written to.
-# A snapshot for a witness omits items 4 and 5.
+#   5. the snapshot, upload and command records of each user state machine, in list order;
+#   6. the registry's tree (src/registry/image.h), unless the registry was never written to.
+# A snapshot for a witness omits items 4 to 6.
 struct State {
   version @0 :UInt16;
   applied @1 :UInt64;
@@ -369,6 +408,33 @@ struct State {
   registryChangedAt @12 :UInt64;
   level @13 :UInt16 = 1;          # the group's current protocol level
   retiming @14 :Retiming;         # set while leases granted under an earlier, slower timing may be unexpired
+  machines @15 :UserMachines;     # set if the group has user state machines; requires protocol level 4
+}
+
+struct UserMachines {
+  indexBase @0 :UInt64;           # added to a log index to get a command's index or a checkpoint's id
+  machines @1 :List(UserMachine);
+}
+
+# The metadata of a user state machine (src/consensus/user_machines.h). Each of its command records
+# has five little-endian 64-bit words (index, the sender's high and low word, timestamp, and the
+# command's length), the command, and zeros up to a multiple of 8 bytes.
+struct UserMachine {
+  enum Phase { finished @0; abandoned @1; collecting @2; uploading @3; }
+  name @0 :Data;
+  replicas @1 :List(Id);          # sorted
+  snapshotId @2 :UInt64;          # the checkpoint that produced the snapshot; 0 if there is no snapshot
+  snapshot @3 :SnapshotReport;
+  # The range of the stored command records, as byte offsets from the machine's first command.
+  commandsBegin @4 :UInt64;
+  commandsEnd @5 :UInt64;
+  # The latest checkpoint:
+  checkpointId @6 :UInt64;
+  checkpointOffset @7 :UInt64;
+  phase @8 :Phase;
+  reports @9 :List(SnapshotReport);
+  chosen @10 :SnapshotReport;
+  uploadBytes @11 :UInt64;        # the length of the chosen snapshot's prefix that has been uploaded
 }
 
 struct Retiming {

@@ -74,6 +74,9 @@ struct Frame {
     # keep them alive.
     keepClients @37 :Clients;
     clientsKept @38 :Clients;       # the response to keepClients: the sessions that the leader confirms
+    # These two are sent only to members that support protocol level 4, whatever the group's level.
+    mirrorRequest @39 :MirrorRequest;
+    mirrorBlock @40 :MirrorBlock;
   }
   run @35 :UInt64;              # the sender's start count if it is durable; 0 if it is volatile
   # The receiver's start count as the sender knows it; 0 if volatile or unknown.
@@ -615,4 +618,30 @@ struct Vote {
   voterName @8 :Text;
 
   enum Answer { granted @0; staleTerm @1; sticky @2; logBehind @3; votedAlready @4; withheld @5; }
+}
+
+# ---- mirrors ----
+
+# Orders the blocks of a mirror: by epoch, then term, then sequence number.
+struct BlockVersion {
+  epoch @0 :UInt64;
+  term @1 :UInt64;
+  sequence @2 :UInt64;
+}
+
+# Subscribes to a mirror, and acknowledges its blocks up to `newest`.
+struct MirrorRequest {
+  name @0 :Text;
+  newest @1 :BlockVersion;  # all zeros if the sender has seen no block
+  capacity @2 :UInt32;
+  sentNs @3 :Int64;         # the sender's clock reading
+}
+
+struct MirrorBlock {
+  name @0 :Text;
+  version @1 :BlockVersion;
+  # A lower bound on the time of publication, on the receiver's clock (MirrorRequest.sentNs).
+  publishedNs @2 :Int64;
+  size @3 :UInt32;
+  data @4 :Data;            # empty if `size` exceeds the receiver's capacity
 }

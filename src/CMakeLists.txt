@@ -24,7 +24,7 @@ if(OPENSSL_FOUND)
   target_link_libraries(quorate_zookeeper PRIVATE ${quorate_tls})
 endif()
 quorate_module(group quorate_wire quorate_net quorate_storage)
-target_link_libraries(quorate_group PRIVATE PkgConfig::ZMQ Threads::Threads)
+target_link_libraries(quorate_group PRIVATE PkgConfig::ZMQ PkgConfig::SODIUM Threads::Threads)
 target_include_directories(quorate_group SYSTEM PRIVATE ${CPPZMQ_HEADERS})
 # Lets a member serve ZooKeeper clients.
 quorate_module(serving FOLDER zookeeper/serving quorate_group quorate_zookeeper)

@@ -149,7 +149,8 @@ public:
     /// Handles at most `max_events` events; the rest stay queued in order, and descriptor() stays
     /// readable. Groups take turns, so a backlog in one does not starve another. If `max_events` is 0,
     /// it does not wait. The limit excludes the clients of serve_registry() and the registry's callbacks,
-    /// which have no backlog; the result counts those callbacks too.
+    /// which have no backlog; the result counts those callbacks too. Each command that a Replicated
+    /// applies counts as an event.
     std::size_t dispatch(Duration timeout, std::size_t max_events);
 
     /// Readable (POLLIN) while events of any group wait for dispatch() or next_event();

@@ -239,7 +239,7 @@ struct RequestDone {
     std::optional<Error> error;
     std::uint64_t index = 0;  ///< send_ordered: place in the log
     PollId poll;              ///< request_vote, request_action: the poll's id
-    Payload data = {};        ///< ask: the answer
+    Payload data = {};        ///< ask: the answer; Replicated::submit(): the reply
     std::vector<PartDone> parts = {};  ///< registry: one for each part of the transaction, if it was decided
     bool ok() const { return !error.has_value(); }  ///< whether the request was done
 };

@@ -352,7 +352,8 @@ public:
     Request retime(const Timing& timing, Completion done = {});
 
     /// Brings this member up to date. Done: it has applied all that the group had decided when this was
-    /// called, up to RequestDone::index. Later queries (members(), status()) show at least that.
+    /// called, up to RequestDone::index. Later queries (members(), status()) show at least that, and
+    /// so does the state of each Replicated that is current.
     /// Nothing is written to the log: a quorum confirms who leads, once for all requests that wait.
     /// Errors: no_quorum, no_leader.
     ///
@@ -361,6 +362,7 @@ public:
 
     /// Waits for a request's outcome and takes it out of the queue: neither its completion nor a
     /// handler is called. Other events, including the result of a vote, wait for the next dispatch().
+    /// Replicated state machines do apply their commands meanwhile, and their handlers may run.
     /// Use it at start-up and in tools; a control loop should use handlers. If the request was not
     /// taken, returns its error, so that you can pass a request directly:
     ///
@@ -468,6 +470,8 @@ public:
 
 private:
     friend class Coordinator;
+    friend class Mirror;
+    friend class Replicated;
     class Impl;
     explicit Group(std::unique_ptr<Impl> impl);
     Impl& impl() const;

@@ -45,6 +45,9 @@ enum class ErrorCode {
     ephemeral_parent,      ///< an ephemeral node can't have children
     rolled_back,           ///< another part of the same transaction failed
     unusable_data,         ///< the data directory is in use, another member's or damaged, or the disk refuses
+    machine_failed,        ///< a function of a replicated StateMachine threw, or its replica has no valid state
+    diverged,              ///< the replicas of a state machine have different states after the same commands
+    reply_lost,            ///< the command is committed, but its reply is not available: do not submit it again
 };
 
 /// The code's stable word, as in the event stream: `no_leader`, `would_block`, …

@@ -24,6 +24,11 @@
 //   registry.set("/limits", std::move(message).data());
 //   (void)quorate::read_typed<Limits>(registry.find("/limits").data(), [&](Limits::Reader limits) { … });
 //
+// So can the commands, replies and snapshots of a state machine (state_machine.h):
+//
+//   table.submit(std::move(message).data());
+//   auto read = quorate::read_typed<SetPoint>(command, [&](SetPoint::Reader point) { … });   // in apply()
+//
 // On the wire and in the log they have Cap'n Proto's standard framing, so that tools and other
 // languages can read them. Values; one thread at a time. This is the only header of Quorate that
 // includes Cap'n Proto.
@@ -144,7 +149,7 @@ public:
     Payload payload() && { return std::move(builder_).payload(); }
     /// A copy of the message, as the topic of a vote or an action.
     std::string topic() && { return std::move(*this).data(); }
-    /// A copy of the message, as the data of a node.
+    /// A copy of the message, as the data of a node, or as a state machine's command, reply or snapshot.
     std::string data() && { return std::string(std::move(builder_).payload().view()); }
 
 private:

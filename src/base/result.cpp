@@ -66,6 +66,12 @@ std::string_view to_string(ErrorCode code) {
             return "rolled_back";
         case ErrorCode::unusable_data:
             return "unusable_data";
+        case ErrorCode::machine_failed:
+            return "machine_failed";
+        case ErrorCode::diverged:
+            return "diverged";
+        case ErrorCode::reply_lost:
+            return "reply_lost";
     }
     return "internal";
 }

@@ -1,7 +1,7 @@
 // Presents the replicated state machine as a snapshot that Raft can store and send. The small
-// metadata and the client sessions are serialized immediately. The topics of polls and actions,
-// which may be large, are shared with the state machine instead of copied. The registry's tree is
-// serialized piece by piece on demand.
+// metadata and the client sessions are serialized immediately. The topics of polls and actions
+// and the data of user state machines, which may be large, are shared with the state machine
+// instead of copied. The registry's tree is serialized piece by piece on demand.
 #pragma once
 
 #include <algorithm>
@@ -27,6 +27,7 @@ public:
         for (Payload& topic : machine.topics()) add(std::move(topic));
         size_for_witnesses_ = before_tree_;
         if (machine.clients().size() > 0) add(Payload(machine.clients().write()));
+        for (Payload& part : consensus::bulk_data_of(machine.user_machines())) add(std::move(part));
     }
 
     std::size_t size() const override { return before_tree_ + tree_.bytes(); }

@@ -1,6 +1,7 @@
 #include "consensus/commands.h"
 
 #include "consensus/flat_message.h"
+#include "consensus/machine_values.h"
 #include "consensus/ordered_bytes.h"
 #include "consensus/registry_parts.h"
 #include "consensus/schema_values.h"
@@ -45,6 +46,7 @@ struct Writer {
         ordered.setSettledBelow(command.settled_below);
         ordered.setAgain(command.again);
         ordered.setAsLeader(command.as_leader);
+        ordered.setForMachine(command.for_machine);
         ordered.setSentNs(command.sent_ns);
         ordered.setData(as_data(command.data.view()));
     }
@@ -100,6 +102,9 @@ struct Writer {
         write_timing(retime.initTiming(), command.timing);
     }
     void operator()(const FinishRetime& command) { root.setFinishRetime(command.since); }
+    void operator()(const ControlMachine& command) {
+        write_control(root.initControlMachine(), command);
+    }
     void operator()(const ChangeRegistry& command) {
         auto change = root.initChangeRegistry();
         write_id(change.getFrom(), command.from);
@@ -165,6 +170,7 @@ struct Measure {
     std::size_t operator()(const SetProperties& command) const {
         return words_of(command.properties);
     }
+    std::size_t operator()(const ControlMachine& command) const { return words_of(command); }
     template <class Small>
     std::size_t operator()(const Small&) const {
         return 0;
@@ -197,6 +203,7 @@ const char* read(schema_log::OrderedMessage::Reader reader, const Payload& bytes
     command.settled_below = reader.getSettledBelow();
     command.again = reader.getAgain();
     command.as_leader = reader.getAsLeader();
+    command.for_machine = reader.getForMachine();
     command.sent_ns = reader.getSentNs();
     command.data = Payload(view(reader.getData()), bytes.owner());
     return command.from ? nullptr : "missing sender id in an ordered message";
@@ -372,6 +379,10 @@ const char* read(schema::Reader root, const Payload& bytes, Command& command) {
             return nullptr;
         case schema::CHANGE_REGISTRY:
             return read(root.getChangeRegistry(), bytes, command.emplace<ChangeRegistry>());
+        case schema::CONTROL_MACHINE:
+            return read_control(root.getControlMachine(), bytes, command.emplace<ControlMachine>())
+                       ? nullptr
+                       : "invalid sender, name, step or report in a ControlMachine command";
         case schema::END_LOCKS:
             command = EndLocks{root.getEndLocks()};
             return nullptr;

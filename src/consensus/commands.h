@@ -12,6 +12,7 @@
 
 #include "base/time.h"
 #include "consensus/clients.h"
+#include "consensus/machine_commands.h"
 #include "quorate/events.h"
 #include "quorate/id.h"
 #include "quorate/result.h"
@@ -22,9 +23,17 @@ namespace quorate::consensus {
 /// By which rules a group's log is written and read. A later version of the library adds a level
 /// with whatever members of an older one could not read. A group goes by the newest that all its
 /// members understand: RaiseLevel. docs/internals/protocol.md says what each level brings.
-inline constexpr std::uint16_t newest_level = 3;
+inline constexpr std::uint16_t newest_level = 4;
 /// From which on a group can change its timing.
 inline constexpr std::uint16_t level_of_retiming = 3;
+/// The level that adds user state machines.
+inline constexpr std::uint16_t level_of_machines = 4;
+/// Returns the level that a group adopts by itself if all its members support `supported`. A group
+/// adopts level_of_machines only when a state machine is used, so that it otherwise keeps admitting
+/// members of the level before.
+constexpr std::uint16_t automatic_level(std::uint16_t supported) {
+    return supported == level_of_machines ? level_of_machines - 1 : supported;
+}
 
 /// What the roster knows of a member.
 struct MemberRecord {
@@ -61,6 +70,8 @@ struct OrderedMessage {
     std::uint64_t settled_below = 0;  ///< the proposer waits for none of a lower number any more
     bool again = false;  ///< asked for once more, out of turn; else it comes in turn or not at all
     bool as_leader = false;  ///< its sender led in the entry's term
+    /// True if `data` is an AddressedCommand. `sent_ns` is then the leader's time.
+    bool for_machine = false;
 };
 /// The time by a leader's clock, which may be off by its error: no earlier than the one, no later
 /// than the other. A clock that nobody vouches for says nothing.
@@ -214,7 +225,7 @@ struct RaiseLevel {
 using Command =
     std::variant<Join, Leave, OrderedMessage, OpenPoll, CastVote, ExpirePoll, CloseAction,
                  CancelAction, Resize, FinishResize, ChangeRegistry, EndLocks, SetProperties,
-                 Expire, OpenClient, CloseClient, RaiseLevel, Retime, FinishRetime>;
+                 Expire, OpenClient, CloseClient, RaiseLevel, Retime, FinishRetime, ControlMachine>;
 
 /// What an application said: it is applied once, however often it comes, and witnesses do without
 /// it. What the group is made of goes to all.

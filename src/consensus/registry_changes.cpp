@@ -125,8 +125,10 @@ void StateMachine::begin_session(MemberId member) {
 
 /// Ends the member's registry session and removes its ephemeral nodes. If the member left
 /// voluntarily, removes its lock nodes too. Otherwise the member may still believe that it holds
-/// the locks, so they remain until the leader's EndLocks command.
+/// the locks, so they remain until the leader's EndLocks command. Checkpoints of user state
+/// machines stop waiting for the member.
 void StateMachine::end_session(std::uint64_t index, MemberId member, Departure reason) {
+    user_machines_.remove_replica(index, member);
     const auto ended = sessions_.extract(member);
     if (ended.empty()) return;
     const std::uint64_t session = ended.mapped();

@@ -1,5 +1,6 @@
 // Serializes and restores the state machine, for snapshots.
 #include "consensus/flat_message.h"
+#include "consensus/machine_values.h"
 #include "consensus/schema_values.h"
 #include "consensus/state_machine.h"
 #include "consensus/state_parser.h"
@@ -10,7 +11,7 @@ namespace quorate::consensus {
 namespace {
 
 constexpr std::uint16_t state_version = 1;
-constexpr std::size_t state_words = 36;
+constexpr std::size_t state_words = 37;
 constexpr std::size_t words_per_poll = 24;
 constexpr std::size_t words_per_ballot = 3;
 constexpr std::size_t words_per_id = 2;
@@ -178,6 +179,7 @@ Payload StateMachine::serialize() const {
     for (const Payload& topic : topics()) whole += topic.view();
     const registry::Tree& tree = registry_.tree();
     whole += clients_.write();
+    for (const Payload& part : bulk_data_of(user_machines_)) whole += part.view();
     const std::size_t before_tree = whole.size();
     whole.resize(before_tree + tree.bytes());
     if (!tree.is_untouched()) {
@@ -208,6 +210,8 @@ Payload StateMachine::serialize_beginning() const {
     for (const auto& [member, session] : seen_requests_.all()) {
         words += words_per_session + session.applied.size();
     }
+    const bool has_machines = !user_machines_.all().empty();
+    if (has_machines) words += words_of(user_machines_);
     FlatBuilder message(words, 1);
     auto state = message.initRoot<schema_log::State>();
     state.setVersion(state_version);
@@ -236,6 +240,7 @@ Payload StateMachine::serialize_beginning() const {
     state.setClients(count_of(clients_.size()));
     state.setRegistryChangedAt(registry_.changed_at());
     state.setLevel(level_);
+    if (has_machines) write_machines(state.initMachines(), user_machines_);
     return message.finish_behind_length();
 }
 
@@ -316,6 +321,7 @@ Result<StateMachine> StateMachine::restore_beginning(std::string_view bytes,
         }
         machine.sessions_ever_ = state.getSessionsEver();
         behind.clients = state.getClients();
+        if (!read_machines(state.getMachines(), machine.applied_, behind.machines)) return bad;
         machine.registry_.raise_changed_at(state.getRegistryChangedAt());
         return machine;
     } catch (const kj::Exception&) {

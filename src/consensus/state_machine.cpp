@@ -15,7 +15,9 @@ std::uint64_t epoch_after(std::uint64_t highest, base::Nanos realtime) {
 }
 
 StateMachine::StateMachine(Founding founding)
-    : founding_(std::move(founding)), roster_(founding_.roster), level_(level_of_all()) {
+    : founding_(std::move(founding)),
+      roster_(founding_.roster),
+      level_(automatic_level(level_of_all())) {
     for (const MemberRecord& member : roster_) begin_session(member.id);
 }
 
@@ -40,6 +42,7 @@ Effects StateMachine::apply(std::uint64_t index, const Payload& command) {
 void StateMachine::take(std::uint64_t index, OrderedMessage& command, Effects& effects) {
     // Proposed while its sender was in, appended after it was evicted: nobody's message any more.
     if (find_member(command.from) == nullptr) return;
+    if (command.for_machine) return store_command(index, command, effects);
     const auto before = seen_requests_.apply(
         command.from, {command.request, command.settled_below, command.again}, index);
     if (before) {
@@ -48,6 +51,39 @@ void StateMachine::take(std::uint64_t index, OrderedMessage& command, Effects& e
     }
     seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });
     effects.push_back(Ordered{index, std::move(command)});
+}
+
+void StateMachine::store_command(std::uint64_t index, const OrderedMessage& message,
+                                 Effects& effects) {
+    const auto command = AddressedCommand::read(message.data.view());
+    if (!command || level_ < level_of_machines) {
+        effects.push_back(Malformed{{ErrorCode::bad_argument, "invalid state machine command"}});
+        return;
+    }
+    Payload name(command->machine, message.data.owner());
+    const auto before = seen_requests_.apply(
+        message.from, {message.request, message.settled_below, message.again}, index);
+    if (before) {
+        effects.push_back(Repeated{message.from, message.request, *before & ~SeenRequests::refused,
+                                   (*before & SeenRequests::refused) != 0, std::move(name)});
+        return;
+    }
+    auto error = user_machines_.add_command(index, message.from, message.sent_ns, *command);
+    if (error) seen_requests_.was_refused(message.from, message.request);
+    seen_requests_.bound(max_roster, [this](MemberId id) { return find_member(id) != nullptr; });
+    effects.push_back(
+        CommandStored{message.from, message.request, index, std::move(name), std::move(error)});
+}
+
+void StateMachine::take(std::uint64_t index, const ControlMachine& command, Effects& /*effects*/) {
+    if (level_ < level_of_machines || find_member(command.from) == nullptr) return;
+    user_machines_.control(index, command);
+}
+
+void StateMachine::take_user_machines(UserMachines machines) {
+    if (machines.all().empty() || std::max(level_, level_of_all()) < level_of_machines) return;
+    user_machines_ = std::move(machines);
+    level_ = std::max(level_, level_of_machines);
 }
 
 }  // namespace quorate::consensus

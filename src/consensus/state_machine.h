@@ -17,6 +17,7 @@
 
 #include "base/recycling.h"
 #include "consensus/commands.h"
+#include "consensus/machines_parser.h"
 #include "consensus/seen_requests.h"
 #include "quorate/spec.h"
 #include "registry/registry.h"
@@ -123,6 +124,15 @@ struct Repeated {
     std::uint64_t request = 0;
     std::uint64_t index = 0;
     bool refused = false;  ///< of the registry: it had changed nothing
+    Payload machine = {};  ///< the name of the user state machine, if the message was for one
+};
+/// A command for a user state machine was stored, or was rejected with `error`.
+struct CommandStored {
+    MemberId from;
+    std::uint64_t request = 0;
+    std::uint64_t index = 0;
+    Payload machine;  ///< the machine's name
+    std::optional<Error> error = {};
 };
 struct PollOpened {
     PollId poll;
@@ -233,7 +243,7 @@ using Effect =
     std::variant<RosterJoined, RosterLeft, RosterMoved, Ordered, Repeated, PollOpened, PollRejected,
                  VoteCounted, VoteRejected, PollClosed, ActionAgreed, ActionArmed, ActionOff,
                  CancelRejected, Resized, ResizeRejected, Malformed, RegistryChanged, RosterChanged,
-                 ClientOpened, ClientChanged, ClientEnded, TimingChanged, Retimed>;
+                 ClientOpened, ClientChanged, ClientEnded, TimingChanged, Retimed, CommandStored>;
 using Effects = base::RecyclingVector<Effect>;
 
 class StateMachine {
@@ -284,12 +294,14 @@ public:
         registry_ = {};
         orphaned_locks_.clear();
         clients_ = {};
+        user_machines_ = {};
     }
     /// What happens to each node is added there, also by copies of the machine; null: nowhere.
     void record_registry_into(std::vector<registry::Recorded>* records) {
         registry_.record_into(records);
     }
     const Clients& clients() const { return clients_; }
+    const UserMachines& user_machines() const { return user_machines_; }
     /// Grows with each change of the registry; for whoever looks whether there is one.
     std::uint64_t registry_changed_at() const { return registry_.changed_at(); }
     /// Of each in the roster, the number of the session that its nodes go with.
@@ -311,7 +323,8 @@ public:
     /// on.
     Payload serialize() const;
     /// Its beginning, which is short. Behind it stand the topics(), then the clients, if there are
-    /// any, and the registry's tree (registry/image.h), unless it is untouched.
+    /// any, the bulk data of the user state machines, and the registry's tree (registry/image.h),
+    /// unless it is untouched.
     Payload serialize_beginning() const;
     /// Of open polls and of agreed actions, some of which may be long.
     std::vector<Payload> topics() const;
@@ -319,12 +332,16 @@ public:
     struct BehindBeginning {
         std::vector<std::pair<Payload*, std::size_t>> topics;  ///< where each belongs; its bytes
         std::uint32_t clients = 0;
+        UserMachinesParser machines;
     };
     /// What serialize_beginning() wrote, alone. `behind`: what is to follow.
     static Result<StateMachine> restore_beginning(std::string_view beginning,
                                                   BehindBeginning& behind);
     bool take_client(std::string_view record) { return clients_.read(record); }
     void take_registry(registry::Registry registry);
+    /// Installs the machines of a snapshot or of an earlier incarnation, and raises the level if
+    /// they need it. Drops them if a member does not support that level.
+    void take_user_machines(UserMachines machines);
 
     static constexpr std::size_t max_open_polls = 1024;
     static constexpr std::size_t max_closed_polls = 1024;
@@ -352,6 +369,8 @@ private:
     void take(std::uint64_t index, const SetProperties& command, Effects& effects);
     void take(std::uint64_t index, const RaiseLevel& command, Effects& effects);
     void take(std::uint64_t index, const Expire& command, Effects& effects);
+    void take(std::uint64_t index, const ControlMachine& command, Effects& effects);
+    void store_command(std::uint64_t index, const OrderedMessage& message, Effects& effects);
     // client_sessions.cpp
     void take(std::uint64_t index, const OpenClient& command, Effects& effects);
     void take(std::uint64_t index, const CloseClient& command, Effects& effects);
@@ -392,6 +411,7 @@ private:
     std::uint32_t sessions_ever_ = 0;
     std::set<std::uint64_t> orphaned_locks_;
     Clients clients_;
+    UserMachines user_machines_;
 };
 
 /// The registry that another incarnation can begin with: without the nodes that go with members or

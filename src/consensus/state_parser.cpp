@@ -43,18 +43,24 @@ bool StateParser::add(std::string_view piece) {
         if (!machine_->take_client(std::exchange(beginning_, {}))) return false;
         --to_come_.clients;
     }
+    if (!to_come_.machines.add(piece)) return false;
     if (piece.empty()) return true;
     has_tree_ = true;
     return tree_.add(piece);
 }
 
 std::optional<StateMachine> StateParser::take() {
-    // A witness's snapshot has no client sessions and no registry tree, so accept their absence.
-    // Reject the snapshot if either section has begun but is incomplete.
+    // A witness's snapshot has no client sessions, user state machines or registry tree, so accept
+    // their absence. Reject the snapshot if one of these sections has begun but is incomplete.
     const bool lacks_clients = has_clients_ && to_come_.clients > 0;
     if (!machine_ || topics_there_ < to_come_.topics.size() || lacks_clients ||
         (has_tree_ && !tree_.complete()))
         return std::nullopt;
+    if (to_come_.machines.complete()) {
+        machine_->take_user_machines(to_come_.machines.take());
+    } else if (has_clients_ || to_come_.machines.has_begun()) {
+        return std::nullopt;
+    }
     if (has_tree_) machine_->take_registry(registry::Registry(std::move(tree_)));
     return std::exchange(machine_, std::nullopt);
 }

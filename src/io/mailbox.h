@@ -4,7 +4,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <variant>
 #include <vector>
@@ -12,6 +14,7 @@
 #include "base/group_time.h"
 #include "base/time.h"
 #include "io/clients.h"
+#include "io/machine_exchange.h"
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/metrics.h"
@@ -20,17 +23,20 @@
 
 namespace quorate::io {
 
+struct MirrorChannel;
+
 // ---- what the component asks for; `request` comes back in RequestDone ----
 /// Group::send().
 struct SendToGroup {
     RequestId request = 0;
     Payload data;
 };
-/// Group::send_ordered() and send_ordered_as_leader().
+/// Group::send_ordered(), send_ordered_as_leader() and Replicated::submit().
 struct SendOrdered {
     RequestId request = 0;
-    Payload data;            ///< its bytes may be gone as soon as the outcome is told
-    bool as_leader = false;  ///< refused where this member does not lead, instead of forwarded
+    Payload data;              ///< its bytes may be gone as soon as the outcome is told
+    bool as_leader = false;    ///< refused where this member does not lead, instead of forwarded
+    bool for_machine = false;  ///< true if `data` is a consensus::AddressedCommand
 };
 /// Group::send_to_leader().
 struct SendToLeader {
@@ -208,6 +214,12 @@ public:
     virtual void tell_clients(ClientNews, const registry::Tree&) {}
     /// Makes visible what is known of the group's own time; only where actions are timed by it.
     virtual void publish_group_time(const base::GroupTime&) {}
+    /// Publishes the user state machines (machine_exchange.h).
+    virtual void publish_machines(const MachineView&) {}
+    /// Return the component's replicas and mirrors. Each result stays valid until the next call of
+    /// the same function.
+    virtual std::span<const LocalReplica> replicas() { return {}; }
+    virtual std::span<const std::shared_ptr<MirrorChannel>> mirrors() { return {}; }
     /// For whoever looks on, and nothing else: may be left out. Neither blocks.
     virtual void publish_metrics(const GroupMetrics&) {}
     virtual void publish_elections(const std::deque<ElectionRecord>&) {}

@@ -176,6 +176,7 @@ Result<std::string> recover_data(const std::string& path) {
     const MemberId self = founding->roster[0].id;
     consensus::StateMachine beginning(std::move(*founding));
     beginning.take_registry(consensus::data_without_members(*machine, last));
+    beginning.take_user_machines(machine->user_machines().carried_over(last));
     auto snapshot = std::make_shared<raft::Snapshot>();
     snapshot->index = last;
     snapshot->term = term - 1;

@@ -115,6 +115,10 @@ struct Measure {
     std::size_t operator()(const Properties& m) const { return 1 + consensus::words_of(m.all); }
     std::size_t operator()(const KeepClients& m) const { return m.sessions.size(); }
     std::size_t operator()(const ClientsKept& m) const { return m.sessions.size(); }
+    std::size_t operator()(const MirrorRequest& m) const { return words_of(m.name); }
+    std::size_t operator()(const MirrorBlock& m) const {
+        return words_of(m.name) + words_of(m.data.view());
+    }
 
 private:
     template <class SomeHello>
@@ -186,6 +190,12 @@ void write(capn::Tick::Builder to, const Tick& tick) {
     to.setStrayedNs(tick.strayed.count());
     to.setAskedNs(tick.asked.count());
     to.setHeardNs(tick.heard.count());
+}
+
+void write(capn::BlockVersion::Builder to, const base::BlockVersion& version) {
+    to.setEpoch(version.token.epoch);
+    to.setTerm(version.token.term);
+    to.setSequence(version.sequence);
 }
 
 // ---- one writer for each kind ----
@@ -343,6 +353,21 @@ struct Writer {
     }
     void operator()(const KeepClients& m) { write_clients(body.initKeepClients(), m); }
     void operator()(const ClientsKept& m) { write_clients(body.initClientsKept(), m); }
+    void operator()(const MirrorRequest& m) {
+        auto to = body.initMirrorRequest();
+        to.setName(as_text(m.name));
+        write(to.initNewest(), m.newest);
+        to.setCapacity(m.capacity);
+        to.setSentNs(m.sent.count());
+    }
+    void operator()(const MirrorBlock& m) {
+        auto to = body.initMirrorBlock();
+        to.setName(as_text(m.name));
+        write(to.initVersion(), m.version);
+        to.setPublishedNs(m.published.count());
+        to.setSize(m.size);
+        to.setData(as_data(m.data.view()));
+    }
     void operator()(const Properties& m) {
         consensus::write_properties(body.initProperties(count_of(m.all.size())), m.all);
     }

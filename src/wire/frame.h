@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/block_version.h"
 #include "base/public_key.h"
 #include "base/recycling.h"
 #include "consensus/state_machine.h"
@@ -198,6 +199,21 @@ struct ClientsKept {
     std::vector<std::uint64_t> sessions;  ///< none of them ends before its timeout from then on
 };
 
+/// Subscribes to a mirror, and acknowledges its blocks up to `newest`.
+struct MirrorRequest {
+    base::RecyclingString name;
+    base::BlockVersion newest;
+    std::uint32_t capacity = 0;
+    base::Nanos sent{};  ///< Moment::elapsed at the sender
+};
+struct MirrorBlock {
+    base::RecyclingString name;
+    base::BlockVersion version;
+    base::Nanos published{};  ///< a lower bound, as Moment::elapsed at the receiver
+    std::uint32_t size = 0;
+    Payload data;  ///< empty if `size` exceeds the receiver's capacity
+};
+
 /// An application message.
 struct AppMessage {
     enum class Address : std::uint8_t {
@@ -294,10 +310,11 @@ struct Inspection {
         answer;
 };
 
-using Body = std::variant<Hello, HelloReply, FoundingProposal, FoundingAck, FoundingDone,
-                          JoinRequest, JoinReply, RaftFrame, Proposals, ProposalReply, AppMessages,
-                          Farewell, Beacon, OtherDeployment, Inspect, Inspection, Sync, SyncReply,
-                          KeepSession, SessionKept, Properties, KeepClients, ClientsKept>;
+using Body =
+    std::variant<Hello, HelloReply, FoundingProposal, FoundingAck, FoundingDone, JoinRequest,
+                 JoinReply, RaftFrame, Proposals, ProposalReply, AppMessages, Farewell, Beacon,
+                 OtherDeployment, Inspect, Inspection, Sync, SyncReply, KeepSession, SessionKept,
+                 Properties, KeepClients, ClientsKept, MirrorRequest, MirrorBlock>;
 
 struct Frame {
     Header header;

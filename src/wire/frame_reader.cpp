@@ -1,5 +1,7 @@
 #include "wire/frame_reader.h"
 
+#include "base/text.h"
+
 namespace quorate::wire {
 
 template <class SomeHello>
@@ -96,6 +98,36 @@ AppMessages FrameReader::app_messages(capn::AppMessages::Reader source) const {
     return read;
 }
 
+base::RecyclingString FrameReader::mirror_name(capnp::Text::Reader source) {
+    require(base::is_identifier(consensus::view(source)), "invalid mirror name");
+    return {source.begin(), source.size()};
+}
+
+base::BlockVersion FrameReader::block_version(capn::BlockVersion::Reader source) {
+    require(source.getSequence() >> 62 == 0, "block sequence number out of range");
+    return {{sound_epoch(source.getEpoch()), source.getTerm()}, source.getSequence()};
+}
+
+/// The bound lets the receiver add and subtract three readings without overflow.
+base::Nanos FrameReader::clock_reading(std::int64_t ns) {
+    constexpr std::int64_t bound = std::int64_t{1} << 61;
+    require(ns > -bound && ns < bound, "clock reading out of range");
+    return base::Nanos(ns);
+}
+
+MirrorRequest FrameReader::mirror_request(capn::MirrorRequest::Reader source) {
+    return {mirror_name(source.getName()), block_version(source.getNewest()), source.getCapacity(),
+            clock_reading(source.getSentNs())};
+}
+
+MirrorBlock FrameReader::mirror_block(capn::MirrorBlock::Reader source) const {
+    MirrorBlock read{mirror_name(source.getName()), block_version(source.getVersion()),
+                     clock_reading(source.getPublishedNs()), source.getSize(),
+                     payload(source.getData())};
+    require(read.data.size() == read.size || read.data.size() == 0, "incomplete mirror block");
+    return read;
+}
+
 Beacon FrameReader::beacon(capn::Beacon::Reader source) const {
     return {introduction(source.getSelf()), standing(source.getStanding()), key(source.getKey())};
 }
@@ -138,6 +170,10 @@ Body FrameReader::body(capn::Frame::Body::Reader source) const {
             return clients<KeepClients>(source.getKeepClients());
         case capn::Frame::Body::CLIENTS_KEPT:
             return clients<ClientsKept>(source.getClientsKept());
+        case capn::Frame::Body::MIRROR_REQUEST:
+            return mirror_request(source.getMirrorRequest());
+        case capn::Frame::Body::MIRROR_BLOCK:
+            return mirror_block(source.getMirrorBlock());
         case capn::Frame::Body::PROPERTIES:
             return Properties{properties(source.getProperties())};
         case capn::Frame::Body::APP_MESSAGES:

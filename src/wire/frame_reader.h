@@ -54,6 +54,11 @@ private:
     template <class Clients>
     Clients clients(capn::Clients::Reader source) const;
     AppMessages app_messages(capn::AppMessages::Reader source) const;
+    static MirrorRequest mirror_request(capn::MirrorRequest::Reader source);
+    MirrorBlock mirror_block(capn::MirrorBlock::Reader source) const;
+    static base::RecyclingString mirror_name(capnp::Text::Reader source);
+    static base::BlockVersion block_version(capn::BlockVersion::Reader source);
+    static base::Nanos clock_reading(std::int64_t ns);
     Beacon beacon(capn::Beacon::Reader source) const;
 
     // inspection_reader.cpp: questions from outside

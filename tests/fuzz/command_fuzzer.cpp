@@ -59,6 +59,12 @@ struct Promised {
                 "a timing that can be");
     }
     void operator()(const FinishRetime&) const {}
+    void operator()(const ControlMachine& command) const {
+        require(command.from && !UserMachines{}.check_name(command.machine),
+                "a checkpoint step has a sender and a valid machine name");
+        require(command.report.total_bytes <= UserMachines::max_snapshot_bytes,
+                "a reported snapshot is within the limit");
+    }
     void operator()(const ChangeRegistry& command) const {
         require(static_cast<bool>(command.from), "somebody changes the registry");
         require(!command.parts.empty() && command.parts.size() <= registry::max_parts,

@@ -90,6 +90,13 @@ struct Promised {
     void operator()(const wire::SessionKept&) const {}
     void operator()(const wire::KeepClients& m) const { clients(m.sessions); }
     void operator()(const wire::ClientsKept& m) const { clients(m.sessions); }
+    void operator()(const wire::MirrorRequest& m) const {
+        require(m.name.size() <= 64, "a mirror's name is within its limit");
+    }
+    void operator()(const wire::MirrorBlock& m) const {
+        require(m.data.size() == 0 || m.data.size() == m.size, "a block is complete or omitted");
+        payload(m.data);
+    }
     static void clients(const std::vector<std::uint64_t>& sessions) {
         require(sessions.size() <= consensus::Clients::most, "clients are within their limit");
     }

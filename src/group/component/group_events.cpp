@@ -33,7 +33,9 @@ bool is_real_time_worker(const ThreadOptions& options) {
 
 }  // namespace
 
-Group::Impl::~Impl() = default;
+Group::Impl::~Impl() {
+    link_->group_ = nullptr;
+}
 
 Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
     published_.set_lease(base::long_ago);
@@ -77,6 +79,11 @@ std::size_t Group::Impl::dispatch(std::size_t& budget) {
     if (pending_.size() < budget) collect(budget);
     // What an event tells of is in the registry by now, and whoever looks at it is told first.
     std::size_t handled = registry_.dispatch();
+    // Replicas run before the events, so that handlers see their state. They get only half of a
+    // limited budget, so that a backlog of commands does not starve the events.
+    favours_replicas_ = !favours_replicas_;
+    const std::size_t half = budget / 2 + (favours_replicas_ ? budget % 2 : 0);
+    handled += run_replicas(budget, pending_.empty() ? budget : half);
     // What waits now, not what comes of it: a handler that answers each event with a request must
     // not keep dispatch() from returning.
     for (std::size_t left = std::min(pending_.size(), budget); left > 0 && !in_child(); --left) {
@@ -85,8 +92,9 @@ std::size_t Group::Impl::dispatch(std::size_t& budget) {
         ++handled;
         --budget;
         taken->run_callback();
-        handlers_.run(*taken->event);
+        handlers_.run(taken->event());
     }
+    if (budget > 0 && replicas_.has_backlog()) handled += run_replicas(budget, budget);
     return handled;
 }
 
@@ -102,23 +110,24 @@ std::optional<Event> Group::Impl::next_event() {
     } else {
         registry_.dispatch_due();
     }
+    run_replicas();
     const std::optional<Taken> taken = take_next();
     show_pending();
     if (!taken) return std::nullopt;
     taken->run_callback();
-    return *taken->event;  // a copy, so that the worker's strings go back to the worker
+    return taken->event();  // a copy, so that the worker's strings go back to the worker
 }
 
 void Group::Impl::Taken::run_callback() const {
-    if (completion) completion(std::get<RequestDone>(*event));
-    if (on_result) on_result(std::get<VoteResult>(*event));
+    if (completion) completion(std::get<RequestDone>(event()));
+    if (on_result) on_result(std::get<VoteResult>(event()));
 }
 
 bool Group::Impl::pulled_events_wait() {
     if (!pulled_) return false;
     collect(1);
     show_pending();
-    return !pending_.empty() || published_.has_news();
+    return !pending_.empty() || published_.has_news() || replicas_.has_work();
 }
 
 void Group::Impl::collect(std::size_t enough) {
@@ -136,7 +145,8 @@ void Group::Impl::collect(std::size_t enough) {
 /// To be called at the end of whatever collects, so that the descriptor tells of what was left.
 void Group::Impl::show_pending() {
     if (pending_.empty()) collect(1);
-    if (!pending_.empty() || published_.has_news() || published_.clients().has_newer_tree()) {
+    if (!pending_.empty() || published_.has_news() || published_.clients().has_newer_tree() ||
+        replicas_.has_work()) {
         events_wait_.raise();
     }
 }
@@ -144,14 +154,18 @@ void Group::Impl::show_pending() {
 /// The next event, with the bookkeeping that goes with it done.
 std::optional<Group::Impl::Taken> Group::Impl::take_next() {
     while (!pending_.empty()) {
+        if (!replicas_.empty() && replicas_.holds_back(pending_.front())) break;
         if (std::holds_alternative<Left>(pending_.front()) && fail_outstanding()) continue;
         Taken taken{pending_.pop(), {}, {}};
-        const Event& event = *taken.event;
+        const Event& event = *taken.posted;
         thread_->mailbox().taken(event);
         if (const auto* done = std::get_if<RequestDone>(&event)) {
-            std::optional<Completion> completion = take_completion(done->request, done->poll);
-            if (!completion) continue;  // await() has reported it
-            taken.completion = std::move(*completion);
+            std::optional<Answered> answered = take_completion(done->request, done->poll);
+            if (!answered) continue;  // await() has reported it
+            taken.completion = std::move(answered->completion);
+            if (auto outcome = replica_outcome(*done, answered->synced.get())) {
+                taken.replaced.emplace(std::move(*outcome));
+            }
         } else if (const auto* result = std::get_if<VoteResult>(&event)) {
             if (result->request != 0) taken.on_result = take_vote_callback(result->request);
         } else if (const auto* message = std::get_if<MessageToMember>(&event)) {
@@ -162,6 +176,7 @@ std::optional<Group::Impl::Taken> Group::Impl::take_next() {
             last_direct_from_ = to_leader->from;
         } else if (std::holds_alternative<Left>(event)) {
             close();
+            replicas_.member_left();
         }
         return taken;
     }
@@ -196,17 +211,17 @@ bool Group::Impl::fail_outstanding() {
 
 /// Records that a request's outcome is being reported, and returns its completion. Returns nothing
 /// if the outcome was reported before. The caller destroys the completion, outside the lock.
-std::optional<Completion> Group::Impl::take_completion(RequestId request, PollId poll) {
+std::optional<Group::Impl::Answered> Group::Impl::take_completion(RequestId request, PollId poll) {
     std::lock_guard lock(mutex_);
     auto* const entry = outstanding_->find(request);
     if (entry == nullptr || entry->answered) return std::nullopt;
-    Completion completion = std::exchange(entry->completion, nullptr);
+    Answered answered{std::exchange(entry->completion, nullptr), std::move(entry->synced)};
     if (entry->on_result) {
         outstanding_->keep_for_result(*entry, poll);
     } else {
         outstanding_->erase(*entry);
     }
-    return completion;
+    return answered;
 }
 
 /// Ends a request that has a result callback, and returns the callback.
@@ -247,14 +262,27 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
     while (true) {
         collect();
         if (std::optional<RequestDone> done = pending_.extract_outcome(*request, searched)) {
-            take_completion(*request, done->poll);
+            const std::optional<Answered> answered = take_completion(*request, done->poll);
             registry_.follow();
+            run_replicas();
+            if (auto outcome =
+                    replica_outcome(*done, answered ? answered->synced.get() : nullptr)) {
+                done = std::move(outcome);
+            }
             if (done->error) return std::move(*done->error);
             return std::move(*done);
         }
         if (pending_.ends_with_left()) {
             take_completion(*request, {});
             return left_before_done();
+        }
+        if (replicas_.has_work()) {
+            // Keep the replicas running, so that checkpoints do not wait for this call. A handler
+            // may await another request, which invalidates `searched`.
+            const std::size_t removed = pending_.removed();
+            run_replicas();
+            if (pending_.removed() != removed) searched = nullptr;
+            if (replicas_.has_work() && group::read_monotonic() < deadline) continue;
         }
         const group::Woken woken = events_wait_.wait(deadline);
         if (woken == group::Woken::timeout) {

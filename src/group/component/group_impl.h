@@ -17,10 +17,12 @@
 #include <tuple>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/hidden.h"
 #include "group/component/outstanding_requests.h"
 #include "group/component/registry_impl.h"
+#include "group/component/replicas.h"
 #include "group/component/served.h"
 #include "group/core/options.h"
 #include "group/thread/action_time.h"
@@ -102,8 +104,9 @@ public:
     /// The component lives now; `waits`: and until the next call, as it waits for events.
     void show_life(bool waits);
     group::ServingBackend serving_backend();
-    /// What keeps this member from holding a registry, whatever it waits for.
-    std::optional<Error> find_why_never() const;
+    /// Returns an error if this member's role or kind of group rules out `what`, such as a
+    /// registry.
+    std::optional<Error> find_why_never(const std::string& what = "registry") const;
     /// Whether next_event() has something for a component that pulls.
     bool pulled_events_wait();
 
@@ -118,6 +121,31 @@ public:
                             Completion done);
     MemberId last_direct_from() const;
     Result<RequestDone> await(const Request& request, Duration timeout);
+
+    // ---- for Replicated and Mirror ----
+    /// A reference to the group that may outlive it.
+    class Link {
+    public:
+        explicit Link(Impl* group) : group_(group) {}
+        /// Returns null after the group's destruction, and in a forked child.
+        Impl* get() const { return group_ != nullptr && !group_->in_child() ? group_ : nullptr; }
+        /// Returns the reason why get() returns null.
+        Error error() const;
+
+    private:
+        friend class Impl;
+        Impl* group_;
+    };
+    std::shared_ptr<const Link> link() const { return link_; }
+    // Any thread may call these three. `command` is a consensus::AddressedCommand.
+    Request submit(Payload command, Completion done);
+    Request sync_replica(std::shared_ptr<const group::MachineReplica> replica, Completion done);
+    void wake_worker();
+    // These three belong to the component's thread.
+    group::Replicas& replicas() { return replicas_; }
+    /// Returns null if a mirror with that name is open.
+    std::shared_ptr<io::MirrorChannel> open_mirror(const std::string& name, std::size_t capacity);
+    void close_mirror(const std::shared_ptr<io::MirrorChannel>& channel);
 
     // ---- queries; any thread ----
     /// These three are lock-free. A forked child may call them, and finds no membership.
@@ -155,15 +183,21 @@ private:
 
     // group_events.cpp
     struct Taken {
-        group::HeldEvent event;
-        Completion completion;   ///< of a RequestDone, if the request came with one
-        VoteCallback on_result;  ///< of a VoteResult, likewise
+        group::HeldEvent posted;
+        Completion completion;               ///< of a RequestDone, if the request came with one
+        VoteCallback on_result;              ///< of a VoteResult, likewise
+        std::optional<Event> replaced = {};  ///< the result of replica_outcome(), if any
+        const Event& event() const { return replaced ? *replaced : *posted; }
         void run_callback() const;
     };
     void collect(std::size_t enough = group::InprocMailbox::all_events);
     std::optional<Taken> take_next();
     bool fail_outstanding();
-    std::optional<Completion> take_completion(RequestId request, PollId poll);
+    struct Answered {
+        Completion completion;
+        std::shared_ptr<const group::MachineReplica> synced;
+    };
+    std::optional<Answered> take_completion(RequestId request, PollId poll);
     VoteCallback take_vote_callback(RequestId request);
     void close();
     void show_pending();
@@ -171,6 +205,16 @@ private:
         Impl& impl;
         ~ShowAtEnd() { impl.show_pending(); }
     };
+
+    // group_replication.cpp
+    group::ReplicaBackend replica_backend();
+    /// Runs the replicas on at most `share` of `budget`, and subtracts what they used.
+    std::size_t run_replicas(std::size_t& budget, std::size_t share);
+    void run_replicas();
+    /// Returns the outcome to deliver in place of `done`, or nullopt to deliver `done` itself.
+    /// `synced` is the replica whose sync() made the request, or null.
+    std::optional<RequestDone> replica_outcome(const RequestDone& done,
+                                               const group::MachineReplica* synced);
 
     const io::ForkWatch fork_;
     const std::string name_;
@@ -205,6 +249,11 @@ private:
     base::Nanos told_at_ = base::long_ago;
     bool pulled_ = false;
     bool serves_clients_ = false;  ///< the worker is to tell what happens
+    const std::shared_ptr<Link> link_ = std::make_shared<Link>(this);
+    group::Replicas replicas_{replica_backend()};
+    bool favours_replicas_ = false;  ///< alternates, to share an odd dispatch budget
+    std::vector<std::shared_ptr<io::MirrorChannel>> mirrors_;
+    std::uint64_t mirrors_opened_ = 0;
     Registry::Impl registry_{
         {.published = published_,
          .ask =

@@ -73,6 +73,17 @@ std::optional<Error> find_problem_in_identities(const std::vector<std::string>& 
                      " identities: expected at most 16 identities of at most 1024 bytes each"};
 }
 
+/// Returns the size that counts against MemberOptions::message_bytes.
+template <class Command>
+std::size_t user_bytes_of(const Command& command) {
+    if constexpr (requires { command.for_machine; }) {
+        if (command.for_machine) {
+            return consensus::AddressedCommand::read(command.data.view())->command.size();
+        }
+    }
+    return command.data.size();
+}
+
 Error no_member() {
     return {ErrorCode::unknown_member, "the member id is empty"};
 }
@@ -102,20 +113,19 @@ std::shared_ptr<const Error> Group::Impl::find_refusal(bool has_result_callback)
     return count >= options_.mailbox_commands ? queue_full_ : nullptr;
 }
 
-/// What this member can't do with a registry, whatever it waits for.
-std::optional<Error> Group::Impl::find_why_never() const {
+std::optional<Error> Group::Impl::find_why_never(const std::string& what) const {
     std::unique_lock lock(mutex_);
     if (stage_ != Stage::inside) return std::nullopt;  // it may be joined again
     const Kind kind = spec_.kind;
     const Role role = options_.role;
     lock.unlock();
     if (kind == Kind::membership) {
-        return Error{ErrorCode::not_coordinated,
-                     "a leaderless group (kind membership) has no registry: use Kind::coordinated"};
+        return Error{ErrorCode::not_coordinated, "a leaderless group (kind membership) has no " +
+                                                     what + ": use Kind::coordinated"};
     }
     if (role == Role::witness) {
         return Error{ErrorCode::bad_argument,
-                     "a witness holds no registry: use another member to read or change it"};
+                     "a witness holds no " + what + ": use another member to read or change it"};
     }
     return std::nullopt;
 }
@@ -152,7 +162,7 @@ Request Group::Impl::issue(Command command, Completion done, std::string_view to
     }
     std::unique_lock lock(mutex_);
     if constexpr (has_data) {
-        const std::size_t bytes = command.data.size();
+        const std::size_t bytes = user_bytes_of(command);
         const std::size_t bound = options_.message_bytes;
         if (bytes > bound) {
             lock.unlock();
@@ -160,7 +170,8 @@ Request Group::Impl::issue(Command command, Completion done, std::string_view to
                                                    " bytes exceeds the limit (message_bytes is " +
                                                    std::to_string(bound) + ")"};
         }
-        if (bytes <= preallocated_message_bytes) given_data = std::exchange(command.data, {});
+        if (command.data.size() <= preallocated_message_bytes)
+            given_data = std::exchange(command.data, {});
     }
     if (auto refusal = find_refusal(on_result != nullptr)) return Request(std::move(refusal));
     if constexpr (has_topic) {
@@ -373,6 +384,19 @@ Request Group::Impl::retry(RequestId request, Completion done) {
     }
     if (auto refusal = find_refusal()) return Request(std::move(refusal));
     return send_to_worker(io::RetryOrdered{0, request}, accept(std::move(done)));
+}
+
+Request Group::Impl::submit(Payload command, Completion done) {
+    return issue(io::SendOrdered{.data = std::move(command), .for_machine = true}, std::move(done));
+}
+
+Request Group::Impl::sync_replica(std::shared_ptr<const group::MachineReplica> replica,
+                                  Completion done) {
+    std::lock_guard lock(mutex_);
+    if (auto refusal = find_refusal()) return Request(std::move(refusal));
+    auto& entry = accept(std::move(done));
+    entry.synced = std::move(replica);
+    return send_to_worker(io::Sync{}, entry);
 }
 
 Request Group::Impl::change_registry(std::vector<registry::Part> parts,

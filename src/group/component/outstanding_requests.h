@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <string_view>
 #include <vector>
 
@@ -12,6 +13,8 @@
 #include "quorate/group.h"
 
 namespace quorate::group {
+
+class MachineReplica;
 
 class OutstandingRequests {
 public:
@@ -21,6 +24,8 @@ public:
         /// The callback for the result of a vote. If it is set, the entry outlives the request's
         /// outcome and stays until that result is dispatched.
         VoteCallback on_result;
+        /// The replica whose Replicated::sync() made the request, or null.
+        std::shared_ptr<const MachineReplica> synced;
         bool answered = false;  ///< true once the outcome was dispatched or awaited
         PollId poll;            ///< the poll id from the outcome; set once `answered`
         /// Copies of the request's topic and message, valid until the request is answered. The

@@ -9,6 +9,7 @@ void EventOutbox::post(Event event) {
     if (auto* done = std::get_if<RequestDone>(&event)) {
         const bool opens_poll = opening_polls_.erase(done->request) != 0;
         done->request -= requests_before_;
+        if (done->index != 0) ++indexed_outcomes_;
         if (opens_poll) return post_opening(std::move(*done));
     } else if (auto* result = std::get_if<VoteResult>(&event)) {
         if (const auto expected = open_polls_.extract(result->poll)) {

@@ -39,6 +39,8 @@ public:
     void replay(std::deque<Event> events);
     /// Tries again what waits; call it once a turn.
     void flush();
+    /// Returns the number of outcomes with a log index that have been posted.
+    std::uint64_t indexed_outcomes() const { return indexed_outcomes_; }
     /// Events that were dropped, since the beginning.
     std::uint64_t lost() const { return dropped_; }
     /// Those that the component will not see if nothing more is handed on, and has not been told
@@ -61,6 +63,7 @@ private:
     std::deque<Event> replay_;  ///< and what came since; what was lost in between stands there, too
     std::size_t longest_replay_ = 0;
     RequestId requests_before_ = 0;
+    std::uint64_t indexed_outcomes_ = 0;
     // Requests that expect a result: before their outcome, and by poll after it.
     std::set<RequestId, std::less<>, base::RecyclingAllocator<RequestId>> opening_polls_;
     base::RecyclingMap<PollId, RequestId> open_polls_;

@@ -24,7 +24,8 @@ namespace quorate::group {
 using consensus::MemberRecord;
 using raft::Raft;
 
-/// The registry that a member carries over to the next incarnation (membership/inheritance.h).
+/// The registry and user state machines that a member carries over to the next incarnation
+/// (membership/inheritance.h).
 struct Inheritance {
     /// The log index of the snapshot that brings the registry into the next incarnation. Index 0
     /// cannot be used: it denotes the initial snapshot that each founder builds locally, which has
@@ -32,6 +33,7 @@ struct Inheritance {
     static constexpr raft::Index index = 1;
     registry::Registry registry;
     wire::LogEnd as_of;
+    consensus::UserMachines machines = {};
 };
 
 struct GroupState {

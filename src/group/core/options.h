@@ -84,9 +84,12 @@ struct LoopOptions {
     /// The maximum rate difference between two machines' raw clocks (group_clock.h).
     std::int64_t raw_drift_ppm = base::raw_drift_ppm;
     /// The size of the largest snapshot that this member accepts. It covers the largest possible
-    /// registry plus 1 GiB of other state. A 32-bit process cannot hold that, and accepts 1 GiB.
+    /// registry and user state machines, plus 1 GiB of other state. A 32-bit process cannot hold
+    /// that, and accepts 1 GiB.
     std::size_t max_state_bytes = static_cast<std::size_t>(
-        (sizeof(std::size_t) < 8 ? 0 : registry::max_image_bytes) + (1 << 30));
+        (sizeof(std::size_t) < 8 ? 0
+                                 : registry::max_image_bytes + consensus::UserMachines::max_bytes) +
+        (1 << 30));
     /// The newest protocol level that this member supports.
     std::uint16_t level = consensus::newest_level;
     LoopProbe probe;

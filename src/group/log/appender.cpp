@@ -28,6 +28,7 @@ bool may_propose(MemberId sender, const consensus::Command& command) {
         bool operator()(const consensus::Retime& c) const { return c.requester == sender; }
         bool operator()(const consensus::FinishRetime&) const { return false; }
         bool operator()(const consensus::ChangeRegistry& c) const { return c.from == sender; }
+        bool operator()(const consensus::ControlMachine& c) const { return c.from == sender; }
         bool operator()(const consensus::EndLocks&) const { return false; }
         bool operator()(const consensus::RaiseLevel&) const { return false; }
         bool operator()(const consensus::Expire&) const { return false; }
@@ -43,14 +44,21 @@ bool may_propose(MemberId sender, const consensus::Command& command) {
 /// The size limit of a forwarded command. It ensures that the command fits into one Append frame.
 constexpr std::size_t max_command_bytes = std::size_t{48} << 20;
 
-/// Returns the entry kind for `command`. Ordered messages, registry changes and client sessions are
-/// `application` entries, whose data witnesses do not receive. All other commands are replicated to
-/// witnesses in full.
+bool is_for_machine(const consensus::Command& command) {
+    const auto* message = std::get_if<consensus::OrderedMessage>(&command);
+    return message != nullptr ? message->for_machine
+                              : std::holds_alternative<consensus::ControlMachine>(command);
+}
+
+/// Returns the entry kind for `command`. Ordered messages, registry changes, client sessions and
+/// checkpoints are `application` entries, whose data witnesses do not receive. All other commands
+/// are replicated to witnesses in full.
 raft::EntryKind kind_of(const consensus::Command& command) {
     const bool is_of_clients = std::holds_alternative<consensus::OpenClient>(command) ||
                                std::holds_alternative<consensus::CloseClient>(command);
-    return is_of_clients || consensus::can_be_repeated(command) ? raft::EntryKind::application
-                                                                : raft::EntryKind::command;
+    return consensus::can_be_repeated(command) || is_of_clients || is_for_machine(command)
+               ? raft::EntryKind::application
+               : raft::EntryKind::command;
 }
 
 }  // namespace
@@ -95,6 +103,9 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
         polls_.collect(*vote);
         return std::nullopt;
     }
+    if (group_.machine->level() < consensus::level_of_machines && is_for_machine(command)) {
+        if (auto error = raise_level_for_machines()) return error;
+    }
     // Append the buffered votes first, so that a leaving member's vote is counted.
     if (std::holds_alternative<consensus::Leave>(command)) polls_.append_votes();
     const bool asks = std::holds_alternative<consensus::OpenPoll>(command);
@@ -109,6 +120,24 @@ std::optional<Error> Appender::take_now(consensus::Command& command, Payload& by
     }
     auto error = put_in(command, bytes);
     if (!error && asks) polls_.will_open();
+    return error;
+}
+
+/// Ensures that the group has the protocol level of state machines before the next entry is
+/// applied. RaiseLevel takes effect only if all members support the level at that point of the log,
+/// so this also checks the members whose Join is not yet applied.
+std::optional<Error> Appender::raise_level_for_machines() {
+    if (raised_in_ == group_.term()) return std::nullopt;
+    constexpr std::uint16_t level = consensus::level_of_machines;
+    bool supported = group_.machine->level_of_all() >= level;
+    group_.for_each_unapplied([&](const consensus::Command& command) {
+        const auto* join = std::get_if<consensus::Join>(&command);
+        if (join != nullptr && join->member.level < level) supported = false;
+    });
+    if (!supported) return io::machines_unsupported();
+    const consensus::RaiseLevel raise{level};
+    auto error = put_in(raise, consensus::encode(raise));
+    if (!error) raised_in_ = group_.term();
     return error;
 }
 
@@ -159,6 +188,11 @@ void Appender::handle_proposal(const wire::Header& from, const wire::Proposal& p
         return;
     }
     Payload bytes = proposal.command;
+    auto* message = std::get_if<consensus::OrderedMessage>(&*command);
+    if (message != nullptr && message->for_machine) {
+        message->sent_ns = context_.clock.realtime().count();
+        bytes = {};
+    }
     wire::ProposalReply reply;
     reply.request = proposal.request;
     if (!is_open()) {

@@ -59,6 +59,7 @@ void Proposer::send_ordered(io::SendOrdered& message, base::Nanos deadline, Stag
     consensus::OrderedMessage ordered{context_.self, serial, context_.message_time(),
                                       std::move(message.data), settled_below(serial)};
     ordered.as_leader = message.as_leader;
+    ordered.for_machine = message.for_machine;
     if (staged != nullptr) ordered.data = staged->data();
     const auto error =
         propose({serial, serial, message.as_leader, deadline}, std::move(ordered), staged);
@@ -186,10 +187,13 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
     Requests::Pending pending{
         origin.component_request, group_.term(), deadline, {}, origin.as_leader};
     const bool can_be_repeated = consensus::can_be_repeated(command);
+    auto* message = std::get_if<consensus::OrderedMessage>(&command);
+    if (leads && message != nullptr && message->for_machine) {
+        message->sent_ns = context_.clock.realtime().count();
+    }
     Payload bytes;
     if (staged != nullptr) {
-        consensus::write_ordered_head(std::get<consensus::OrderedMessage>(command),
-                                      staged->header());
+        consensus::write_ordered_head(*message, staged->header());
         bytes = staged->padded();
     }
     if (leads) {

@@ -101,16 +101,19 @@ void Replica::compact_log(raft::Index applied) {
     Raft& raft = *group_.raft;
     const raft::Log& log = raft.log();
     const CompactionLimits& limits = context_.options.compaction;
-    // A durable member writes the whole snapshot at each compaction. Wait until the applied entries
-    // amount to a quarter of the registry's size, so that the write is worth its cost.
-    const bool writes = context_.options.spec.durable;
-    const std::size_t snapshot_threshold =
-        writes ? group_.machine->registry().tree().bytes() / 4 : 0;
-    // The byte limit on the entries kept for lagging followers. In a durable group it grows with
-    // the registry, because more entries accumulate while a larger snapshot is transferred.
-    const std::size_t most_needed = std::max(limits.keep_bytes_needed, 2 * snapshot_threshold);
     const bool is_long = applied - log.snapshot()->index >= limits.after_entries;
     if (!is_long && applied_bytes_ < limits.after_bytes) return;
+    // A durable member writes the whole snapshot at each compaction. Wait until the applied entries
+    // amount to a quarter of the registry and user state machines, so that the write is worth its
+    // cost.
+    const bool writes = context_.options.spec.durable;
+    const std::size_t state_bytes =
+        group_.machine->registry().tree().bytes() +
+        static_cast<std::size_t>(group_.machine->user_machines().bytes());
+    const std::size_t snapshot_threshold = writes ? state_bytes / 4 : 0;
+    // The byte limit on the entries kept for lagging followers. In a durable group it grows with
+    // the state, because more entries accumulate while a larger snapshot is transferred.
+    const std::size_t most_needed = std::max(limits.keep_bytes_needed, 2 * snapshot_threshold);
     if (applied_bytes_ < snapshot_threshold) return;
     const raft::Index needed_after = raft.needed_after(context_.time);
     std::size_t keep = 0;

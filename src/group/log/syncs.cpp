@@ -9,13 +9,20 @@ void Syncs::ask(RequestId request, Nanos deadline) {
         {request, 0, 0, std::min<Nanos>(deadline, context_.now() + request_timeout)});
 }
 
+void Syncs::ask_for_replicas() {
+    if (std::ranges::find(waiting_, RequestId{0}, &Waiting::request) == waiting_.end()) ask(0);
+}
+
+void Syncs::fail(const Waiting& sync, ErrorCode code, const std::string& why) {
+    if (sync.request != 0) context_.failed(sync.request, code, why);
+}
+
 void Syncs::on_turn() {
     const Nanos now = context_.now();
     while (!waiting_.empty() && waiting_.front().deadline <= now) {
-        context_.failed(
-            waiting_.front().request, ErrorCode::no_quorum,
-            "sync timed out after about 5 s, before this member had caught up with the leader's "
-            "commit index: try again");
+        fail(waiting_.front(), ErrorCode::no_quorum,
+             "sync timed out after about 5 s, before this member had caught up with the leader's "
+             "commit index: try again");
         waiting_.erase(waiting_.begin());
     }
     const bool new_ones = !waiting_.empty() && waiting_.back().round == 0;
@@ -46,13 +53,15 @@ void Syncs::answered(std::uint64_t round, std::uint64_t index) {
 void Syncs::applied(std::uint64_t index) {
     std::erase_if(waiting_, [&](const Waiting& each) {
         const bool done = each.index != 0 && each.index <= index;
-        if (done) context_.outbox.post(RequestDone{each.request, {}, index, {}});
+        if (done && each.round > stale_round_) synced_ = true;
+        if (done && each.request != 0)
+            context_.outbox.post(RequestDone{each.request, {}, index, {}});
         return done;
     });
 }
 
 void Syncs::fail_all(ErrorCode code, const std::string& why) {
-    for (const Waiting& each : waiting_) context_.failed(each.request, code, why);
+    for (const Waiting& each : waiting_) fail(each, code, why);
     waiting_.clear();
 }
 

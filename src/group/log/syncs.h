@@ -33,6 +33,16 @@ public:
     /// Queues a sync request. The request times out at `deadline`, or after request_timeout if that
     /// is earlier.
     void ask(RequestId request, Nanos deadline = base::never);
+    /// Queues a sync that has no outcome and only updates is_synced(), unless one is queued
+    /// already.
+    void ask_for_replicas();
+    /// Returns whether a sync that began after the last invalidate() has completed.
+    bool is_synced() const { return synced_; }
+    /// Call when this member may have missed commits, for example after a partition.
+    void invalidate() {
+        synced_ = false;
+        stale_round_ = round_;
+    }
     void on_turn();
     void answered(std::uint64_t round, std::uint64_t index);
     void applied(std::uint64_t index);
@@ -41,7 +51,7 @@ public:
 
 private:
     struct Waiting {
-        RequestId request = 0;
+        RequestId request = 0;  ///< 0 for ask_for_replicas().
         /// The number of the first query that was sent after this request arrived; 0 if none has
         /// been sent yet.
         std::uint64_t round = 0;
@@ -49,12 +59,16 @@ private:
         Nanos deadline{};
     };
 
+    void fail(const Waiting& sync, ErrorCode code, const std::string& why);
+
     Context& context_;
     const AskLeader ask_leader_;
     std::vector<Waiting> waiting_;  ///< The pending requests, in order of arrival.
     std::uint64_t round_ = 0;       ///< The number of the last query sent to the leader.
     std::uint64_t answered_ = 0;    ///< The number of the last query that the leader answered.
     Nanos ask_again_at_ = base::never;
+    bool synced_ = false;
+    std::uint64_t stale_round_ = 0;  ///< The last query that was sent before invalidate().
 };
 
 /// The leader's side of sync(). The leader confirms its leadership with a quorum, then replies with

@@ -74,9 +74,16 @@ struct GroupLoop::Impl::Commands {
 
     void operator()(io::SendOrdered& command) const {
         if (context.options.member.role == Role::witness) {
-            context.failed(command.request, ErrorCode::bad_argument,
-                           "a witness cannot send ordered messages: it stores no application data");
+            context.failed(
+                command.request, ErrorCode::bad_argument,
+                command.for_machine
+                    ? "a witness cannot submit commands: it stores no application data"
+                    : "a witness cannot send ordered messages: it stores no application data");
             return;
+        }
+        // A leader of an older version would take the command for an ordinary message.
+        if (command.for_machine && loop.inside_ && !supports_machines(loop.group_, loop.peers_)) {
+            return context.failed(command.request, io::machines_unsupported());
         }
         loop.proposer_.send_ordered(command, deadline, staged);
     }

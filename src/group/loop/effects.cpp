@@ -101,10 +101,21 @@ struct GroupLoop::Impl::Effects {
                             effect.index,
                             {}});
         } else if (effect.index != 0) {
-            loop.proposer_.applied(RequestDone{effect.request, {}, effect.index, {}});
+            loop.proposer_.applied(
+                effect.machine.size() > 0
+                    ? io::tagged_outcome(effect.request, effect.index, effect.machine, context.self)
+                    : RequestDone{effect.request, {}, effect.index, {}});
         } else {
             loop.proposer_.too_old(effect.request);
         }
+    }
+
+    void operator()(consensus::CommandStored& effect) const {
+        if (effect.from != context.self) return;
+        loop.proposer_.applied(effect.error
+                                   ? RequestDone{effect.request, std::move(effect.error), 0, {}}
+                                   : io::tagged_outcome(effect.request, effect.index,
+                                                        std::move(effect.machine), context.self));
     }
 
     void operator()(const consensus::PollOpened& effect) const {
@@ -254,6 +265,7 @@ void GroupLoop::Impl::take_state(const raft::Snapshot& snapshot) {
     std::set<PollId> known_actions;
     for (const auto& [id, action] : machine.actions()) known_actions.insert(id);
     machine = restored;
+    inside_->syncs.invalidate();
     client_proxy_.reset();
     sizes_.restored();
     timings_.follow(snapshot.index);

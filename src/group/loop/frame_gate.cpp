@@ -25,7 +25,8 @@ bool is_of_a_leaderless_group(const wire::Body& body) {
 bool is_of_an_incarnation(const wire::Body& body) {
     return is_one_of<wire::RaftFrame, wire::Proposals, wire::ProposalReply, wire::Sync,
                      wire::SyncReply, wire::KeepSession, wire::SessionKept, wire::AppMessages,
-                     wire::KeepClients, wire::ClientsKept>(body);
+                     wire::KeepClients, wire::ClientsKept, wire::MirrorRequest, wire::MirrorBlock>(
+        body);
 }
 
 }  // namespace

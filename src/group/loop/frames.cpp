@@ -194,6 +194,8 @@ void GroupLoop::Impl::dispatch_frame(const wire::Header& from, const wire::Body&
             if (from.sender == loop.group_.leader()) loop.client_proxy_.kept(m);
         }
         void operator()(const wire::AppMessages& m) { loop.messages_.arrived(from, m); }
+        void operator()(const wire::MirrorRequest& m) { loop.mirrors_.handle(from.sender, m); }
+        void operator()(const wire::MirrorBlock& m) { loop.mirrors_.handle(from.sender, m); }
         void operator()(const wire::Properties& m) {
             if (loop.context_.is_leaderless()) loop.leaderless_.shows(from.sender, m.all);
         }

@@ -167,6 +167,7 @@ void GroupLoop::Impl::turn(io::Inputs& inputs) {
         read_clock();
         take(event);
     }
+    mirrors_.on_turn();
     if (interrupted && !finished_) {
         // The previous iteration ran out of copy budget. Handle the requests that it postponed
         // before any new ones.
@@ -227,6 +228,9 @@ void GroupLoop::Impl::settle() {
     if (context_.leaving && leaving_.on_turn()) finish();
     if (finished_) return;
     if (inside_) {
+        const std::span<const io::LocalReplica> replicas = mailbox_.replicas();
+        inside_->checkpoints.on_turn(replicas);
+        machine_publisher_.keep_synced(inside_->syncs, !replicas.empty());
         inside_->syncs.on_turn();
         inside_->session_lease.on_turn();
         inside_->member_sessions.on_turn();
@@ -245,9 +249,11 @@ void GroupLoop::Impl::settle() {
     observation_.publish_elections();
     client_proxy_.publish();
     publisher_.publish();
-    if (inside_) inside_->session_lease.publish();
+    if (!inside_) return;
+    inside_->session_lease.publish();
     // Complete syncs after publishing, so that the caller reads the state that it waited for.
-    if (inside_) inside_->syncs.applied(inside_->replica.applied_index());
+    inside_->syncs.applied(inside_->replica.applied_index());
+    machine_publisher_.publish(inside_->replica.applied_index(), inside_->syncs.is_synced());
 }
 
 void GroupLoop::Impl::notice_leader() {
@@ -353,6 +359,7 @@ Nanos GroupLoop::Impl::find_next_deadline() const {
     if (context_.outbox.replays()) next = std::min(next, now() + context_.timing().heartbeat / 10);
     if (inside_) {
         if (inside_->replica.has_more() && !disk_.is_full()) return now();
+        if (inside_->checkpoints.has_work()) return now();
         next = std::min({next, group_.raft->next_deadline(), leadership_.next_deadline(),
                          inside_->polls.next_deadline(group_.leads()),
                          inside_->syncs.next_deadline(), inside_->session_lease.next_deadline(),

@@ -43,6 +43,10 @@ Incarnation::Incarnation(Context& context, const GroupState& group, const Peers&
              [this](const consensus::Command& command) { appender.append(command); }),
       admission(context, group, sender, detection, peers, watch, sizes,
                 [&proposer](const consensus::Command& command) { proposer.propose(command); }),
+      checkpoints(context, group, peers,
+                  [&proposer](consensus::Command command) {
+                      return !proposer.propose(std::move(command));
+                  }),
       replica(context, group, proposer, sync_handler, store, last_write, std::move(steps)) {}
 
 }  // namespace quorate::group

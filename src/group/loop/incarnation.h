@@ -10,6 +10,7 @@
 //   The proxy's state is reset.
 // - ArmedActions survives, so that an action that has already fired is still reported.
 // - The group clock survives, because pending actions depend on it.
+// - Mirrors and MachinePublisher survive, because the component keeps its blocks and replicas.
 // - Questions survives, because questions do not use the log. Pending questions fail.
 // - Promises, the record of the leases that this member has granted, survives, because a grant
 //   binds this member in every incarnation.
@@ -18,6 +19,7 @@
 #pragma once
 
 #include "group/log/appender.h"
+#include "group/log/checkpoint_driver.h"
 #include "group/log/lost_entries.h"
 #include "group/log/proposer.h"
 #include "group/log/replica.h"
@@ -53,6 +55,7 @@ struct Incarnation {
     LeadershipTransfer leadership_transfer;
     Expiry expiry;
     Admission admission;
+    CheckpointDriver checkpoints;
     Replica replica;
     LostEntries lost_entries;
 };

@@ -143,7 +143,7 @@ void GroupLoop::Impl::meet(const MemberRecord& member) {
     notice_run(member.id, member.run);
     sender_.remember(member);
     if (member.id == context_.self) return;
-    peers_.introduce(member.id, {member.name, member.endpoint, member.role}, now());
+    peers_.introduce(member.id, {member.name, member.endpoint, member.role, member.level}, now());
 }
 
 void GroupLoop::Impl::notice_run(MemberId id, std::uint64_t run) {
@@ -209,6 +209,7 @@ void GroupLoop::Impl::give_up(const std::string& why) {
 /// Destroys the per-incarnation state. incarnation.h lists the state that survives, and why.
 void GroupLoop::Impl::leave_incarnation() {
     poll_recorder_.will_give_up();
+    if (inside_) machine_publisher_.publish(inside_->replica.applied_index(), false);
     inside_.reset();
     group_.leave();
     context_.joined = false;

@@ -26,10 +26,12 @@
 #include "group/membership/properties.h"
 #include "group/membership/timings.h"
 #include "group/messages/messages.h"
+#include "group/messages/mirrors.h"
 #include "group/messages/news.h"
 #include "group/messages/questions.h"
 #include "group/sessions/client_proxy.h"
 #include "group/status/inspections.h"
+#include "group/status/machine_publisher.h"
 #include "group/status/observation.h"
 #include "group/status/status_publisher.h"
 #include "group/voting/armed_actions.h"
@@ -160,6 +162,7 @@ private:
     Messages messages_;
     Questions questions_{context_, group_, messages_};
     PubSub news_{context_, messages_};
+    Mirrors mirrors_{context_, group_, peers_, sender_, mailbox_};
     GroupClock group_clock_{context_.options.raw_drift_ppm};
     ActionClocks action_clocks_{context_, group_clock_};
     PollRecorder poll_recorder_{context_, group_};
@@ -198,6 +201,7 @@ private:
     SeatWatch seats_{context_, group_, peers_, detection_, watch_};
     StatusPublisher publisher_{context_, group_,      transport_, watch_,
                                seats_,   leadership_, disk_,      mailbox_};
+    MachinePublisher machine_publisher_{context_, group_, peers_, watch_, mailbox_};
     Inspections inspections_;
     Links links_{context_,       group_,    peers_,   sender_,     transport_,
                  introductions_, messages_, joining_, inspections_};

@@ -227,7 +227,7 @@ void Admission::note_move(const MemberRecord& member) {
 /// supports that level.
 void Admission::raise_level() {
     const consensus::StateMachine& machine = *group_.machine;
-    const std::uint16_t level = machine.level_of_all();
+    const std::uint16_t level = consensus::automatic_level(machine.level_of_all());
     if (level <= machine.level() || machine.deployed() < machine.spec().size) return;
     if (context_.now() < raise_level_at_) return;
     raise_level_at_ = context_.now() + context_.timing().election_max;

@@ -262,6 +262,7 @@ void Founding::enter(const wire::FoundingDone& done, const Inheritance* inherita
     snapshot->configuration.seats = seats.seats;
     if (inheritance != nullptr) {
         machine->take_registry(inheritance->registry);
+        machine->take_user_machines(inheritance->machines);
         snapshot->index = Inheritance::index;
         snapshot->term = 1;
     }

@@ -32,7 +32,10 @@ std::optional<wire::LogEnd> carry_over_claim(const Context& context, const Group
     const bool founds = context.options.member.role == Role::member && !context.leaving;
     if (!founds || spec.durable || !spec.refound_after) return std::nullopt;
     if (group.inheritance) return group.inheritance->as_of;
-    if (!group.raft || group.machine->registry_changed_at() == 0) return std::nullopt;
+    if (!group.raft) return std::nullopt;
+    if (group.machine->registry_changed_at() == 0 && group.machine->user_machines().all().empty()) {
+        return std::nullopt;
+    }
     if (!misses_leavers(group.raft->configuration(), peers)) return std::nullopt;
     const raft::Log& log = group.raft->log();
     return wire::LogEnd{group.epoch(), log.last_term(), log.last_index()};
@@ -51,8 +54,9 @@ std::optional<Inheritance> inherit(const Context& context, const GroupState& gro
         const raft::Entry& entry = log.at(index);
         if (codec::changes_state(entry, Role::member)) machine.apply(index, entry.data);
     }
+    consensus::UserMachines machines = machine.user_machines().carried_over(log.last_index());
     return Inheritance{consensus::data_without_members(std::move(machine), log.last_index()),
-                       *claim};
+                       *claim, std::move(machines)};
 }
 
 bool has_better_claim(const Context& context, const GroupState& group, MemberId id,

@@ -1,5 +1,5 @@
 // Preserves a volatile group's registry across clean leaves (docs/internals/protocol.md,
-// Inheritance).
+// Inheritance). User state machines are treated as part of the registry.
 //
 // If clean leaves cost the group its quorum, each remaining full member whose registry was ever
 // changed becomes an "heir", unless refound_after is disabled. An heir stays in the incarnation,

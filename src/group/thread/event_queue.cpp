@@ -87,6 +87,7 @@ std::optional<RequestDone> EventQueue::extract_outcome(RequestId request, EventB
 
 void EventQueue::removed_from(EventBatch& batch, EventBatch* previous) {
     --size_;
+    ++removed_;
     if (--batch.queued > 0) {
         while (was_extracted(batch.events[batch.position])) ++batch.position;
         return;

@@ -94,6 +94,8 @@ public:
     const Event& front() const { return first_->events[first_->position]; }
     HeldEvent pop();
     bool ends_with_left() const;
+    /// Returns the number of events that have ever been popped or extracted.
+    std::size_t removed() const { return removed_; }
 
     /// Removes the outcome of `request` and returns a copy of it, or nullopt if it is not queued.
     /// The function sets `searched` to the last batch known not to hold the outcome, so that a
@@ -112,6 +114,7 @@ private:
     EventBatch* first_ = nullptr;
     EventBatch* last_ = nullptr;
     std::size_t size_ = 0;
+    std::size_t removed_ = 0;
 };
 
 }  // namespace quorate::group

@@ -230,8 +230,9 @@ std::size_t InprocMailbox::flush() {
     if (!batch_.empty()) {
         former_batch_ = batch_.size();
         post_batch(EventBatch::make(std::exchange(batch_, {})));
-        events_wait_.raise();
+        wakes_component_ = true;
     }
+    if (std::exchange(wakes_component_, false)) events_wait_.raise();
     published_.returned_batches().free_all();
     return std::exchange(decided_, 0);
 }
@@ -268,12 +269,14 @@ void InprocMailbox::publish_metrics(const GroupMetrics& metrics) {
     published_.set_metrics(metrics,
                            {.commands_waiting = waiting(),
                             .events_waiting = events_waiting_.load(std::memory_order_relaxed)});
+    published_.replication().release_views();
     if (published_.take_look_later()) tell_of_news();
 }
 
 void InprocMailbox::finish(std::uint64_t lost) {
     published_.set_lease(base::long_ago);
     published_.session().show(0, base::long_ago);
+    published_.replication().end_sync();
     GroupStatus gone;
     gone.id = published_.status()->id;
     published_.set_status(std::move(gone));

@@ -53,6 +53,8 @@ public:
     void push(io::Command&& command, std::string_view topic = {});
     /// Whoever serves clients: what they ask for. As push().
     void push(std::unique_ptr<io::ClientRequests> requests);
+    /// Makes the worker run an iteration without a request. As push().
+    void wake_worker() { wake_for(0, true); }
     /// The component's thread: lowers the flag, and appends the batches that arrived to `into`,
     /// until it has `enough` events. News for clients goes to Published::clients(). Holds
     /// `senders_lock` while it reads the socket.
@@ -75,6 +77,15 @@ public:
     void publish_registry(const registry::Tree& tree) override;
     void publish_session(std::uint64_t session, base::Nanos until) override;
     void tell_clients(io::ClientNews news, const registry::Tree& tree) override;
+    void publish_machines(const io::MachineView& view) override {
+        wakes_component_ |= published_.replication().publish_view(view);
+    }
+    std::span<const io::LocalReplica> replicas() override {
+        return published_.replication().replicas();
+    }
+    std::span<const std::shared_ptr<io::MirrorChannel>> mirrors() override {
+        return published_.replication().mirrors();
+    }
     void publish_metrics(const GroupMetrics& metrics) override;
     void publish_elections(const std::deque<ElectionRecord>& elections) override {
         published_.set_elections(elections);
@@ -152,6 +163,7 @@ private:
     alignas(apart) QueuedRequest* next_request_ = nullptr;
     EventBatch* last_batch_ = nullptr;  ///< valid while batches_ is not 0
     base::RecyclingVector<Event> batch_;
+    bool wakes_component_ = false;  ///< true if the next flush() must wake it even without events
     std::size_t decided_ = 0;       ///< outcomes in it of what went through the log
     std::size_t former_batch_ = 0;  ///< how many it had: the next one may have as many
 };

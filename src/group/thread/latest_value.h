@@ -22,12 +22,16 @@ public:
     // ---- the worker ----
     /// Publishes `value` in a slot that the reader is not using.
     void show(const Value& value) {
-        // Load now_ before notified_. The reader may copy now_ to notified_ and then change now_,
-        // so the opposite order could miss a slot that is in use.
         unsigned free = 0;
-        while (free == newest_.load() || free == now_.load() || free == notified_.load()) ++free;
+        while (is_in_use(free)) ++free;
         values_[free] = value;
         newest_.store(free);
+    }
+    /// Empties the slots that the reader is not using, so that they keep no large value alive.
+    void release_unused() {
+        for (unsigned slot = 0; slot < values_.size(); ++slot) {
+            if (!is_in_use(slot)) values_[slot] = Value{};
+        }
     }
     /// Returns the last published value. The reference stays valid until the second show() after
     /// this call.
@@ -52,8 +56,19 @@ public:
     /// now() to find the changes that it has yet to report.
     const Value& last_notified() const { return values_[notified_.load()]; }
     void mark_notified() { notified_.store(now_.load()); }
+    /// Switches to the latest value and returns it, for a reader that needs no last_notified().
+    const Value& latest() {
+        if (follow()) mark_notified();
+        return now();
+    }
 
 private:
+    bool is_in_use(unsigned slot) const {
+        // Load now_ before notified_. The reader may copy now_ to notified_ and then change now_,
+        // so the opposite order could miss a slot that is in use.
+        return slot == newest_.load() || slot == now_.load() || slot == notified_.load();
+    }
+
     std::array<Value, 4> values_;  ///< up to three slots are in use while show() fills another
     std::atomic<unsigned> newest_{0};
     std::atomic<unsigned> now_{0};       ///< the slot of now(); written by the component

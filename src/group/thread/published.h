@@ -18,6 +18,7 @@
 #include "group/thread/clients_feed.h"
 #include "group/thread/event_queue.h"
 #include "group/thread/latest_value.h"
+#include "group/thread/replication_feed.h"
 #include "group/thread/shared_value.h"
 #include "io/mutex.h"
 #include "quorate/elections.h"
@@ -109,6 +110,7 @@ public:
     LatestValue<registry::Tree>& registry() { return registry_; }
     /// For whoever serves clients from the registry.
     ClientsFeed& clients() { return clients_; }
+    ReplicationFeed& replication() { return replication_; }
     ReturnedBatches& returned_batches() { return returned_batches_; }
     PublishedSession& session() { return session_; }
     const PublishedSession& session() const { return session_; }
@@ -212,6 +214,7 @@ private:
     SharedGroupTime group_time_;
     LatestValue<registry::Tree> registry_;
     ClientsFeed clients_;
+    ReplicationFeed replication_;
     ReturnedBatches returned_batches_;
     PublishedSession session_;
     LatestValue<std::vector<std::string>> watched_paths_;

@@ -120,12 +120,14 @@ Join joining(std::uint64_t number, std::uint16_t level) {
     return join;
 }
 
+/// The level of a group of current members that uses no state machine.
+constexpr std::uint16_t usual_level = 3;
 constexpr std::uint16_t next_level = newest_level + 1;
 constexpr std::uint16_t level_after_next = newest_level + 2;
 
 TEST(Levels, AGroupBeginsWithWhatAllItsFoundersUnderstand) {
     Founding founding = founded_by(3, {.size = 3});
-    EXPECT_EQ(StateMachine(founding).level(), newest_level);
+    EXPECT_EQ(StateMachine(founding).level(), usual_level);
     founding.roster[1].level = 1;
     EXPECT_EQ(StateMachine(founding).level(), 1);
 }
@@ -134,7 +136,7 @@ TEST(Levels, AGroupMovesOnWithItsSlowestMember) {
     GroupStory group(1, {.size = 3});
     group.apply(joining(2, level_after_next));
     group.apply(RaiseLevel{level_after_next});
-    EXPECT_EQ(group.machine.level(), newest_level) << "member 1 doesn't understand that";
+    EXPECT_EQ(group.machine.level(), usual_level) << "member 1 doesn't understand that";
     group.leave(1);
     group.apply(RaiseLevel{level_after_next});
     EXPECT_EQ(group.machine.level(), level_after_next);
@@ -162,7 +164,7 @@ TEST(Levels, AMemberMayGoBackWhileItsGroupHasNotMovedOn) {
     again.member.run = 1;
     group.apply(again);
     group.apply(RaiseLevel{next_level});
-    EXPECT_EQ(group.machine.level(), newest_level);
+    EXPECT_EQ(group.machine.level(), usual_level);
 }
 
 }  // namespace

@@ -1,0 +1,76 @@
+// Mirror copies a block of state from the lease holder to the other members in every cycle, so that a
+// successor continues where its predecessor stopped (a bumpless takeover).
+//
+//   quorate::Mirror mirror{plant, "pid", sizeof state};
+//
+//   // In each cycle, on every member:
+//   mirror.read(std::as_writable_bytes(std::span(&state, 1)));
+//   if (const auto token = plant.fencing_token()) {
+//       drive(step(state), *token);
+//       mirror.publish(std::as_bytes(std::span(&state, 1)));
+//   }
+//
+// Blocks bypass the log. They are not acknowledged to the caller or stored on disk, and a receiver that
+// cannot keep up skips blocks. Use Replicated (state_machine.h) for changes that must not be lost.
+// docs/how-to/replicated_state.md is the guide.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "quorate/group.h"
+
+namespace [[gnu::visibility("default")]] quorate {
+
+/// The maximum capacity of a Mirror.
+inline constexpr std::size_t max_mirror_bytes = 1 << 20;
+
+/// Describes a block. Of two blocks, the newer has the greater token or, with equal tokens, the greater
+/// sequence number.
+struct MirrorInfo {
+    std::size_t size = 0;  ///< the block's length in bytes
+    FencingToken token;    ///< the lease under which the block was published
+    /// One more than the sequence number of the newest block that the publisher had. The first block has 1.
+    std::uint64_t sequence = 0;
+    /// The time since the block was published. It needs no synchronised clocks. On another member than the
+    /// publisher it is too high by about one network delay.
+    Duration age{};
+};
+
+/// This member's copy of a named block. Only members that have a Mirror with that name receive it.
+///
+/// Any thread may call publish(), read() and info(), which do not allocate. Construct and destroy the
+/// Mirror on the component's thread. Blocks arrive without dispatch().
+class Mirror {
+public:
+    /// Reserves memory for blocks of up to `capacity` bytes (1 to max_mirror_bytes). `name` must consist of
+    /// 1 to 64 letters, digits, '_' or '-'. If an argument is invalid, problem() returns the reason.
+    Mirror(Group& group, std::string name, std::size_t capacity);
+    Mirror(Mirror&&) noexcept;
+    Mirror& operator=(Mirror&&) noexcept;
+    ~Mirror();
+
+    /// Copies `state` and sends it to the other members. Returns false, and publishes nothing, if this
+    /// member does not hold the lease, `state` exceeds the capacity, or the Mirror is invalid.
+    bool publish(std::span<const std::byte> state);
+    /// Copies the newest block, which may be this member's own, to the start of `into`. Returns nothing if
+    /// this member has no block yet, or if the block does not fit. Lock-free.
+    std::optional<MirrorInfo> read(std::span<std::byte> into) const;
+    /// Describes the newest block without copying it. Returns nothing if there is none. Lock-free.
+    std::optional<MirrorInfo> info() const;
+
+    /// Returns an error if this Mirror cannot work: bad_argument for an invalid argument, a name that is in
+    /// use or a witness; not_coordinated in a leaderless group; too_large if the last block that was
+    /// published here or offered by another member exceeds the capacity. Otherwise returns nothing.
+    std::optional<Error> problem() const;
+
+private:
+    class Impl;
+    std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace quorate

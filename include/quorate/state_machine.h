@@ -1,0 +1,144 @@
+// Replicates a state machine of your own. Every replica applies the same commands in the same order,
+// and the library takes snapshots, restores replicas that fall behind, and compares their states.
+//
+//   struct Counter : quorate::StateMachine {
+//       long value = 0;
+//       std::string apply(std::string_view command, const quorate::CommandInfo&) override {
+//           if (command == "increment") ++value;
+//           return std::to_string(value);
+//       }
+//       std::string snapshot() const override { return std::to_string(value); }
+//       void restore(std::string_view snapshot) override { value = std::stol(std::string(snapshot)); }
+//   };
+//
+//   Counter counter;
+//   quorate::Replicated replica{plant, "counter", counter};
+//   replica.submit("increment", [](const quorate::RequestDone& done) { show(done.data.view()); });
+//
+// The library calls the machine only on the component's thread, inside dispatch(), next_event() or
+// await(), so that thread reads the state without a lock. docs/how-to/replicated_state.md is the guide.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "quorate/group.h"
+
+namespace [[gnu::visibility("default")]] quorate {
+
+/// Describes a committed command. All replicas receive the same values.
+struct CommandInfo {
+    /// The command's position in the group's log. It increases from command to command, with gaps,
+    /// and equals the submitter's RequestDone::index.
+    std::uint64_t index = 0;
+    MemberId sender;  ///< the member that submitted the command
+    /// The leader's CLOCK_REALTIME when it accepted the command, in nanoseconds since 1970. It can
+    /// decrease if that clock is set back, or if the next leader's clock is behind.
+    std::int64_t timestamp_ns = 0;
+};
+
+/// The state to replicate. All replicas must be constructed in the same state, and only apply() and
+/// restore() may change it. These functions must not call dispatch(), next_event() or await().
+class StateMachine {
+public:
+    virtual ~StateMachine();
+
+    /// Applies a command and returns the reply for its submitter. The new state may depend only on
+    /// the old state, `command` and `info`: not on a clock, a random number or the host.
+    ///
+    /// Reject an invalid command through the reply. An exception counts as a fault: the replica
+    /// reports machine_failed, and is not current until it has been compared with the others.
+    virtual std::string apply(std::string_view command, const CommandInfo& info) = 0;
+    /// Returns the whole state. Equal states must give equal bytes, unless
+    /// ReplicatedOptions::compare_snapshots is false.
+    virtual std::string snapshot() const = 0;
+    /// Replaces the whole state with a result of snapshot(). Throws to reject the snapshot.
+    virtual void restore(std::string_view snapshot) = 0;
+};
+
+/// The maximum size of the result of StateMachine::snapshot().
+inline constexpr std::size_t max_snapshot_bytes = std::size_t{512} << 20;
+
+/// Options of a replica. Use the same values for all replicas of a machine.
+struct ReplicatedOptions {
+    /// A snapshot is taken once the commands since the last snapshot occupy this many bytes, or half
+    /// the size of that snapshot if that is more. 1 byte to 16 MiB.
+    std::size_t snapshot_after_bytes = 1 << 20;
+    /// A snapshot is also taken this long after the last one, if any command has been applied since.
+    /// The interval grows by its own length for each MiB of state. It bounds how long divergence
+    /// stays undetected. At most 24 h; 0 disables these snapshots.
+    Duration snapshot_interval = std::chrono::seconds(5);
+    /// If false, replicas do not compare checksums, so they cannot detect divergence. Use this if
+    /// snapshot() can return different bytes for equal states.
+    bool compare_snapshots = true;
+};
+
+/// This member's replica of a named state machine. Members that create a Replicated with the same
+/// name share one state. The other members, including the leader, need no such object.
+///
+/// Any thread may call submit(), retry(), sync() and is_current(). All other functions must be called
+/// on the component's thread. None of them blocks.
+class Replicated {
+public:
+    /// Starts the replica in the next dispatch. `machine` must outlive it, and `name` must consist of
+    /// 1 to 64 letters, digits, '_' or '-'. If an argument is invalid, problem() returns the reason.
+    Replicated(Group& group, std::string name, StateMachine& machine, ReplicatedOptions options = {});
+    Replicated(Replicated&&) noexcept;
+    Replicated& operator=(Replicated&&) noexcept;
+    ~Replicated();  ///< Stops this replica. The group keeps the state.
+
+    /// Submits a command of at most MemberOptions::message_bytes. The request completes after this
+    /// replica has applied the command, with the reply in RequestDone::data.
+    ///
+    /// Errors, besides those of Group::send_ordered():
+    /// - would_block: too many commands have accumulated since the last snapshot.
+    /// - refused: a member runs a version of Quorate without replicated state machines.
+    /// - machine_failed: apply() threw for this command. If returned immediately, this replica has no
+    ///   valid state, and the command was not submitted.
+    /// - reply_lost: the command is committed, but this replica cannot produce the reply.
+    /// - lost: the command was committed, but the group was reset before this replica applied it.
+    Request submit(std::string command, Completion done = {});
+    template <ByteView Bytes>
+    Request submit(const Bytes& command, Completion done = {}) {
+        return submit_view(detail::view_of(command), std::move(done));
+    }
+    /// Repeats a submit() that ended with unknown_outcome, like Group::retry(). The command is applied
+    /// once, whether or not the first attempt was committed, and the request completes with its reply.
+    Request retry(RequestId request, Completion done = {});
+    /// Completes once this replica has applied every command that was committed before the call, so a
+    /// read of the state in `done` or after Group::await() is linearizable. Group::sync() does the
+    /// same for all replicas, but only this function fails, with machine_failed, if the replica is faulty.
+    Request sync(Completion done = {});
+
+    /// Returns true if this replica has been restored and has caught up, has no unresolved fault, and
+    /// its member is in contact with a quorum. A current replica can still lack the newest commands;
+    /// sync() waits for them. Lock-free.
+    bool is_current() const;
+    /// Returns the last error passed to the handler of on_error(), or nothing if there was none or the
+    /// replica has since recovered.
+    std::optional<Error> problem() const;
+
+    /// Sets the handler that is called when is_current() has changed, replacing any previous handler.
+    void on_current(std::function<void(bool current)> handler);
+    /// Sets the handler for this replica's errors, replacing any previous handler. The codes are:
+    /// - diverged: the replicas' checksums differ. The minority is restored from the majority's snapshot.
+    /// - machine_failed: apply(), snapshot() or restore() threw.
+    /// - too_large: the snapshot exceeds max_snapshot_bytes, or the group has 64 other machines.
+    /// - lost: the group was reset and lost commands. When the handler runs, the machine still has its
+    ///   old state. It is restored afterwards.
+    /// - refused, bad_argument or not_coordinated: the replica cannot run in this member or group.
+    void on_error(std::function<void(const Error&)> handler);
+
+private:
+    class Impl;
+    Request submit_view(std::string_view command, Completion done);
+    std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace quorate

@@ -1,0 +1,109 @@
+// The log commands of user state machines (quorate/state_machine.h), and the records in which the
+// group stores a machine's commands. schema/log.capnp specifies the formats.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/little_endian.h"
+#include "quorate/events.h"
+
+namespace quorate::consensus {
+
+/// Returns `bytes` rounded up to a multiple of 8. Commands are kept at that alignment, so that
+/// read_typed() needs no copy.
+constexpr std::size_t aligned_size(std::size_t bytes) {
+    return (bytes + 7) / 8 * 8;
+}
+
+/// The data of an OrderedMessage that has `for_machine` set.
+struct AddressedCommand {
+    std::string_view machine;
+    std::string_view command;
+
+    static constexpr std::size_t max_header_bytes = aligned_size(1 + 64);
+    std::size_t size() const { return aligned_size(1 + machine.size()) + command.size(); }
+    /// Writes size() bytes.
+    void write(char* to) const {
+        const std::size_t header = aligned_size(1 + machine.size());
+        base::store_le64(to + header - 8, 0);
+        to[0] = static_cast<char>(machine.size());
+        machine.copy(to + 1, machine.size());
+        command.copy(to + header, command.size());
+    }
+    /// Returns nullopt if `data` is shorter than its header. Does not validate the name.
+    static std::optional<AddressedCommand> read(std::string_view data) {
+        const std::size_t length = data.empty() ? 0 : static_cast<unsigned char>(data[0]);
+        if (data.size() < aligned_size(1 + length)) return std::nullopt;
+        return AddressedCommand{data.substr(1, length), data.substr(aligned_size(1 + length))};
+    }
+};
+
+/// The header that precedes each command in UserMachine::commands.
+struct CommandRecord {
+    std::uint64_t index = 0;
+    MemberId sender;
+    std::int64_t timestamp_ns = 0;
+    std::uint64_t command_bytes = 0;
+
+    static constexpr std::size_t header_bytes = 40;
+    /// Returns the size of the header, the command and its padding.
+    std::size_t size() const {
+        return header_bytes + aligned_size(static_cast<std::size_t>(command_bytes));
+    }
+    void write(char* to) const {
+        base::store_le64(to, index);
+        base::store_le64(to + 8, sender.high);
+        base::store_le64(to + 16, sender.low);
+        base::store_le64(to + 24, static_cast<std::uint64_t>(timestamp_ns));
+        base::store_le64(to + 32, command_bytes);
+    }
+    static CommandRecord read(const char* from) {
+        return {base::load_le64(from),
+                {base::load_le64(from + 8), base::load_le64(from + 16)},
+                static_cast<std::int64_t>(base::load_le64(from + 24)),
+                base::load_le64(from + 32)};
+    }
+};
+
+/// Describes the snapshot that one replica took for a checkpoint.
+struct SnapshotReport {
+    MemberId replica;
+    /// False if snapshot() threw or its result was too large. The other fields are then unused.
+    bool has_snapshot = false;
+    bool leads = false;  ///< the replica's member is the leader, which breaks a tie
+    /// True if apply() threw for another member's command. That member may have received a reply,
+    /// so this snapshot is chosen only if a second replica has the same checksum.
+    bool needs_confirmation = false;
+    std::uint64_t failures =
+        0;  ///< the exceptions from apply() since the replica was last verified
+    std::uint64_t checksum = 0;
+    std::uint64_t state_bytes = 0;  ///< the size of the user's state
+    std::uint64_t total_bytes = 0;  ///< the same, plus the recent replies that follow it
+    bool operator==(const SnapshotReport&) const = default;
+};
+
+/// One step of a checkpoint (docs/internals/protocol.md, User state machines). Every step is
+/// idempotent, and is ignored if it does not match the machine's current checkpoint.
+struct ControlMachine {
+    enum class Step : std::uint8_t {
+        attach,   ///< Checkpoints must wait for a report from the sender.
+        open,     ///< Starts the checkpoint that follows `checkpoint`.
+        report,   ///< Adds `report`.
+        decide,   ///< Chooses a snapshot without waiting for the missing reports.
+        upload,   ///< Adds `data` at `offset` of the chosen snapshot.
+        abandon,  ///< Ends an upload that has stalled.
+    };
+    MemberId from;
+    std::string machine;
+    Step step = Step::attach;
+    std::uint64_t checkpoint = 0;
+    SnapshotReport report = {};
+    std::uint64_t offset = 0;
+    Payload data = {};
+};
+
+}  // namespace quorate::consensus

@@ -1,0 +1,139 @@
+#include "consensus/machine_values.h"
+
+#include <utility>
+
+#include "base/text.h"
+#include "consensus/flat_message.h"
+
+namespace quorate::consensus {
+
+namespace {
+
+constexpr std::size_t words_per_report = 8;
+constexpr std::size_t words_per_machine = 24 + 2 * words_per_report;
+
+void write_report(schema_log::SnapshotReport::Builder builder, const SnapshotReport& report) {
+    write_id(builder.getReplica(), report.replica);
+    builder.setHasSnapshot(report.has_snapshot);
+    builder.setLeads(report.leads);
+    builder.setNeedsConfirmation(report.needs_confirmation);
+    builder.setFailures(report.failures);
+    builder.setChecksum(report.checksum);
+    builder.setStateBytes(report.state_bytes);
+    builder.setTotalBytes(report.total_bytes);
+}
+
+bool read_report(schema_log::SnapshotReport::Reader reader, SnapshotReport& report) {
+    report = {read_id<MemberId>(reader.getReplica()),
+              reader.getHasSnapshot(),
+              reader.getLeads(),
+              reader.getNeedsConfirmation(),
+              reader.getFailures(),
+              reader.getChecksum(),
+              reader.getStateBytes(),
+              reader.getTotalBytes()};
+    return report.state_bytes <= report.total_bytes &&
+           report.total_bytes <= UserMachines::max_snapshot_bytes;
+}
+
+void write_machine(schema_log::UserMachine::Builder builder, const UserMachine& machine) {
+    const UserMachine::Control& control = *machine.control;
+    const Checkpoint& checkpoint = control.checkpoint;
+    builder.setName(as_data(machine.name()));
+    auto replicas = builder.initReplicas(count_of(control.replicas.size()));
+    for (unsigned i = 0; i < replicas.size(); ++i) write_id(replicas[i], control.replicas[i]);
+    builder.setSnapshotId(control.snapshot_id);
+    write_report(builder.initSnapshot(), control.snapshot_report);
+    builder.setCommandsBegin(machine.commands.begin());
+    builder.setCommandsEnd(machine.commands.end());
+    builder.setCheckpointId(checkpoint.id);
+    builder.setCheckpointOffset(checkpoint.offset);
+    builder.setPhase(to_schema<schema_log::UserMachine::Phase>(checkpoint.phase));
+    auto reports = builder.initReports(count_of(checkpoint.reports.size()));
+    for (unsigned i = 0; i < reports.size(); ++i) write_report(reports[i], checkpoint.reports[i]);
+    if (checkpoint.chosen) write_report(builder.initChosen(), *checkpoint.chosen);
+    builder.setUploadBytes(machine.upload.size());
+}
+
+bool read_machine(schema_log::UserMachine::Reader reader, UserMachinesParser::Expected& machine) {
+    UserMachine::Control& control = machine.control;
+    Checkpoint& checkpoint = control.checkpoint;
+    if (reader.getReplicas().size() > StateMachine::max_roster ||
+        reader.getReports().size() > StateMachine::max_roster) {
+        return false;
+    }
+    control.name = Payload(std::string(view(reader.getName())));
+    for (const auto id : reader.getReplicas()) control.replicas.push_back(read_id<MemberId>(id));
+    control.snapshot_id = reader.getSnapshotId();
+    machine.commands_begin = reader.getCommandsBegin();
+    machine.commands_end = reader.getCommandsEnd();
+    machine.upload_bytes = reader.getUploadBytes();
+    checkpoint.id = reader.getCheckpointId();
+    checkpoint.offset = reader.getCheckpointOffset();
+    for (const auto report : reader.getReports()) {
+        if (!read_report(report, checkpoint.reports.emplace_back())) return false;
+    }
+    return read_report(reader.getSnapshot(), control.snapshot_report) &&
+           read_enum(reader.getPhase(), Checkpoint::Phase::uploading, checkpoint.phase) &&
+           (!reader.hasChosen() || read_report(reader.getChosen(), checkpoint.chosen.emplace()));
+}
+
+}  // namespace
+
+void write_control(schema_log::ControlMachine::Builder builder, const ControlMachine& command) {
+    write_id(builder.getFrom(), command.from);
+    builder.setMachine(as_text(command.machine));
+    builder.setStep(to_schema<schema_log::ControlMachine::Step>(command.step));
+    builder.setCheckpoint(command.checkpoint);
+    if (command.step == ControlMachine::Step::report) {
+        write_report(builder.initReport(), command.report);
+    }
+    builder.setOffset(command.offset);
+    if (command.data.size() > 0) builder.setData(as_data(command.data.view()));
+}
+
+bool read_control(schema_log::ControlMachine::Reader reader, const Payload& bytes,
+                  ControlMachine& command) {
+    const std::string_view name = view(reader.getMachine());
+    if (!base::is_identifier(name)) return false;
+    command.from = read_id<MemberId>(reader.getFrom());
+    command.machine = name;
+    command.checkpoint = reader.getCheckpoint();
+    command.offset = reader.getOffset();
+    command.data = Payload(view(reader.getData()), bytes.owner());
+    return command.from &&
+           read_enum(reader.getStep(), ControlMachine::Step::abandon, command.step) &&
+           read_report(reader.getReport(), command.report);
+}
+
+void write_machines(schema_log::UserMachines::Builder builder, const UserMachines& machines) {
+    builder.setIndexBase(machines.index_base());
+    auto list = builder.initMachines(count_of(machines.all().size()));
+    for (unsigned i = 0; i < list.size(); ++i) write_machine(list[i], machines.all()[i]);
+}
+
+bool read_machines(schema_log::UserMachines::Reader reader, std::uint64_t applied,
+                   UserMachinesParser& parser) {
+    if (reader.getMachines().size() > UserMachines::max_machines) return false;
+    std::vector<UserMachinesParser::Expected> machines;
+    for (const auto machine : reader.getMachines()) {
+        if (!read_machine(machine, machines.emplace_back())) return false;
+    }
+    return parser.expect(std::move(machines), reader.getIndexBase(), applied);
+}
+
+std::size_t words_of(const ControlMachine& command) {
+    return words_per_report + words_for(command.machine.size() + 1) +
+           words_for(command.data.size());
+}
+
+std::size_t words_of(const UserMachines& machines) {
+    std::size_t words = 4;
+    for (const UserMachine& machine : machines.all()) {
+        words += words_per_machine + 2 * machine.control->replicas.size() +
+                 words_per_report * machine.control->checkpoint.reports.size();
+    }
+    return words;
+}
+
+}  // namespace quorate::consensus

@@ -1,0 +1,250 @@
+#include "consensus/user_machines.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "base/text.h"
+
+namespace quorate::consensus {
+
+namespace {
+
+using Phase = Checkpoint::Phase;
+
+/// Replaces the machine's control fields with a copy, and returns that copy for modification.
+UserMachine::Control& edit(UserMachine& machine) {
+    auto copy = std::make_shared<UserMachine::Control>(*machine.control);
+    machine.control = copy;
+    return *copy;
+}
+
+/// Returns the report with the fewest exceptions. Among those, the most common checksum wins, then
+/// the leader's, then the earliest. Returns nullopt if no report qualifies.
+std::optional<SnapshotReport> choose_snapshot(const std::vector<SnapshotReport>& reports) {
+    std::map<std::uint64_t, std::size_t> votes;
+    for (const SnapshotReport& report : reports) {
+        if (report.has_snapshot) ++votes[report.checksum];
+    }
+    const auto rank = [&](const SnapshotReport& report) {
+        return std::tuple(~report.failures, votes[report.checksum], report.leads);
+    };
+    std::optional<SnapshotReport> best;
+    for (const SnapshotReport& report : reports) {
+        if (!report.has_snapshot) continue;
+        if (report.needs_confirmation && votes[report.checksum] < 2) continue;
+        if (!best || rank(report) > rank(*best)) best = report;
+    }
+    return best;
+}
+
+void abandon_checkpoint(UserMachine& machine) {
+    edit(machine).checkpoint.phase = Phase::abandoned;
+    machine.upload = {};
+}
+
+void finish_if_uploaded(UserMachine& machine) {
+    if (machine.upload.size() < machine.control->checkpoint.chosen->total_bytes) return;
+    UserMachine::Control& control = edit(machine);
+    control.checkpoint.phase = Phase::finished;
+    control.snapshot_id = control.checkpoint.id;
+    control.snapshot_report = *control.checkpoint.chosen;
+    control.snapshot = std::exchange(machine.upload, {}).whole();
+    machine.commands.drop_before(control.checkpoint.offset);
+}
+
+/// Ends the collection of reports. A replica that has not reported must attach again, so that it
+/// delays only one checkpoint.
+void decide_checkpoint(UserMachine& machine) {
+    UserMachine::Control& control = edit(machine);
+    Checkpoint& checkpoint = control.checkpoint;
+    std::erase_if(control.replicas, [&](MemberId id) { return !checkpoint.has_report_of(id); });
+    checkpoint.chosen = choose_snapshot(checkpoint.reports);
+    const bool can_upload = checkpoint.chosen && control.has_replica(checkpoint.chosen->replica);
+    checkpoint.phase = can_upload ? Phase::uploading : Phase::abandoned;
+    if (can_upload) finish_if_uploaded(machine);
+}
+
+void decide_if_all_reported(UserMachine& machine) {
+    const UserMachine::Control& control = *machine.control;
+    const auto has_reported = [&](MemberId id) { return control.checkpoint.has_report_of(id); };
+    if (std::ranges::all_of(control.replicas, has_reported)) decide_checkpoint(machine);
+}
+
+void attach_replica(UserMachine& machine, MemberId member) {
+    if (machine.control->has_replica(member)) return;
+    std::vector<MemberId>& replicas = edit(machine).replicas;
+    replicas.insert(std::ranges::lower_bound(replicas, member), member);
+}
+
+void apply_step(UserMachine& machine, std::uint64_t index, const ControlMachine& command) {
+    // The steps replace machine.control, so keep the old value alive.
+    const auto before = machine.control;
+    const Checkpoint& checkpoint = before->checkpoint;
+    using Step = ControlMachine::Step;
+    if (command.step != Step::attach && command.checkpoint != checkpoint.id) return;
+    const bool collects = checkpoint.phase == Phase::collecting;
+    const bool uploads = checkpoint.phase == Phase::uploading;
+    switch (command.step) {
+        case Step::attach:
+            attach_replica(machine, command.from);
+            // A checkpoint before the first command reveals replicas whose initial states differ.
+            if (checkpoint.id == 0 && machine.commands.end() == 0) {
+                edit(machine).checkpoint = {index, 0, Phase::collecting};
+            }
+            return;
+        case Step::open:
+            if (checkpoint.is_running()) return;
+            edit(machine).checkpoint = {index, machine.commands.end(), Phase::collecting};
+            return;
+        case Step::report:
+            if (!collects || checkpoint.has_report_of(command.from)) return;
+            attach_replica(machine, command.from);
+            edit(machine).checkpoint.reports.emplace_back(command.report).replica = command.from;
+            return decide_if_all_reported(machine);
+        case Step::decide:
+            if (collects) decide_checkpoint(machine);
+            return;
+        case Step::upload:
+            if (!uploads || command.from != checkpoint.chosen->replica ||
+                command.offset != machine.upload.size() ||
+                command.data.size() > checkpoint.chosen->total_bytes - command.offset) {
+                return;
+            }
+            machine.add_to_upload(command.data.view());
+            return finish_if_uploaded(machine);
+        case Step::abandon:
+            if (uploads) abandon_checkpoint(machine);
+            return;
+    }
+}
+
+}  // namespace
+
+bool Checkpoint::has_report_of(MemberId replica) const {
+    return std::ranges::find(reports, replica, &SnapshotReport::replica) != reports.end();
+}
+
+bool UserMachine::Control::has_replica(MemberId id) const {
+    return std::ranges::binary_search(replicas, id);
+}
+
+/// The limit grows with the state, because more commands arrive while a larger snapshot is taken
+/// and uploaded.
+std::uint64_t UserMachine::command_limit() const {
+    const Checkpoint& checkpoint = control->checkpoint;
+    return UserMachines::min_command_limit + 2 * std::uint64_t{control->snapshot.size()} +
+           (checkpoint.phase == Phase::uploading ? checkpoint.chosen->total_bytes : 0);
+}
+
+char* UserMachine::append(const CommandRecord& record) {
+    // Blocks grow with the log, and hold a whole number of records of this size.
+    const std::size_t size = record.size();
+    const auto target =
+        static_cast<std::size_t>(std::clamp<std::uint64_t>(commands.size() / 2, 4 << 10, 1 << 20));
+    char* const at = commands.append(size, target / size * size);
+    base::store_le64(at + size - 8, 0);  // the padding
+    record.write(at);
+    return at + CommandRecord::header_bytes;
+}
+
+/// The first call reserves the whole snapshot, so that restore() gets it without another copy.
+void UserMachine::add_to_upload(std::string_view bytes) {
+    if (bytes.empty()) return;
+    const auto rest =
+        static_cast<std::size_t>(control->checkpoint.chosen->total_bytes - upload.size());
+    bytes.copy(upload.append(bytes.size(), rest), bytes.size());
+}
+
+const UserMachine* UserMachines::find(std::string_view name) const {
+    const auto found = std::ranges::find(machines_, name, &UserMachine::name);
+    return found == machines_.end() ? nullptr : &*found;
+}
+
+std::optional<Error> UserMachines::check_name(std::string_view name) const {
+    if (!base::is_identifier(name)) {
+        return Error{ErrorCode::bad_argument,
+                     "invalid state machine name \"" + std::string(name) +
+                         "\": expected 1 to 64 letters, digits, '_' or '-'"};
+    }
+    if (machines_.size() < max_machines || find(name) != nullptr) return std::nullopt;
+    return Error{ErrorCode::too_large,
+                 "cannot create the state machine \"" + std::string(name) +
+                     "\": the limit is 64 machines per group; use another group"};
+}
+
+UserMachine* UserMachines::find_or_create(std::string_view name) {
+    if (const UserMachine* found = find(name)) return &machines_[found - machines_.data()];
+    if (check_name(name)) return nullptr;
+    machines_.push_back({std::make_shared<const UserMachine::Control>(
+        UserMachine::Control{Payload(std::string(name))})});
+    return &machines_.back();
+}
+
+std::optional<Error> UserMachines::add_command(std::uint64_t index, MemberId sender,
+                                               std::int64_t timestamp_ns,
+                                               const AddressedCommand& command) {
+    const std::size_t bytes = command.command.size();
+    if (bytes > max_command_bytes) {
+        return Error{ErrorCode::too_large,
+                     "command of " + std::to_string(bytes) + " bytes exceeds the limit of 48 MiB"};
+    }
+    UserMachine* const machine = find_or_create(command.machine);
+    if (machine == nullptr) return check_name(command.machine);
+    if (machine->commands.size() >= machine->command_limit()) {
+        return Error{ErrorCode::would_block,
+                     "the commands of state machine \"" + std::string(command.machine) +
+                         "\" since its last snapshot have reached the limit of " +
+                         std::to_string(machine->command_limit() >> 20) +
+                         " MiB: retry when a replica has taken a snapshot"};
+    }
+    command.command.copy(machine->append({index_base_ + index, sender, timestamp_ns, bytes}),
+                         bytes);
+    changed_at_ = index;
+    return std::nullopt;
+}
+
+void UserMachines::control(std::uint64_t index, const ControlMachine& command) {
+    UserMachine* const machine = find_or_create(command.machine);
+    if (machine == nullptr) return;
+    apply_step(*machine, index_base_ + index, command);
+    changed_at_ = control_changed_at_ = index;
+}
+
+void UserMachines::remove_replica(std::uint64_t index, MemberId member) {
+    for (UserMachine& machine : machines_) {
+        if (!machine.control->has_replica(member)) continue;
+        UserMachine::Control& control = edit(machine);
+        std::erase(control.replicas, member);
+        changed_at_ = control_changed_at_ = index;
+        const Checkpoint& checkpoint = control.checkpoint;
+        if (checkpoint.phase == Phase::collecting) {
+            decide_if_all_reported(machine);
+        } else if (checkpoint.phase == Phase::uploading && checkpoint.chosen->replica == member) {
+            abandon_checkpoint(machine);
+        }
+    }
+}
+
+UserMachines UserMachines::carried_over(std::uint64_t last) const {
+    if (machines_.empty()) return {};
+    UserMachines next;
+    next.machines_ = machines_;
+    next.index_base_ = index_base_ + last;
+    for (UserMachine& machine : next.machines_) {
+        edit(machine).replicas.clear();
+        if (machine.control->checkpoint.is_running()) abandon_checkpoint(machine);
+    }
+    return next;
+}
+
+std::uint64_t UserMachines::bytes() const {
+    std::uint64_t total = 0;
+    for (const UserMachine& machine : machines_) {
+        total += machine.control->snapshot.size() + machine.upload.size() + machine.commands.size();
+    }
+    return total;
+}
+
+}  // namespace quorate::consensus

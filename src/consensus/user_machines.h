@@ -1,0 +1,114 @@
+// The replicated storage of user state machines: for each, the latest snapshot and the commands
+// since. Every member except a witness stores them without interpreting them, so a group can
+// restore a replica even if no other replica is running. Replicas produce the next snapshot through
+// a checkpoint (docs/internals/protocol.md, User state machines).
+//
+// Deterministic. A copy shares all bulk data with the original, and another thread may read it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/byte_log.h"
+#include "base/recycling.h"
+#include "consensus/machine_commands.h"
+#include "quorate/result.h"
+
+namespace quorate::consensus {
+
+/// A point in a machine's commands at which the replicas compare snapshots, and one uploads its
+/// own.
+struct Checkpoint {
+    enum class Phase : std::uint8_t { finished, abandoned, collecting, uploading };
+    std::uint64_t id = 0;      ///< the index of the entry that opened it; 0 before the first
+    std::uint64_t offset = 0;  ///< the end of UserMachine::commands at that entry
+    Phase phase = Phase::finished;
+    std::vector<SnapshotReport> reports = {};  ///< in log order
+    std::optional<SnapshotReport> chosen = {};
+
+    bool is_running() const { return phase == Phase::collecting || phase == Phase::uploading; }
+    bool has_report_of(MemberId replica) const;
+};
+
+struct UserMachine {
+    /// The fields that commands do not change. They are replaced as a whole, so copies share them.
+    struct Control {
+        Payload name;
+        std::vector<MemberId> replicas = {};  ///< the members that a checkpoint waits for; sorted
+        Checkpoint checkpoint = {};           ///< the latest checkpoint
+        /// The id of the checkpoint that produced `snapshot`. If it is 0, `commands` start from the
+        /// replicas' initial state.
+        std::uint64_t snapshot_id = 0;
+        SnapshotReport snapshot_report = {};
+        Payload snapshot = {};
+
+        bool has_replica(MemberId id) const;
+    };
+    std::shared_ptr<const Control> control;
+    base::ByteLog commands = {};  ///< the CommandRecords since the snapshot
+    base::ByteLog upload = {};    ///< the received prefix of the checkpoint's chosen snapshot
+
+    std::string_view name() const { return control->name.view(); }
+    /// Returns the size of `commands` at which further commands are rejected.
+    std::uint64_t command_limit() const;
+    /// Appends a record with the given header, and returns the address for its command.
+    char* append(const CommandRecord& record);
+    /// Appends `bytes` to the upload of the chosen snapshot.
+    void add_to_upload(std::string_view bytes);
+};
+
+class UserMachines {
+public:
+    static constexpr std::size_t max_machines = 64;
+    /// The limit on SnapshotReport::total_bytes: 512 MiB of state and 64 MiB of replies.
+    static constexpr std::uint64_t max_snapshot_bytes = 576 << 20;
+    static constexpr std::uint64_t max_command_bytes = 48 << 20;
+    /// The value of UserMachine::command_limit() for a machine without a snapshot.
+    static constexpr std::uint64_t min_command_limit = 64 << 20;
+    /// An upper bound on bytes().
+    static constexpr std::uint64_t max_bytes =
+        max_machines * (5 * max_snapshot_bytes + min_command_limit + 2 * max_command_bytes);
+
+    // In these three functions, `index` is the log index of the entry that is being applied.
+    /// Stores a command, and creates its machine if necessary. Returns an error, and changes
+    /// nothing, if the name is invalid or a limit is reached.
+    std::optional<Error> add_command(std::uint64_t index, MemberId sender,
+                                     std::int64_t timestamp_ns, const AddressedCommand& command);
+    void control(std::uint64_t index, const ControlMachine& command);
+    /// Stops waiting for a member that has left or restarted.
+    void remove_replica(std::uint64_t index, MemberId member);
+
+    /// Returns the machines with which the next incarnation starts. `last` is the last log index.
+    UserMachines carried_over(std::uint64_t last) const;
+
+    /// Returns null if the group has no such machine.
+    const UserMachine* find(std::string_view name) const;
+    const base::RecyclingVector<UserMachine>& all() const { return machines_; }
+    /// Returns an error if `name` is invalid, or is new and would exceed max_machines.
+    std::optional<Error> check_name(std::string_view name) const;
+    /// Returns the total size of the snapshots, uploads and commands.
+    std::uint64_t bytes() const;
+    /// Returns the number that is added to a log index to get a command's index or a checkpoint's
+    /// id. It keeps both increasing when the machines are carried over to another log.
+    std::uint64_t index_base() const { return index_base_; }
+    /// Returns the log index of the last change, or of the last change by anything but a command.
+    /// A copy that was parsed from a snapshot returns the snapshot's index.
+    std::uint64_t changed_at() const { return changed_at_; }
+    std::uint64_t control_changed_at() const { return control_changed_at_; }
+
+private:
+    friend class UserMachinesParser;
+    UserMachine* find_or_create(std::string_view name);
+
+    base::RecyclingVector<UserMachine> machines_;  ///< in order of creation
+    std::uint64_t index_base_ = 0;
+    std::uint64_t changed_at_ = 0;
+    std::uint64_t control_changed_at_ = 0;
+};
+
+}  // namespace quorate::consensus

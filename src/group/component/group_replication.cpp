@@ -1,0 +1,75 @@
+// The parts of Group::Impl that serve Replicated and Mirror.
+#include <algorithm>
+#include <utility>
+
+#include "group/component/group_impl.h"
+#include "group/thread/system_clock.h"
+
+namespace quorate {
+
+Error Group::Impl::Link::error() const {
+    if (group_ != nullptr) return forked();
+    return {ErrorCode::left, "the group's Coordinator has been destroyed"};
+}
+
+group::ReplicaBackend Group::Impl::replica_backend() {
+    return {.feed = published_.replication(),
+            .wake_worker = [this] { wake_worker(); },
+            .wake = [this] { events_wait_.raise(); },
+            .never = [this] { return find_why_never("state machine"); },
+            // No lock: only the component's thread writes the options.
+            .max_outstanding = [this] { return options_.mailbox_commands; },
+            .name_of =
+                [this](MemberId id) {
+                    const auto status = published();
+                    const auto found = std::ranges::find(status->members, id, &MemberInfo::id);
+                    return "member " + (found != status->members.end() ? '"' + found->name + '"'
+                                                                       : id.hex().substr(0, 8));
+                },
+            .monotonic = group::read_monotonic};
+}
+
+void Group::Impl::wake_worker() {
+    if (in_child()) return;
+    const std::lock_guard lock(mutex_);
+    if (thread_) thread_->mailbox().wake_worker();
+}
+
+std::shared_ptr<io::MirrorChannel> Group::Impl::open_mirror(const std::string& name,
+                                                            std::size_t capacity) {
+    if (std::ranges::find(mirrors_, name, &io::MirrorChannel::name) != mirrors_.end())
+        return nullptr;
+    mirrors_.push_back(std::make_shared<io::MirrorChannel>(++mirrors_opened_, name, capacity));
+    published_.replication().publish_mirrors(mirrors_);
+    wake_worker();
+    return mirrors_.back();
+}
+
+void Group::Impl::close_mirror(const std::shared_ptr<io::MirrorChannel>& channel) {
+    std::erase(mirrors_, channel);
+    published_.replication().publish_mirrors(mirrors_);
+}
+
+std::size_t Group::Impl::run_replicas(std::size_t& budget, std::size_t share) {
+    if (replicas_.empty() || in_child()) return 0;
+    const std::size_t granted = share;
+    const std::size_t handled = replicas_.run(share);
+    budget -= granted - share;
+    return handled;
+}
+
+void Group::Impl::run_replicas() {
+    std::size_t budget = group::InprocMailbox::all_events;
+    run_replicas(budget, budget);
+}
+
+std::optional<RequestDone> Group::Impl::replica_outcome(const RequestDone& done,
+                                                        const group::MachineReplica* synced) {
+    if (done.error) return std::nullopt;
+    if (io::is_tagged(done)) return replicas_.with_reply(done);
+    std::optional<Error> fault = synced != nullptr ? synced->fault() : std::nullopt;
+    if (!fault) return std::nullopt;
+    return RequestDone{done.request, std::move(fault), done.index, {}};
+}
+
+}  // namespace quorate

@@ -1,0 +1,314 @@
+#include "group/component/machine_replica.h"
+
+#include <cxxabi.h>
+
+#include <algorithm>
+#include <chrono>
+#include <exception>
+#include <memory>
+#include <utility>
+
+namespace quorate::group {
+
+namespace {
+
+using consensus::Checkpoint;
+using consensus::CommandRecord;
+
+/// The minimum pause before a snapshot that restore() has rejected is tried again.
+constexpr base::Nanos restore_pause = std::chrono::seconds(1);
+/// Further errors are dropped until the handler has run. That bounds the memory if apply() throws
+/// for every command of a long backlog.
+constexpr std::size_t max_pending_errors = 64;
+
+}  // namespace
+
+std::optional<std::string> exception_of(const std::function<void()>& call) {
+    try {
+        call();
+        return std::nullopt;
+    } catch (const std::exception& exception) {
+        return exception.what();
+    } catch (const abi::__forced_unwind&) {
+        throw;  // The thread is being cancelled, and glibc aborts if the unwinding stops.
+    } catch (...) {
+        return "an exception that is not a std::exception";
+    }
+}
+
+MachineReplica::MachineReplica(const ReplicaBackend& backend, std::string name,
+                               StateMachine& machine, const ReplicatedOptions& options)
+    : backend_(backend),
+      machine_(&machine),
+      compares_snapshots_(options.compare_snapshots),
+      status_{std::move(name), options.snapshot_after_bytes, options.snapshot_interval, {}} {}
+
+/// Returns this machine in the current view, or an empty machine if the group has none yet.
+const consensus::UserMachine& MachineReplica::stored() const {
+    static const UserMachine* const empty =
+        new UserMachine{std::make_shared<const UserMachine::Control>()};
+    const UserMachine* const found = backend_.feed.view().machines.find(name());
+    return found != nullptr ? *found : *empty;
+}
+
+void MachineReplica::report(ErrorCode code, const std::string& what) {
+    problem_ = Error{code, "state machine \"" + name() + "\": " + what};
+    if (errors_.size() < max_pending_errors) errors_.push_back(*problem_);
+}
+
+void MachineReplica::reject(Error error) {
+    problem_ = error;
+    errors_.push_back(std::move(error));
+    machine_ = nullptr;
+    backlog_ = no_backlog;
+    accepts_commands_ = false;
+}
+
+void MachineReplica::stop() {
+    machine_ = nullptr;
+    backlog_ = no_backlog;
+    on_current = nullptr;
+    on_error = nullptr;
+}
+
+void MachineReplica::member_left() {
+    status_.member = {};
+    status_.valid = false;
+    status_.snapshot = {};
+    status_changed_ = true;
+    synced_ = 0;
+    current_in_ = 0;
+}
+
+void MachineReplica::inspect_view() {
+    if (machine_ == nullptr) return;
+    const io::MachineView& view = backend_.feed.view();
+    if (!view.member) {
+        backlog_ = no_backlog;
+        if (!can_run_) return;
+        if (const auto why = backend_.never()) {
+            can_run_ = false;
+            report(why->code, why->message);
+        }
+        return;
+    }
+    if (view.member != status_.member) follow_member(view);
+    const std::optional<Error> refusal =
+        view.supported ? view.machines.check_name(name()) : io::machines_unsupported();
+    if (std::exchange(can_run_, !refusal) != !refusal) {
+        refusal ? report(refusal->code, refusal->message) : problem_.reset();
+    }
+    const UserMachine& machine = stored();
+    if (status_.valid && cursor_ < machine.commands.begin()) {
+        status_.valid = false;
+        status_changed_ = true;
+    }
+    if (std::exchange(synced_, view.synced) != view.synced || !status_.valid) {
+        caught_up_at_ = machine.commands.end();
+        current_in_ = 0;
+    }
+}
+
+/// Starts over under a new member id. The new member's log may differ from the old one's even in
+/// the same incarnation, for example after a restore from backups, so the state is always rebuilt.
+void MachineReplica::follow_member(const io::MachineView& view) {
+    if (view.incarnation != incarnation_ && last_index_ > view.machines.index_base()) {
+        report(ErrorCode::lost,
+               "the group was reset and has lost commands, so this replica's state will be "
+               "replaced; a durable group keeps its state");
+    }
+    incarnation_ = view.incarnation;
+    status_.member = view.member;
+    status_.valid = untouched_;
+    status_.passed = 0;
+    status_.snapshot = {};
+    status_changed_ = true;
+    cursor_ = last_index_ = awaited_snapshot_ = 0;
+    retry_at_ = base::long_ago;
+    awaits_verdict_ = false;
+    replies_ = RecentReplies(view.member, backend_.max_outstanding());
+}
+
+void MachineReplica::capture_initial_state() {
+    started_ = true;
+    if (const auto what = exception_of([this] { initial_state_ = machine_->snapshot(); })) {
+        report(ErrorCode::machine_failed, "snapshot() threw for the initial state: " + *what);
+    }
+}
+
+std::size_t MachineReplica::advance(std::size_t& budget) {
+    inspect_view();
+    if (machine_ == nullptr || !status_.member) return 0;
+    if (!started_) capture_initial_state();
+    const std::size_t before = budget;
+    const UserMachine& machine = stored();
+    // The user's functions may destroy the Replicated, so check machine_ after each of them.
+    if (machine_ != nullptr && !status_.valid && budget > 0 && may_restore(machine)) {
+        --budget;
+        restore(machine);
+    }
+    while (machine_ != nullptr && status_.valid) {
+        pass_checkpoints(machine);
+        if (machine_ == nullptr || !status_.valid) break;
+        if (budget == 0 || cursor_ == machine.commands.end()) break;
+        --budget;
+        apply_next(machine);
+    }
+    if (machine_ != nullptr) update_status(machine);
+    return before - budget;
+}
+
+bool MachineReplica::may_restore(const UserMachine& stored) const {
+    const Checkpoint& checkpoint = stored.control->checkpoint;
+    if (checkpoint.id == awaited_snapshot_ && checkpoint.is_running()) return false;
+    return stored.control->snapshot_id != rejected_snapshot_ || backend_.monotonic() >= retry_at_;
+}
+
+void MachineReplica::restore(const UserMachine& stored) {
+    const UserMachine::Control& control = *stored.control;
+    const std::string_view bytes = control.snapshot.view();
+    const auto state_bytes = static_cast<std::size_t>(control.snapshot_report.state_bytes);
+    const base::Nanos began = backend_.monotonic();
+    untouched_ = false;
+    std::optional<std::string> failure;
+    if (control.snapshot_id != 0) {
+        failure = exception_of([&] { machine_->restore(bytes.substr(0, state_bytes)); });
+    } else if (initial_state_) {
+        failure = exception_of([&] { machine_->restore(*initial_state_); });
+    } else {
+        failure = "the initial state is not available";
+    }
+    accepts_commands_ = !failure;
+    if (failure) {
+        const bool is_repeated =
+            std::exchange(rejected_snapshot_, control.snapshot_id) == control.snapshot_id &&
+            retry_at_ != base::long_ago;
+        const base::Nanos now = backend_.monotonic();
+        retry_at_ = now + std::max(restore_pause, 10 * (now - began));
+        if (is_repeated) return;
+        return report(ErrorCode::machine_failed,
+                      "restore() rejected the snapshot at index " +
+                          std::to_string(control.snapshot_id) + ": " + *failure +
+                          "; this replica applies no commands until it accepts a snapshot");
+    }
+    replies_.merge(bytes.substr(state_bytes));
+    cursor_ = stored.commands.begin();
+    last_index_ = cursor_ > 0 ? control.snapshot_id : 0;
+    failures_ = foreign_failures_ = 0;
+    retry_at_ = base::long_ago;
+    awaits_verdict_ = false;
+    status_.valid = true;
+    status_.passed = control.snapshot_id;
+    status_.snapshot = {.took = status_.snapshot.took};
+    status_changed_ = true;
+    if (can_run_) problem_.reset();
+}
+
+void MachineReplica::apply_next(const UserMachine& stored) {
+    const std::string_view bytes = stored.commands.from(cursor_);
+    const CommandRecord record = CommandRecord::read(bytes.data());
+    struct {
+        std::string_view command;
+        CommandInfo info;
+        RecentReplies::Reply reply;
+    } call{
+        bytes.substr(CommandRecord::header_bytes, static_cast<std::size_t>(record.command_bytes)),
+        {record.index, record.sender, record.timestamp_ns},
+        {}};
+    untouched_ = false;
+    cursor_ += record.size();
+    last_index_ = record.index;
+    // With only two captures, the std::function does not allocate.
+    const auto what =
+        exception_of([this, &call] { call.reply.text = machine_->apply(call.command, call.info); });
+    if (what) {
+        ++failures_;
+        if (record.sender != status_.member) ++foreign_failures_;
+        current_in_ = 0;
+        report(ErrorCode::machine_failed, "apply() threw for the committed command at index " +
+                                              std::to_string(record.index) + ": " + *what);
+        call.reply = {problem_->message, true};
+    }
+    replies_.add(record, std::move(call.reply));
+}
+
+void MachineReplica::update_status(const UserMachine& stored) {
+    const bool wants_checkpoint = status_.valid && failures_ > 0 && !awaits_verdict_;
+    status_changed_ |=
+        std::exchange(status_.wants_checkpoint, wants_checkpoint) != wants_checkpoint;
+    if (!status_.valid) {
+        backlog_ = may_restore(stored) ? 0 : no_backlog;
+    } else if (cursor_ == stored.commands.end()) {
+        backlog_ = no_backlog;
+    } else {
+        // A command that was carried over from an earlier incarnation has no log index.
+        const std::uint64_t index = CommandRecord::read(stored.commands.from(cursor_).data()).index;
+        backlog_ = index - std::min(index, backend_.feed.view().machines.index_base());
+    }
+    const bool current = can_run_ && status_.valid && failures_ == 0 && cursor_ >= caught_up_at_;
+    const std::uint64_t period = current ? synced_ : 0;
+    if (current_in_.load(std::memory_order_relaxed) != period) current_in_ = period;
+}
+
+bool MachineReplica::is_current() const {
+    const std::uint64_t period = current_in_.load();
+    return period != 0 && period == backend_.feed.synced();
+}
+
+std::size_t MachineReplica::notify() {
+    // A handler may replace itself or stop the replica, so call a copy. It may also cause a nested
+    // call through await().
+    std::size_t handled = 0;
+    if (current_in_ == 0 && std::exchange(notified_current_, false) && on_current) {
+        ++handled;
+        std::function{on_current}(false);
+    }
+    while (!errors_.empty()) {
+        const Error error = std::move(errors_.front());
+        errors_.pop_front();
+        if (!on_error) continue;
+        ++handled;
+        std::function{on_error}(error);
+    }
+    if (current_in_ != 0 && !std::exchange(notified_current_, true) && on_current) {
+        ++handled;
+        std::function{on_current}(true);
+    }
+    return handled;
+}
+
+void MachineReplica::put_reply_in(RequestDone& done) {
+    const bool was_reset = io::tagged_member(done) != status_.member;
+    done.poll = {};
+    done.data = {};
+    if (was_reset) {
+        done.error = Error{ErrorCode::lost,
+                           "the command was committed, but the group was reset before this replica "
+                           "applied it: check whether the new state includes it"};
+        return;
+    }
+    done.index += backend_.feed.view().machines.index_base();
+    std::optional<RecentReplies::Reply> reply = replies_.take(done.index);
+    if (!reply) {
+        done.error = Error{
+            ErrorCode::reply_lost,
+            "the command was committed at index " + std::to_string(done.index) +
+                ", but its reply is not available, because " +
+                (status_.valid ? "a snapshot has replaced it" : "this replica has no valid state") +
+                ": do not submit it again"};
+    } else if (reply->failed) {
+        done.error = Error{ErrorCode::machine_failed, std::move(reply->text)};
+    } else if (!reply->text.empty()) {
+        done.data = Payload(std::move(reply->text));
+    }
+}
+
+std::optional<Error> MachineReplica::fault() const {
+    if (can_run_ && status_.valid && failures_ == 0) return std::nullopt;
+    if (!can_run_ && problem_) return problem_;
+    return Error{ErrorCode::machine_failed, "the replica of \"" + name() +
+                                                "\" has no valid state: wait until it is current" +
+                                                (problem_ ? " (" + problem_->message + ")" : "")};
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,143 @@
+// One replica of a user state machine. It follows the worker's view of the stored snapshot and
+// commands, calls the user's functions, and checks its state against the other replicas at each
+// checkpoint. The component's thread owns it.
+//
+// Invariant: while the replica is valid, the user's state is the result of applying all commands
+// before `cursor_`. Only an exception from apply() or a non-deterministic apply() can break that,
+// and the next checkpoint detects both.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "group/component/recent_replies.h"
+#include "group/thread/replication_feed.h"
+#include "quorate/state_machine.h"
+
+namespace quorate::group {
+
+/// A replica's access to its group.
+struct ReplicaBackend {
+    ReplicationFeed& feed;
+    std::function<void()> wake_worker;
+    std::function<void()> wake;  ///< triggers a dispatch on the component's thread
+    /// Returns an error if this member can never hold a state machine, and nullopt otherwise.
+    std::function<std::optional<Error>()> never;
+    std::function<std::size_t()> max_outstanding;  ///< returns MemberOptions::mailbox_commands
+    std::function<std::string(MemberId)> name_of;
+    std::function<base::Nanos()> monotonic;
+};
+
+class MachineReplica {
+public:
+    MachineReplica(const ReplicaBackend& backend, std::string name, StateMachine& machine,
+                   const ReplicatedOptions& options);
+
+    /// Determines from the current view whether the replica is still valid and current. Calls none
+    /// of the user's functions.
+    void inspect_view();
+    /// Restores the state if necessary, and applies commands from the current view. Each restore
+    /// and each command takes one from `budget`. Returns how many there were.
+    std::size_t advance(std::size_t& budget);
+    /// Runs the handlers of pending errors and of a change of is_current(). Returns how many ran.
+    std::size_t notify();
+    /// Records that the member has left the group. The state stays readable.
+    void member_left();
+    /// Stops all further calls to the machine and the handlers.
+    void stop();
+    /// Reports `error` and stops the replica before it has started.
+    void reject(Error error);
+
+    /// Returns whether advance() has work left in the current view for entries up to `log_index`.
+    bool is_behind(std::uint64_t log_index) const { return backlog_ <= log_index; }
+    bool has_backlog() const { return backlog_ != no_backlog; }
+    /// Replaces the tag in the outcome of a submitted command with the reply, or with an error.
+    void put_reply_in(RequestDone& done);
+    /// Returns an error if the state may not reflect all commands that advance() has reached.
+    std::optional<Error> fault() const;
+
+    const std::string& name() const { return status_.name; }
+    const io::LocalReplica& status() const { return status_; }
+    /// Returns whether status() has changed since the last call.
+    bool take_status_change() { return std::exchange(status_changed_, false); }
+    const std::optional<Error>& problem() const { return problem_; }
+
+    // Any thread may call these two functions while the group exists.
+    bool is_current() const;
+    /// Returns false if the replica could not apply a new command.
+    bool accepts_commands() const { return accepts_commands_.load(std::memory_order_relaxed); }
+
+    std::function<void(bool)> on_current;
+    std::function<void(const Error&)> on_error;
+
+private:
+    static constexpr std::uint64_t no_backlog = ~std::uint64_t{0};
+    using UserMachine = consensus::UserMachine;
+
+    const UserMachine& stored() const;
+    void follow_member(const io::MachineView& view);
+    void capture_initial_state();
+    bool may_restore(const UserMachine& stored) const;
+    void restore(const UserMachine& stored);
+    void apply_next(const UserMachine& stored);
+    void update_status(const UserMachine& stored);
+    void report(ErrorCode code, const std::string& what);
+
+    // machine_replica_checks.cpp
+    void pass_checkpoints(const UserMachine& stored);
+    void take_snapshot(std::uint64_t checkpoint);
+    void check_verdict(const UserMachine& stored);
+    void compare_with(const consensus::SnapshotReport& chosen,
+                      const consensus::Checkpoint& checkpoint);
+
+    const ReplicaBackend& backend_;
+    StateMachine* machine_;  ///< null once stopped
+    const bool compares_snapshots_;
+    io::LocalReplica status_;
+    bool status_changed_ = true;
+
+    // ---- the position in the group's history ----
+    bool started_ = false;
+    /// The state before the first command, to which a reset group returns. Nullopt if snapshot()
+    /// threw.
+    std::optional<std::string> initial_state_;
+    bool untouched_ = true;         ///< true until the first apply() or restore()
+    IncarnationId incarnation_;     ///< of the commands that were applied
+    std::uint64_t cursor_ = 0;      ///< the offset of the next record in UserMachine::commands
+    std::uint64_t last_index_ = 0;  ///< the index up to which the state includes all commands
+    /// The lowest log index for which advance() has work left; 0 if it must restore.
+    std::uint64_t backlog_ = 0;
+    RecentReplies replies_;
+
+    // ---- verification ----
+    std::uint64_t failures_ = 0;          ///< exceptions from apply() that are not yet verified
+    std::uint64_t foreign_failures_ = 0;  ///< those of them that concern other members' commands
+    std::uint64_t foreign_failures_in_snapshot_ = 0;
+    bool awaits_verdict_ = false;  ///< true while status_.snapshot has not been compared
+    /// The checkpoint whose snapshot will replace a state that was found to be wrong.
+    std::uint64_t awaited_snapshot_ = 0;
+    /// After restore() threw: the snapshot's id, and the time at which to try it again.
+    std::uint64_t rejected_snapshot_ = 0;
+    base::Nanos retry_at_ = base::long_ago;
+
+    // ---- what the user sees ----
+    std::uint64_t synced_ = 0;        ///< the last value of MachineView::synced
+    std::uint64_t caught_up_at_ = 0;  ///< the cursor at which the replica becomes current
+    bool can_run_ = true;             ///< false while the group cannot hold this machine
+    /// The value of MachineView::synced for which the replica is current; 0 if it is not.
+    std::atomic<std::uint64_t> current_in_{0};
+    std::atomic<bool> accepts_commands_{true};
+    bool notified_current_ = false;
+    std::optional<Error> problem_;
+    std::deque<Error> errors_;  ///< not yet passed to on_error
+};
+
+/// Calls `call`. Returns the description of the exception that it threw, or nullopt if none.
+std::optional<std::string> exception_of(const std::function<void()>& call);
+
+}  // namespace quorate::group

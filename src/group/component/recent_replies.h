@@ -1,0 +1,73 @@
+// Keeps a state machine's replies until their submitters have received them (Raft thesis, section
+// 6.3). A replica needs its own member's replies when the outcomes arrive. It also keeps the other
+// members' latest replies and stores them in snapshots, because a submitter that is restored from a
+// snapshot never applies the commands that the snapshot covers.
+//
+// The encoding is a sequence of a consensus::CommandRecord header, one byte that is 1 if the reply
+// is an error message, and the reply, without padding. The header's length field counts the reply.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "consensus/machine_commands.h"
+
+namespace quorate::group {
+
+class RecentReplies {
+public:
+    struct Reply {
+        std::string text;
+        bool failed = false;  ///< true if apply() threw; `text` is then the error message
+    };
+    // The limits on the replies that are kept for each other member, and that a snapshot holds. The
+    // age is measured by the commands' timestamps.
+    static constexpr std::size_t max_count = 1024;
+    static constexpr std::size_t max_bytes = 1 << 20;
+    static constexpr std::int64_t max_age_ns = 60'000'000'000;
+    static constexpr std::size_t max_encoded_bytes = 64 << 20;
+
+    RecentReplies() = default;
+    /// `own` is this member's id. Its replies are kept until take() is called for them, or until
+    /// max_count plus `own_outstanding` later ones have been added.
+    RecentReplies(MemberId own, std::size_t own_outstanding)
+        : own_(own), own_limit_(max_count + own_outstanding) {}
+
+    /// Adds the reply to a command, unless that sender's reply to a later command was added before.
+    void add(const consensus::CommandRecord& command, Reply reply);
+    /// Removes and returns the reply to this member's command at `index`. Returns nullopt if that
+    /// reply is not kept.
+    std::optional<Reply> take(std::uint64_t index);
+
+    /// Discards the other members' old replies, and encodes their remaining ones.
+    std::string encode();
+    /// Replaces the other members' replies with the encoded ones, and adds this member's. Stops at
+    /// the first malformed entry.
+    void merge(std::string_view encoded);
+
+private:
+    struct Entry {
+        std::uint64_t index = 0;
+        std::int64_t timestamp_ns = 0;
+        std::optional<Reply> reply;  ///< nullopt once taken
+    };
+    struct Sender {
+        std::deque<Entry> entries;  ///< sorted by index
+        std::size_t bytes = 0;
+        std::uint64_t last_index = 0;
+        void pop_front();
+    };
+    bool is_old(const Entry& entry) const;
+
+    MemberId own_;
+    std::size_t own_limit_ = 0;
+    std::map<MemberId, Sender> senders_;
+    std::int64_t now_ns_ = 0;  ///< the timestamp of the last command
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,137 @@
+#include "group/component/replicas.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/text.h"
+
+namespace quorate::group {
+
+namespace {
+
+std::optional<Error> check_replicated_options(const ReplicatedOptions& options) {
+    if (options.snapshot_after_bytes < 1 || options.snapshot_after_bytes > 16 << 20) {
+        return Error{ErrorCode::bad_argument, "invalid snapshot_after_bytes " +
+                                                  std::to_string(options.snapshot_after_bytes) +
+                                                  ": expected 1 byte to 16 MiB"};
+    }
+    if (options.snapshot_interval < Duration::zero() ||
+        options.snapshot_interval > std::chrono::hours(24)) {
+        return Error{ErrorCode::bad_argument, "invalid snapshot_interval " +
+                                                  base::in_milliseconds(options.snapshot_interval) +
+                                                  " ms: expected 0 to 24 h"};
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+/// A handler may own its Replicated, whose destructor then calls remove().
+Replicas::~Replicas() {
+    for (const auto& replica : std::exchange(replicas_, {})) replica->stop();
+}
+
+std::shared_ptr<MachineReplica> Replicas::add(std::string name, StateMachine& machine,
+                                              const ReplicatedOptions& options) {
+    std::optional<Error> problem = consensus::UserMachines{}.check_name(name);
+    if (!problem) problem = check_replicated_options(options);
+    if (!problem && find(name) != nullptr) {
+        problem = Error{ErrorCode::bad_argument,
+                        "this member already has a replica of the state machine \"" + name +
+                            "\": destroy that Replicated first, or use another name"};
+    }
+    // A rejected replica has no name, so that neither find() nor the worker sees it.
+    auto replica = std::make_shared<MachineReplica>(backend_, problem ? "" : std::move(name),
+                                                    machine, options);
+    if (problem) replica->reject(std::move(*problem));
+    replicas_.push_back(replica);
+    publish();
+    due_ = true;
+    backend_.wake();
+    return replica;
+}
+
+void Replicas::remove(MachineReplica& replica) {
+    std::erase_if(replicas_, [&](const auto& each) { return each.get() == &replica; });
+    publish();
+    replica.stop();
+}
+
+MachineReplica* Replicas::find(std::string_view name) const {
+    const auto found = std::ranges::find(replicas_, name, &MachineReplica::name);
+    return found == replicas_.end() ? nullptr : found->get();
+}
+
+void Replicas::publish() {
+    std::vector<io::LocalReplica> statuses;
+    for (const auto& replica : replicas_) {
+        replica->take_status_change();
+        if (!replica->name().empty()) statuses.push_back(replica->status());
+    }
+    backend_.feed.publish_replicas(statuses);
+    backend_.wake_worker();
+}
+
+std::size_t Replicas::run(std::size_t& budget) {
+    if (advancing_) return 0;
+    due_ = true;  // in case a handler throws
+    backend_.feed.follow();
+    backend_.feed.release_replicas();
+    std::size_t handled = 0;
+    // The user's functions may add and remove replicas, so iterate by index and hold a reference.
+    const std::size_t count = replicas_.size();
+    const std::size_t first = first_;
+    bool changed_list = false;
+    for (std::size_t i = 0; i < count && !changed_list; ++i) {
+        const std::shared_ptr<MachineReplica> replica = replicas_[(first + i) % count];
+        // Handlers run first, so that they see the state that a restore is about to replace.
+        replica->inspect_view();
+        handled += replica->notify();
+        const bool had_budget = budget > 0;
+        {
+            struct ClearAtEnd {
+                bool& flag;
+                ~ClearAtEnd() { flag = false; }
+            } const clear_at_end{advancing_ = true};
+            handled += replica->advance(budget);
+        }
+        if (had_budget && budget == 0) first_ = first + i + 1;
+        if (replica->take_status_change()) publish();
+        handled += replica->notify();
+        changed_list = replicas_.size() != count;
+    }
+    due_ = changed_list || std::ranges::any_of(replicas_, &MachineReplica::has_backlog);
+    return handled;
+}
+
+bool Replicas::holds_back(const Event& event) const {
+    if (advancing_) return true;
+    const auto* done = std::get_if<RequestDone>(&event);
+    if (done == nullptr || done->index == 0) return false;
+    if (done->index > backend_.feed.view().applied && backend_.feed.has_newer_view()) return true;
+    return std::ranges::any_of(
+        replicas_, [&](const auto& replica) { return replica->is_behind(done->index); });
+}
+
+RequestDone Replicas::with_reply(const RequestDone& tagged) {
+    RequestDone done{tagged.request, {}, tagged.index, tagged.poll};
+    if (MachineReplica* const replica = find(tagged.data.view())) {
+        replica->put_reply_in(done);
+        return done;
+    }
+    done.poll = {};
+    done.error = Error{ErrorCode::reply_lost,
+                       "the command was committed, but its Replicated was destroyed before it "
+                       "could produce the reply: do not submit the command again"};
+    return done;
+}
+
+void Replicas::member_left() {
+    backend_.feed.reset();
+    if (empty()) return;
+    for (const auto& replica : replicas_) replica->member_left();
+    due_ = true;
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,55 @@
+// The replicas of user state machines that a component runs in one group. It keeps them in step
+// with the group's events: the outcome of a request at some log index is delivered only after the
+// replicas have applied all commands up to that index. The component's thread owns it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "group/component/machine_replica.h"
+
+namespace quorate::group {
+
+class Replicas {
+public:
+    explicit Replicas(ReplicaBackend backend) : backend_(std::move(backend)) {}
+    ~Replicas();
+    Replicas(const Replicas&) = delete;
+    Replicas& operator=(const Replicas&) = delete;
+
+    /// Adds a replica. If an argument is invalid, the replica only reports that error.
+    std::shared_ptr<MachineReplica> add(std::string name, StateMachine& machine,
+                                        const ReplicatedOptions& options);
+    void remove(MachineReplica& replica);
+    bool empty() const { return replicas_.empty(); }
+
+    /// Switches to the worker's latest view, advances the replicas within `budget`, and runs their
+    /// handlers. Returns the number of commands, restores and handlers. Does nothing if it is
+    /// called from a function of a user's machine.
+    std::size_t run(std::size_t& budget);
+    /// Returns whether run() has work to do.
+    bool has_work() const { return has_backlog() || (!empty() && backend_.feed.has_newer_view()); }
+    /// Returns whether the last run() has left work undone.
+    bool has_backlog() const { return !empty() && due_; }
+    /// Returns whether `event` must wait for another run().
+    bool holds_back(const Event& event) const;
+    /// Returns the outcome that the user gets for an outcome with io::is_tagged().
+    RequestDone with_reply(const RequestDone& tagged);
+    /// Call when the worker has ended.
+    void member_left();
+
+private:
+    MachineReplica* find(std::string_view name) const;
+    void publish();
+
+    const ReplicaBackend backend_;
+    std::vector<std::shared_ptr<MachineReplica>> replicas_;
+    bool due_ = false;        ///< true if run() has work even without a newer view
+    bool advancing_ = false;  ///< true while a user's machine may be running
+    std::size_t first_ = 0;   ///< the replica with which the next run() starts
+};
+
+}  // namespace quorate::group

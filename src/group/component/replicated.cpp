@@ -1,0 +1,114 @@
+// Implements Replicated, the public handle of a MachineReplica.
+#include <utility>
+
+#include "group/component/group_impl.h"
+#include "quorate/state_machine.h"
+
+namespace quorate {
+
+StateMachine::~StateMachine() = default;
+
+class QUORATE_HIDDEN Replicated::Impl {
+public:
+    Impl(Group::Impl& group, std::string name, StateMachine& machine,
+         const ReplicatedOptions& options)
+        : link_(group.link()),
+          replica_(group.replicas().add(std::move(name), machine, options)),
+          rejection_(replica_->problem()) {}
+    ~Impl() {
+        if (Group::Impl* const group = link_->get()) group->replicas().remove(*replica_);
+        replica_->stop();
+    }
+    Impl(const Impl&) = delete;
+    Impl& operator=(const Impl&) = delete;
+
+    group::MachineReplica& replica() { return *replica_; }
+    bool is_current() const { return link_->get() != nullptr && replica_->is_current(); }
+
+    /// Returns `issue(group)`, or an error if the group is gone or the replica was rejected.
+    template <class Issue>
+    Request request(Issue&& issue) {
+        if (rejection_) return *rejection_;
+        Group::Impl* const group = link_->get();
+        if (group == nullptr) return link_->error();
+        return issue(*group);
+    }
+
+    Request submit(Group::Impl& group, std::string_view command, Completion done) {
+        if (!replica_->accepts_commands()) {
+            return Error{ErrorCode::machine_failed,
+                         "cannot submit a command, because the replica of \"" + replica_->name() +
+                             "\" has no valid state: wait until it is current"};
+        }
+        const consensus::AddressedCommand addressed{replica_->name(), command};
+        if (addressed.size() <= preallocated_message_bytes) {
+            char bytes[preallocated_message_bytes];
+            addressed.write(bytes);
+            return group.submit(Payload({bytes, addressed.size()}, nullptr), std::move(done));
+        }
+        auto bytes = std::make_shared_for_overwrite<char[]>(addressed.size());
+        addressed.write(bytes.get());
+        const std::string_view view(bytes.get(), addressed.size());
+        return group.submit(Payload(view, std::move(bytes)), std::move(done));
+    }
+    Request sync(Group::Impl& group, Completion done) {
+        return group.sync_replica(replica_, std::move(done));
+    }
+
+private:
+    const std::shared_ptr<const Group::Impl::Link> link_;
+    const std::shared_ptr<group::MachineReplica> replica_;
+    const std::optional<Error> rejection_;  ///< the reason if an argument was invalid
+};
+
+namespace {
+Error moved_replicated() {
+    return {ErrorCode::bad_argument, "this Replicated has been moved from"};
+}
+}  // namespace
+
+Replicated::Replicated(Group& group, std::string name, StateMachine& machine,
+                       ReplicatedOptions options)
+    : impl_(std::make_unique<Impl>(group.impl(), std::move(name), machine, options)) {}
+Replicated::Replicated(Replicated&&) noexcept = default;
+Replicated& Replicated::operator=(Replicated&&) noexcept = default;
+Replicated::~Replicated() = default;
+
+Request Replicated::submit(std::string command, Completion done) {
+    return submit_view(command, std::move(done));
+}
+
+Request Replicated::submit_view(std::string_view command, Completion done) {
+    if (!impl_) return moved_replicated();
+    return impl_->request(
+        [&](Group::Impl& group) { return impl_->submit(group, command, std::move(done)); });
+}
+
+Request Replicated::retry(RequestId request, Completion done) {
+    if (!impl_) return moved_replicated();
+    return impl_->request(
+        [&](Group::Impl& group) { return group.retry(request, std::move(done)); });
+}
+
+Request Replicated::sync(Completion done) {
+    if (!impl_) return moved_replicated();
+    return impl_->request([&](Group::Impl& group) { return impl_->sync(group, std::move(done)); });
+}
+
+bool Replicated::is_current() const {
+    return impl_ && impl_->is_current();
+}
+
+std::optional<Error> Replicated::problem() const {
+    return impl_ ? impl_->replica().problem() : moved_replicated();
+}
+
+void Replicated::on_current(std::function<void(bool)> handler) {
+    if (impl_) impl_->replica().on_current = std::move(handler);
+}
+
+void Replicated::on_error(std::function<void(const Error&)> handler) {
+    if (impl_) impl_->replica().on_error = std::move(handler);
+}
+
+}  // namespace quorate

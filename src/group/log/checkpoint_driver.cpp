@@ -1,0 +1,175 @@
+#include "group/log/checkpoint_driver.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace quorate::group {
+
+namespace {
+
+using consensus::Checkpoint;
+using consensus::UserMachine;
+
+/// The minimum wait for other replicas' reports, and the minimum pause after a failed checkpoint.
+constexpr Nanos checkpoint_timeout = std::chrono::seconds(1);
+/// The minimum time without progress after which another replica abandons an upload.
+constexpr Nanos upload_timeout = std::chrono::seconds(5);
+
+/// Returns up to `bytes` bytes of `snapshot` from `offset` on. The result owns nothing.
+Payload chunk_of(const io::LocalSnapshot& snapshot, std::uint64_t offset, std::size_t bytes) {
+    const auto at = static_cast<std::size_t>(offset);
+    const std::size_t state_bytes = snapshot.state.size();
+    return {at < state_bytes ? snapshot.state.view().substr(at, bytes)
+                             : snapshot.replies.view().substr(at - state_bytes, bytes),
+            nullptr};
+}
+
+}  // namespace
+
+bool supports_machines(const GroupState& group, const Peers& peers) {
+    constexpr std::uint16_t needed = consensus::level_of_machines;
+    if (group.machine->level() >= needed) return true;
+    const auto is_older = [&](MemberId id) {
+        const Peer* const peer = group.has(id) ? nullptr : peers.find(id);
+        return peer != nullptr && peer->intro.level < needed;
+    };
+    return group.machine->level_of_all() >= needed &&
+           std::ranges::none_of(group.raft->configuration().voters, is_older);
+}
+
+void CheckpointDriver::on_turn(std::span<const io::LocalReplica> replicas) {
+    seen_ = group_.machine->user_machines().control_changed_at();
+    if (progress_.size() > replicas.size()) {
+        std::erase_if(progress_, [&](const auto& entry) {
+            return std::ranges::find(replicas, entry.first, &io::LocalReplica::name) ==
+                   replicas.end();
+        });
+    }
+    if (replicas.empty() || !context_.joined || context_.leaving || !group_.leader() ||
+        !supports_machines(group_, peers_)) {
+        return;
+    }
+    for (const io::LocalReplica& replica : replicas) {
+        if (replica.member == context_.self) drive(replica, progress_[replica.name]);
+    }
+}
+
+void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress) {
+    const consensus::UserMachines& machines = group_.machine->user_machines();
+    const UserMachine* const machine = machines.find(replica.name);
+    if (machine == nullptr) {
+        if (!machines.check_name(replica.name) && starts(Step::attach, 0, progress)) {
+            propose_(consensus::ControlMachine{context_.self, replica.name, Step::attach});
+        }
+        return;
+    }
+    const Checkpoint& checkpoint = machine->control->checkpoint;
+    const std::tuple stage(checkpoint.id, checkpoint.phase, machine->upload.size(),
+                           checkpoint.phase == Checkpoint::Phase::collecting &&
+                               checkpoint.has_report_of(context_.self));
+    if (std::exchange(progress.stage, stage) != stage || progress.stage_since == base::never) {
+        progress.stage_since = progress.proposed_at = context_.now();
+    }
+    const auto step = next_step(replica, *machine, context_.now() - progress.stage_since);
+    if (step == Step::upload) return upload(replica, *machine, progress);
+    if (!step || !starts(*step, checkpoint.id, progress)) return;
+    consensus::ControlMachine command{context_.self, replica.name, *step, checkpoint.id};
+    if (step == Step::report) {
+        command.report = replica.snapshot.report;
+        command.report.leads = group_.leads();
+    }
+    propose_(std::move(command));
+}
+
+/// `waited` is the time since the checkpoint last advanced.
+std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::LocalReplica& replica,
+                                                                  const UserMachine& machine,
+                                                                  Nanos waited) const {
+    const Checkpoint& checkpoint = machine.control->checkpoint;
+    const bool has_snapshot = replica.snapshot.checkpoint == checkpoint.id;
+    const Nanos election_max = context_.timing().election_max;
+    if (checkpoint.phase == Checkpoint::Phase::collecting) {
+        if (!checkpoint.has_report_of(context_.self)) {
+            return has_snapshot ? std::optional(Step::report) : std::nullopt;
+        }
+        // A slow or hung replica must not make the group reject commands.
+        const bool urgent = machine.commands.size() > machine.command_limit() / 4 * 3;
+        const Nanos timeout =
+            std::max({checkpoint_timeout, election_max, 4 * replica.snapshot.took});
+        return urgent || waited >= timeout ? std::optional(Step::decide) : std::nullopt;
+    }
+    if (checkpoint.phase == Checkpoint::Phase::uploading) {
+        if (checkpoint.chosen->replica == context_.self) {
+            // The snapshot is gone if the component has replaced its replica since the report.
+            const io::LocalSnapshot& own = replica.snapshot;
+            const bool has_bytes =
+                has_snapshot && own.report.checksum == checkpoint.chosen->checksum &&
+                own.state.size() == checkpoint.chosen->state_bytes &&
+                own.state.size() + own.replies.size() == checkpoint.chosen->total_bytes;
+            return has_bytes ? Step::upload : Step::abandon;
+        }
+        const bool stalled = waited >= std::max(upload_timeout, 4 * election_max);
+        return stalled ? std::optional(Step::abandon) : std::nullopt;
+    }
+    if (!replica.valid || replica.passed < checkpoint.id) return std::nullopt;
+    if (!machine.control->has_replica(context_.self)) return Step::attach;
+    return is_due(replica, machine, waited) ? std::optional(Step::open) : std::nullopt;
+}
+
+bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
+                              Nanos waited) const {
+    // If snapshots keep failing, spend at most a tenth of the component's time on them.
+    if (machine.control->checkpoint.phase == Checkpoint::Phase::abandoned &&
+        waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {
+        return false;
+    }
+    if (replica.wants_checkpoint) return true;
+    const std::size_t snapshot_bytes = machine.control->snapshot.size();
+    if (machine.commands.size() >= std::max(replica.snapshot_after_bytes, snapshot_bytes / 2)) {
+        return true;
+    }
+    const auto mebibytes = static_cast<std::int64_t>(snapshot_bytes >> 20);
+    return machine.commands.size() > 0 && replica.snapshot_interval > Nanos::zero() &&
+           waited >= replica.snapshot_interval * (1 + mebibytes);
+}
+
+bool CheckpointDriver::starts(Step step, std::uint64_t checkpoint, Progress& progress) const {
+    const std::tuple proposal(step, checkpoint, group_.term());
+    const bool timed_out = context_.now() - progress.proposed_at >= context_.timing().election_max;
+    if (progress.proposed == proposal && !timed_out) return false;
+    progress.proposed = proposal;
+    progress.proposed_at = context_.now();
+    return true;
+}
+
+void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine& machine,
+                              Progress& progress) {
+    const Checkpoint& checkpoint = machine.control->checkpoint;
+    const std::uint64_t uploaded = machine.upload.size();
+    if (starts(Step::upload, checkpoint.id, progress)) progress.upload_end = 0;
+    progress.upload_end = std::max(progress.upload_end, uploaded);
+    // A small window keeps the latency of commands low. It grows if the upload falls behind twice
+    // the rate of commands, so that the upload ends before they reach their limit.
+    const std::size_t chunk_bytes = context_.options.compaction.chunk_bytes;
+    const std::uint64_t pace = 2 * (machine.commands.end() - checkpoint.offset);
+    const std::uint64_t window =
+        std::min<std::uint64_t>(8 * chunk_bytes + (pace - std::min(pace, uploaded)),
+                                context_.options.member.uncommitted_bytes / 4);
+    const std::uint64_t end = std::min(uploaded + window, checkpoint.chosen->total_bytes);
+    while (progress.upload_end < end && !context_.copy_budget.is_spent()) {
+        const Payload chunk = chunk_of(replica.snapshot, progress.upload_end, chunk_bytes);
+        if (!propose_(consensus::ControlMachine{context_.self,
+                                                replica.name,
+                                                Step::upload,
+                                                checkpoint.id,
+                                                {},
+                                                progress.upload_end,
+                                                chunk})) {
+            return;
+        }
+        progress.upload_end += chunk.size();
+    }
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,74 @@
+// Proposes the checkpoint steps for this member's replicas of user state machines
+// (docs/internals/protocol.md, User state machines).
+//
+// The driver derives each step from the replicated state and from what the component has published.
+// It proposes a step again until the state reflects it, so it needs no outcomes, and uses none of
+// the component's requests. Lives as long as an incarnation.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <tuple>
+
+#include "group/core/context.h"
+#include "group/core/group_state.h"
+#include "group/core/peers.h"
+#include "io/machine_exchange.h"
+
+namespace quorate::group {
+
+/// Returns whether the group can use state machines, which needs protocol level 4. Raising the
+/// level locks older members out, so an older voter prevents it even while it is absent. This
+/// member must be in an incarnation.
+bool supports_machines(const GroupState& group, const Peers& peers);
+
+class CheckpointDriver {
+public:
+    /// Returns false if the command could not be appended or forwarded.
+    using Propose = std::function<bool(consensus::Command)>;
+
+    CheckpointDriver(Context& context, const GroupState& group, const Peers& peers, Propose propose)
+        : context_(context), group_(group), peers_(peers), propose_(std::move(propose)) {}
+
+    void on_turn(std::span<const io::LocalReplica> replicas);
+    /// Returns whether a checkpoint has advanced since the last on_turn().
+    bool has_work() const {
+        return !progress_.empty() && group_.machine->user_machines().control_changed_at() != seen_;
+    }
+
+private:
+    using Step = consensus::ControlMachine::Step;
+    /// What this member has observed and proposed for one machine.
+    struct Progress {
+        /// The checkpoint's id and phase, the uploaded bytes, and whether this member has reported.
+        std::tuple<std::uint64_t, consensus::Checkpoint::Phase, std::uint64_t, bool> stage;
+        Nanos stage_since = base::never;
+        /// The last step that was proposed, its checkpoint and the Raft term.
+        std::optional<std::tuple<Step, std::uint64_t, raft::Term>> proposed;
+        Nanos proposed_at{};
+        std::uint64_t upload_end = 0;  ///< the end of the last chunk that was proposed
+    };
+
+    void drive(const io::LocalReplica& replica, Progress& progress);
+    std::optional<Step> next_step(const io::LocalReplica& replica,
+                                  const consensus::UserMachine& machine, Nanos waited) const;
+    bool is_due(const io::LocalReplica& replica, const consensus::UserMachine& machine,
+                Nanos waited) const;
+    /// Returns whether `step` is new, or must be proposed again because it may have been lost.
+    bool starts(Step step, std::uint64_t checkpoint, Progress& progress) const;
+    void upload(const io::LocalReplica& replica, const consensus::UserMachine& machine,
+                Progress& progress);
+
+    Context& context_;
+    const GroupState& group_;
+    const Peers& peers_;
+    const Propose propose_;
+    std::map<std::string, Progress> progress_;
+    std::uint64_t seen_ = 0;  ///< UserMachines::control_changed_at() in the last on_turn()
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,77 @@
+// Sends and receives the blocks of this member's mirrors (docs/internals/protocol.md, Mirrors).
+//
+// Receivers subscribe with a MirrorRequest, which also acknowledges blocks. A sender keeps only a
+// few blocks unacknowledged, and always sends its newest block, so no backlog builds up in a link
+// or a socket. Used only by the loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <vector>
+
+#include "base/recycling.h"
+#include "group/core/frame_sender.h"
+#include "io/mirror_channel.h"
+
+namespace quorate::group {
+
+class Mirrors {
+public:
+    Mirrors(Context& context, const GroupState& group, const Peers& peers, FrameSender& sender,
+            io::Mailbox& mailbox)
+        : context_(context), group_(group), peers_(peers), sender_(sender), mailbox_(mailbox) {}
+
+    /// Sends the blocks that the component has published, and the subscriptions that are due. Call
+    /// it before handling the component's requests, so that a leader's last block precedes its
+    /// hand-over.
+    void on_turn();
+    void handle(MemberId from, const wire::MirrorRequest& request);
+    void handle(MemberId from, const wire::MirrorBlock& block);
+
+private:
+    struct Subscriber {
+        base::BlockVersion has;  ///< the newest block that it has acknowledged or was sent
+        base::RecyclingDeque<base::BlockVersion> unacknowledged;
+        std::uint32_t capacity = 0;
+        /// Its Moment::elapsed minus this member's, too low by the delay of its last request.
+        Nanos clock_offset{};
+        Nanos requested_at{};
+        Nanos sent_at = base::long_ago;
+    };
+    struct OpenMirror {
+        io::MirrorChannel* channel = nullptr;  ///< valid until the next Mailbox::mirrors()
+        std::uint64_t id = 0;
+        std::map<MemberId, Subscriber> subscribers = {};
+        base::BlockVersion published = {};  ///< the last own block that was offered to subscribers
+        base::BlockVersion rejected = {};   ///< the last block that exceeded the capacity
+        std::size_t unacknowledged = 0;     ///< the blocks received since the last acknowledgement
+        Nanos ask_leader_at = base::long_ago;
+        Nanos ask_voters_at = base::long_ago;
+    };
+    struct Block {
+        io::BlockHeader header;
+        Payload data;
+    };
+
+    void follow_component();
+    OpenMirror* find(std::string_view name);
+    base::BlockVersion newest_seen(const OpenMirror& mirror) const;
+    void subscribe(OpenMirror& mirror);
+    void request(const OpenMirror& mirror, MemberId to);
+    /// Sends the newest block to `to` if it lacks the block and has room for it. `copy` caches the
+    /// block between calls.
+    void offer(const OpenMirror& mirror, MemberId to, Subscriber& subscriber,
+               std::optional<Block>& copy);
+
+    Context& context_;
+    const GroupState& group_;
+    const Peers& peers_;
+    FrameSender& sender_;
+    io::Mailbox& mailbox_;
+    std::vector<OpenMirror> mirrors_;
+    FencingToken token_;  ///< the epoch and term in the previous iteration; zero if not joined
+    MemberId leader_;     ///< the leader in the previous iteration
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,45 @@
+#include "group/status/machine_publisher.h"
+
+#include <utility>
+
+#include "group/log/checkpoint_driver.h"
+
+namespace quorate::group {
+
+void MachinePublisher::keep_synced(Syncs& syncs, bool has_replicas) {
+    const bool stalled = stall_ended_at_ != context_.stall_ended_at;
+    stall_ended_at_ = context_.stall_ended_at;
+    if (stalled || !is_connected()) syncs.invalidate();
+    if (has_replicas && is_connected() && !syncs.is_synced()) syncs.ask_for_replicas();
+}
+
+void MachinePublisher::publish(std::uint64_t applied, bool synced) {
+    // Before the first commit, a founder may still receive carried-over machines in a snapshot.
+    // Publishing its empty machines would make the replicas discard their state.
+    if (group_.raft->commit_index() == 0 || context_.options.member.role == Role::witness) return;
+    synced = synced && is_connected();
+    // A member that is catching up passes through old snapshots, and its replicas would restore
+    // each of them. They wait for the sync instead, unless an outcome needs their state now.
+    const std::uint64_t outcomes = context_.outbox.indexed_outcomes();
+    const bool has_outcome = std::exchange(outcomes_, outcomes) != outcomes;
+    if (!synced && !has_outcome && (is_connected() || !context_.joined)) {
+        if (std::exchange(view_.synced, 0) != 0) mailbox_.publish_machines(view_);
+        return;
+    }
+    const consensus::UserMachines& machines = group_.machine->user_machines();
+    const bool changed = view_.member != context_.self || synced != (view_.synced != 0) ||
+                         machines.changed_at() != view_.machines.changed_at();
+    if (!changed && context_.now() < check_support_at_) return;
+    check_support_at_ = context_.now() + context_.timing().heartbeat;
+    const bool supported = supports_machines(group_, peers_);
+    if (!changed && supported == view_.supported) return;
+    view_.incarnation = group_.incarnation();
+    view_.member = context_.self;
+    view_.applied = applied;
+    if (synced != (view_.synced != 0)) view_.synced = synced ? ++synced_periods_ : 0;
+    view_.supported = supported;
+    view_.machines = machines;
+    mailbox_.publish_machines(view_);
+}
+
+}  // namespace quorate::group

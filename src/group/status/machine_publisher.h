@@ -1,0 +1,43 @@
+// Publishes the group's user state machines to the component, and determines whether this member's
+// copy of them is up to date (io::MachineView::synced). Owned by a single GroupLoop.
+#pragma once
+
+#include <cstdint>
+
+#include "group/core/context.h"
+#include "group/log/syncs.h"
+#include "group/membership/quorum_watch.h"
+#include "io/machine_exchange.h"
+
+namespace quorate::group {
+
+class MachinePublisher {
+public:
+    MachinePublisher(Context& context, const GroupState& group, const Peers& peers,
+                     const QuorumWatch& watch, io::Mailbox& mailbox)
+        : context_(context), group_(group), peers_(peers), watch_(watch), mailbox_(mailbox) {}
+
+    /// Invalidates the last sync if this member may have missed commits since. If the component has
+    /// replicas, starts a new sync when one is needed.
+    void keep_synced(Syncs& syncs, bool has_replicas);
+    /// Publishes a view if it has changed. Call it before the iteration's outcomes reach the
+    /// component, and before the state machine is destroyed. `applied` is the applied log index.
+    /// This member must be in an incarnation.
+    void publish(std::uint64_t applied, bool synced);
+
+private:
+    bool is_connected() const { return context_.joined && watch_.has_quorum(); }
+
+    Context& context_;
+    const GroupState& group_;
+    const Peers& peers_;
+    const QuorumWatch& watch_;
+    io::Mailbox& mailbox_;
+    io::MachineView view_;  ///< the last view that was published
+    std::uint64_t synced_periods_ = 0;
+    std::uint64_t outcomes_ = 0;  ///< EventOutbox::indexed_outcomes() at the last publish()
+    Nanos stall_ended_at_ = base::long_ago;
+    Nanos check_support_at_ = base::long_ago;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,97 @@
+// The memory that a Mirror shares with its group's worker: the newest block that the component has
+// published, and the newest that the worker has received. Reading is lock-free, and nothing
+// allocates after construction.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "base/block_version.h"
+#include "base/time.h"
+#include "io/sequence_lock.h"
+
+namespace quorate::io {
+
+struct BlockHeader {
+    base::BlockVersion version;
+    base::Nanos published{};  ///< Moment::elapsed
+    std::uint64_t size = 0;
+};
+
+/// The latest of a series of blocks. One thread at a time may store, and any thread may read.
+class LatestBlock {
+public:
+    explicit LatestBlock(std::size_t capacity)
+        : slot_words_(header_words + SequenceLock::words_for(capacity)),
+          words_(std::make_unique<SequenceLock::Cell[]>(SequenceLock::slots * slot_words_)) {}
+
+    /// `block` has header.size bytes, which must not exceed the capacity.
+    void store(const BlockHeader& header, const void* block) {
+        lock_.write([&](std::size_t slot) {
+            SequenceLock::Cell* const cells = &words_[slot * slot_words_];
+            SequenceLock::store(cells, &header, sizeof header);
+            SequenceLock::store(cells + header_words, block, static_cast<std::size_t>(header.size));
+        });
+    }
+    /// Returns the latest header, whose version is zero before the first store(). Also copies the
+    /// block to `into` if it fits.
+    BlockHeader load(std::span<std::byte> into = {}) const {
+        BlockHeader header;
+        lock_.read([&](std::size_t slot) {
+            const SequenceLock::Cell* const cells = &words_[slot * slot_words_];
+            SequenceLock::load(cells, &header, sizeof header);
+            // Even a torn header has a size within the capacity, because that fits into one word.
+            if (header.size > into.size()) return;
+            SequenceLock::load(cells + header_words, into.data(),
+                               static_cast<std::size_t>(header.size));
+        });
+        return header;
+    }
+
+private:
+    static constexpr std::size_t header_words = SequenceLock::words_for(sizeof(BlockHeader));
+    SequenceLock lock_;
+    const std::size_t slot_words_;
+    const std::unique_ptr<SequenceLock::Cell[]> words_;
+};
+
+struct MirrorChannel {
+    MirrorChannel(std::uint64_t its_id, std::string its_name, std::size_t its_capacity)
+        : id(its_id), name(std::move(its_name)), capacity(its_capacity) {}
+
+    /// Returns the header of the newer of the two blocks, or nullopt if there is none. Also copies
+    /// the block to `into` if it fits.
+    std::optional<BlockHeader> newest(std::span<std::byte> into = {}) const {
+        const base::BlockVersion own_version = usable_version(own.load());
+        const base::BlockVersion received_version = usable_version(received.load());
+        if (std::max(own_version, received_version).sequence == 0) return std::nullopt;
+        return (own_version > received_version ? own : received).load(into);
+    }
+
+    const std::uint64_t id;  ///< unique among the channels that a group has ever had
+    const std::string name;
+    const std::size_t capacity;
+    LatestBlock own{capacity};       ///< written by Mirror::publish()
+    LatestBlock received{capacity};  ///< written by the worker
+    /// The epoch of the member's latest incarnation. After a split, a member can join an
+    /// incarnation with a lower epoch. Its blocks from the abandoned incarnation are then ignored,
+    /// because they would outrank all others.
+    std::atomic<std::uint64_t> epoch{~std::uint64_t{0}};
+    /// The size of the last block that was published or received if it did not fit; otherwise 0.
+    std::atomic<std::size_t> rejected_bytes{0};
+
+private:
+    base::BlockVersion usable_version(const BlockHeader& header) const {
+        return header.version.token.epoch <= epoch.load() ? header.version : base::BlockVersion{};
+    }
+};
+
+}  // namespace quorate::io
