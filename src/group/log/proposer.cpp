@@ -159,7 +159,7 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     const auto error =
         propose({*serial, again.request, unknown.as_leader}, std::move(*command), staged);
     if (error) {
-        inside_.retries.asked_again(*serial, context_.now());
+        inside_.retries.asked_again(*serial, again.request, context_.now());
         context_.failed(again.request, *error);
     } else {
         inside_.retries.forget(*serial);

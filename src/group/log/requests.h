@@ -93,6 +93,7 @@ public:
         /// The outcome, if the entry was applied while the request was kept.
         std::optional<RequestDone> outcome;
         bool as_leader = false;
+        RequestId refused_retry = 0;  ///< The latest retry that could not be proposed, if any.
     };
 
     void keep(RequestId serial, Requests::Pending request, base::Nanos now) {
@@ -113,15 +114,22 @@ public:
     /// Returns the number under which a kept request was proposed. `request` may be that number or
     /// the number of its latest retry. Returns nullopt if the request is not kept.
     std::optional<RequestId> find(RequestId request) const {
+        if (request == 0) return std::nullopt;
         if (unknown_.contains(request)) return request;
         for (const auto& [serial, unknown] : unknown_) {
-            if (unknown.component_request == request) return serial;
+            if (unknown.component_request == request || unknown.refused_retry == request)
+                return serial;
         }
         return std::nullopt;
     }
     const Unknown& at(RequestId serial) const { return unknown_.at(serial); }
-    /// Restarts the request's expiry time after a retry that could not be proposed.
-    void asked_again(RequestId serial, base::Nanos now) { unknown_.at(serial).since = now; }
+    /// Restarts the request's expiry time after a retry that could not be proposed, and lets find()
+    /// accept the number of that retry.
+    void asked_again(RequestId serial, RequestId retry, base::Nanos now) {
+        Unknown& unknown = unknown_.at(serial);
+        unknown.since = now;
+        unknown.refused_retry = retry;
+    }
     void forget(RequestId serial) {
         const auto found = unknown_.find(serial);
         if (found == unknown_.end()) return;

@@ -64,8 +64,9 @@ TEST(Retries, AreKeptForAWhile) {
 TEST(Retries, AreKeptForLongerWhereSomebodyAsksForThemInVain) {
     Retries retries;
     retries.keep(1, pending(1), 0s);
-    retries.asked_again(1, 10s);
+    retries.asked_again(1, 5, 10s);
     retries.expire(Retries::max_age + 10s);
+    EXPECT_EQ(retries.find(5), 1u) << "the caller may pass the number of the refused retry";
     EXPECT_EQ(retries.find(1), 1u);
     retries.expire(Retries::max_age + 10s + 1ns);
     EXPECT_EQ(retries.find(1), std::nullopt);
