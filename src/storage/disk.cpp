@@ -90,7 +90,9 @@ void Disk::work() {
     bool wrote_log = false;
     std::unique_lock lock(mutex_);
     while (outcome) {
-        if (state_) log_writer_.compact(std::exchange(state_, nullptr));
+        // A snapshot may cover entries that are still queued, and must not reach the log before
+        // them. While writes are queued, write_log() takes the snapshot together with them.
+        if (state_ && waiting_.empty()) log_writer_.compact(std::exchange(state_, nullptr));
         // On shutdown, wait only for the log writes. An unfinished snapshot can be abandoned,
         // because the log still has its entries.
         if (ends_ && waiting_.empty()) break;
@@ -170,6 +172,7 @@ Result<> Disk::work_ahead() {
 Result<> Disk::write_log(std::unique_lock<io::Mutex>& lock) {
     Queue writes;
     writes.swap(waiting_);
+    if (state_) log_writer_.compact(std::exchange(state_, nullptr));
     const std::uint64_t number = writes.back().number;
     lock.unlock();
     const auto begun = std::chrono::steady_clock::now();

@@ -153,6 +153,24 @@ TEST_F(DiskOnFolder, LetsOldFilesGoWhileWritesNeverCease) {
     EXPECT_EQ(last_kept(), last - 1);
 }
 
+TEST_F(DiskOnFolder, WritesASnapshotOnlyAfterTheEntriesThatItCovers) {
+    constexpr std::uint64_t last = 20;
+    std::uint64_t next = 3;
+    // During each sync, an entry and a snapshot that covers it are queued together.
+    watch_.before_sync = [&] {
+        const std::scoped_lock lock(asking_);
+        if (!started_ || next > last) return Result<>(Done{});
+        write(next);
+        disk_->compact(snapshot_at(next++ - 1, 1));
+        return Result<>(Done{});
+    };
+    start();
+    write(2);
+    await(last);
+    disk_.reset();
+    EXPECT_EQ(last_kept(), last - 1);
+}
+
 TEST_F(DiskOnFolder, WithoutRoomForAStateTheLogGoesOn) {
     std::atomic<bool> room = true;
     std::atomic<int> refused = 0;
