@@ -155,7 +155,7 @@ struct OrderedMessage {
 
 # One step of a checkpoint of a user state machine (src/consensus/machine_commands.h).
 struct ControlMachine {
-  enum Step { attach @0; open @1; report @2; decide @3; upload @4; abandon @5; }
+  enum Step { attach @0; open @1; report @2; decide @3; upload @4; abandon @5; detach @6; }
   from :group {
     high @0 :UInt64;
     low @1 :UInt64;

@@ -4,8 +4,8 @@
 //   quorate::Mirror mirror{plant, "pid", sizeof state};
 //
 //   // In each cycle, on every member:
-//   mirror.read(std::as_writable_bytes(std::span(&state, 1)));
 //   if (const auto token = plant.fencing_token()) {
+//       mirror.read(std::as_writable_bytes(std::span(&state, 1)));   // leaves `state` if there is no block
 //       drive(step(state), *token);
 //       mirror.publish(std::as_bytes(std::span(&state, 1)));
 //   }
@@ -58,7 +58,8 @@ public:
     /// member does not hold the lease, `state` exceeds the capacity, or the Mirror is invalid.
     bool publish(std::span<const std::byte> state);
     /// Copies the newest block, which may be this member's own, to the start of `into`. Returns nothing if
-    /// this member has no block yet, or if the block does not fit. Lock-free.
+    /// this member has no block yet, or if the block does not fit. Lock-free. If `into` is shorter than the
+    /// capacity and a larger block arrives during the call, `into` may change although nothing is returned.
     std::optional<MirrorInfo> read(std::span<std::byte> into) const;
     /// Describes the newest block without copying it. Returns nothing if there is none. Lock-free.
     std::optional<MirrorInfo> info() const;

@@ -15,6 +15,8 @@
 //   quorate::Replicated replica{plant, "counter", counter};
 //   replica.submit("increment", [](const quorate::RequestDone& done) { show(done.data.view()); });
 //
+// A durable group keeps the state through any crash. A volatile group loses it if a majority fails.
+//
 // The library calls the machine only on the component's thread, inside dispatch(), next_event() or
 // await(), so that thread reads the state without a lock. docs/how-to/replicated_state.md is the guide.
 #pragma once
@@ -54,6 +56,7 @@ public:
     ///
     /// Reject an invalid command through the reply. An exception counts as a fault: the replica
     /// reports machine_failed, and is not current until it has been compared with the others.
+    /// Until then, its replies come from a state that may yet be replaced.
     virtual std::string apply(std::string_view command, const CommandInfo& info) = 0;
     /// Returns the whole state. Equal states must give equal bytes, unless
     /// ReplicatedOptions::compare_snapshots is false.
@@ -86,17 +89,21 @@ struct ReplicatedOptions {
 /// on the component's thread. None of them blocks.
 class Replicated {
 public:
-    /// Starts the replica in the next dispatch. `machine` must outlive it, and `name` must consist of
-    /// 1 to 64 letters, digits, '_' or '-'. If an argument is invalid, problem() returns the reason.
+    /// Starts the replica in the next dispatch. `machine` must be in its initial state, and must
+    /// outlive the replica. `name` must consist of 1 to 64 letters, digits, '_' or '-'. If an argument
+    /// is invalid, problem() returns the reason.
     Replicated(Group& group, std::string name, StateMachine& machine, ReplicatedOptions options = {});
     Replicated(Replicated&&) noexcept;
     Replicated& operator=(Replicated&&) noexcept;
-    ~Replicated();  ///< Stops this replica. The group keeps the state.
+    ~Replicated();  ///< Stops this replica. Other replicas and the stored state are not affected.
 
     /// Submits a command of at most MemberOptions::message_bytes. The request completes after this
     /// replica has applied the command, with the reply in RequestDone::data.
     ///
-    /// Errors, besides those of Group::send_ordered():
+    /// The request can fail like any other (group.h), in which case the command is not applied. These
+    /// errors need attention:
+    /// - unknown_outcome: the command may or may not be applied. Call retry(), not submit().
+    /// - left: the command may be applied if the request had been accepted.
     /// - would_block: too many commands have accumulated since the last snapshot.
     /// - refused: a member runs a version of Quorate without replicated state machines.
     /// - machine_failed: apply() threw for this command. If returned immediately, this replica has no
@@ -110,6 +117,8 @@ public:
     }
     /// Repeats a submit() that ended with unknown_outcome, like Group::retry(). The command is applied
     /// once, whether or not the first attempt was committed, and the request completes with its reply.
+    /// If a retry fails with no_leader, no_quorum, would_block or unknown_outcome, the outcome is still
+    /// unknown: retry again, with the id of the first or of the last attempt.
     Request retry(RequestId request, Completion done = {});
     /// Completes once this replica has applied every command that was committed before the call, so a
     /// read of the state in `done` or after Group::await() is linearizable. Group::sync() does the
@@ -131,7 +140,7 @@ public:
     /// - machine_failed: apply(), snapshot() or restore() threw.
     /// - too_large: the snapshot exceeds max_snapshot_bytes, or the group has 64 other machines.
     /// - lost: the group was reset and lost commands. When the handler runs, the machine still has its
-    ///   old state. It is restored afterwards.
+    ///   old state. It then gets the new group's state, which is normally the initial state.
     /// - refused, bad_argument or not_coordinated: the replica cannot run in this member or group.
     void on_error(std::function<void(const Error&)> handler);
 

@@ -75,8 +75,8 @@ struct SnapshotReport {
     /// False if snapshot() threw or its result was too large. The other fields are then unused.
     bool has_snapshot = false;
     bool leads = false;  ///< the replica's member is the leader, which breaks a tie
-    /// True if apply() threw for another member's command. That member may have received a reply,
-    /// so this snapshot is chosen only if a second replica has the same checksum.
+    /// True if apply() threw, and the other replicas may have applied that command correctly. This
+    /// snapshot is then chosen only if a second replica has the same checksum.
     bool needs_confirmation = false;
     std::uint64_t failures =
         0;  ///< the exceptions from apply() since the replica was last verified
@@ -96,6 +96,7 @@ struct ControlMachine {
         decide,   ///< Chooses a snapshot without waiting for the missing reports.
         upload,   ///< Adds `data` at `offset` of the chosen snapshot.
         abandon,  ///< Ends an upload that has stalled.
+        detach,   ///< The sender no longer has a replica that can report.
     };
     MemberId from;
     std::string machine;

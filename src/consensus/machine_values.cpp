@@ -102,7 +102,7 @@ bool read_control(schema_log::ControlMachine::Reader reader, const Payload& byte
     command.offset = reader.getOffset();
     command.data = Payload(view(reader.getData()), bytes.owner());
     return command.from &&
-           read_enum(reader.getStep(), ControlMachine::Step::abandon, command.step) &&
+           read_enum(reader.getStep(), ControlMachine::Step::detach, command.step) &&
            read_report(reader.getReport(), command.report);
 }
 

@@ -29,8 +29,10 @@ bool is_consistent(const UserMachinesParser::Expected& machine) {
     const bool has_sorted_replicas =
         std::ranges::adjacent_find(control.replicas, std::greater_equal{}) ==
         control.replicas.end();
-    return base::is_identifier(control.name.view()) && has_valid_upload && has_sorted_replicas &&
-           control.snapshot_id <= checkpoint.id && machine.commands_begin <= checkpoint.offset &&
+    const bool lacks_commands = control.snapshot_id == 0 && machine.commands_begin > 0;
+    return !lacks_commands && base::is_identifier(control.name.view()) && has_valid_upload &&
+           has_sorted_replicas && control.snapshot_id <= checkpoint.id &&
+           machine.commands_begin <= checkpoint.offset &&
            checkpoint.offset <= machine.commands_end && machine.commands_end >> 62 == 0;
 }
 

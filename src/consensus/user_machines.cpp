@@ -78,6 +78,17 @@ void attach_replica(UserMachine& machine, MemberId member) {
     replicas.insert(std::ranges::lower_bound(replicas, member), member);
 }
 
+void detach_replica(UserMachine& machine, MemberId member) {
+    UserMachine::Control& control = edit(machine);
+    std::erase(control.replicas, member);
+    const Checkpoint& checkpoint = control.checkpoint;
+    if (checkpoint.phase == Phase::collecting) {
+        decide_if_all_reported(machine);
+    } else if (checkpoint.phase == Phase::uploading && checkpoint.chosen->replica == member) {
+        abandon_checkpoint(machine);
+    }
+}
+
 void apply_step(UserMachine& machine, std::uint64_t index, const ControlMachine& command) {
     // The steps replace machine.control, so keep the old value alive.
     const auto before = machine.control;
@@ -88,12 +99,9 @@ void apply_step(UserMachine& machine, std::uint64_t index, const ControlMachine&
     const bool uploads = checkpoint.phase == Phase::uploading;
     switch (command.step) {
         case Step::attach:
-            attach_replica(machine, command.from);
-            // A checkpoint before the first command reveals replicas whose initial states differ.
-            if (checkpoint.id == 0 && machine.commands.end() == 0) {
-                edit(machine).checkpoint = {index, 0, Phase::collecting};
-            }
-            return;
+            return attach_replica(machine, command.from);
+        case Step::detach:
+            return detach_replica(machine, command.from);
         case Step::open:
             if (checkpoint.is_running()) return;
             edit(machine).checkpoint = {index, machine.commands.end(), Phase::collecting};
@@ -174,11 +182,14 @@ std::optional<Error> UserMachines::check_name(std::string_view name) const {
                      "\": the limit is 64 machines per group; use another group"};
 }
 
-UserMachine* UserMachines::find_or_create(std::string_view name) {
+/// A new machine starts with a checkpoint, which reveals replicas whose initial states differ.
+UserMachine* UserMachines::find_or_create(std::uint64_t index, std::string_view name) {
     if (const UserMachine* found = find(name)) return &machines_[found - machines_.data()];
     if (check_name(name)) return nullptr;
     machines_.push_back({std::make_shared<const UserMachine::Control>(
-        UserMachine::Control{Payload(std::string(name))})});
+        UserMachine::Control{.name = Payload(std::string(name)),
+                             .checkpoint = {index_base_ + index, 0, Phase::collecting}})});
+    control_changed_at_ = index;
     return &machines_.back();
 }
 
@@ -190,7 +201,7 @@ std::optional<Error> UserMachines::add_command(std::uint64_t index, MemberId sen
         return Error{ErrorCode::too_large,
                      "command of " + std::to_string(bytes) + " bytes exceeds the limit of 48 MiB"};
     }
-    UserMachine* const machine = find_or_create(command.machine);
+    UserMachine* const machine = find_or_create(index, command.machine);
     if (machine == nullptr) return check_name(command.machine);
     if (machine->commands.size() >= machine->command_limit()) {
         return Error{ErrorCode::would_block,
@@ -206,7 +217,7 @@ std::optional<Error> UserMachines::add_command(std::uint64_t index, MemberId sen
 }
 
 void UserMachines::control(std::uint64_t index, const ControlMachine& command) {
-    UserMachine* const machine = find_or_create(command.machine);
+    UserMachine* const machine = find_or_create(index, command.machine);
     if (machine == nullptr) return;
     apply_step(*machine, index_base_ + index, command);
     changed_at_ = control_changed_at_ = index;
@@ -215,15 +226,8 @@ void UserMachines::control(std::uint64_t index, const ControlMachine& command) {
 void UserMachines::remove_replica(std::uint64_t index, MemberId member) {
     for (UserMachine& machine : machines_) {
         if (!machine.control->has_replica(member)) continue;
-        UserMachine::Control& control = edit(machine);
-        std::erase(control.replicas, member);
+        detach_replica(machine, member);
         changed_at_ = control_changed_at_ = index;
-        const Checkpoint& checkpoint = control.checkpoint;
-        if (checkpoint.phase == Phase::collecting) {
-            decide_if_all_reported(machine);
-        } else if (checkpoint.phase == Phase::uploading && checkpoint.chosen->replica == member) {
-            abandon_checkpoint(machine);
-        }
     }
 }
 

@@ -103,7 +103,7 @@ public:
 
 private:
     friend class UserMachinesParser;
-    UserMachine* find_or_create(std::string_view name);
+    UserMachine* find_or_create(std::uint64_t index, std::string_view name);
 
     base::RecyclingVector<UserMachine> machines_;  ///< in order of creation
     std::uint64_t index_base_ = 0;

@@ -47,6 +47,9 @@ struct LocalReplica {
     /// True if apply() has thrown, and the replica needs a checkpoint to verify its state.
     bool wants_checkpoint = false;
     std::uint64_t passed = 0;  ///< the id of the last checkpoint that the replica has reached
+    /// The last checkpoint after which the replica replayed its commands to reproduce an exception.
+    std::uint64_t replayed_after = 0;
+    bool retries_restore = false;  ///< true if the replica must be woken to call restore() again
     LocalSnapshot snapshot = {};
 };
 

@@ -76,22 +76,32 @@ struct MirrorChannel {
         return (own_version > received_version ? own : received).load(into);
     }
 
+    /// Ignores the present blocks for good if their epoch exceeds `epoch`. After a split, a member
+    /// can join an incarnation with a lower epoch, whose blocks the old ones would outrank. Only
+    /// the worker may call it. `now` is Moment::elapsed.
+    void discard_above(std::uint64_t epoch, base::Nanos now) {
+        if (newest().value_or(BlockHeader{}).version.token.epoch <= epoch) return;
+        discarded_until_.store(now.count());
+        discarded_above_.store(std::min(epoch, discarded_above_.load()));
+    }
+
     const std::uint64_t id;  ///< unique among the channels that a group has ever had
     const std::string name;
     const std::size_t capacity;
     LatestBlock own{capacity};       ///< written by Mirror::publish()
     LatestBlock received{capacity};  ///< written by the worker
-    /// The epoch of the member's latest incarnation. After a split, a member can join an
-    /// incarnation with a lower epoch. Its blocks from the abandoned incarnation are then ignored,
-    /// because they would outrank all others.
-    std::atomic<std::uint64_t> epoch{~std::uint64_t{0}};
     /// The size of the last block that was published or received if it did not fit; otherwise 0.
     std::atomic<std::size_t> rejected_bytes{0};
 
 private:
     base::BlockVersion usable_version(const BlockHeader& header) const {
-        return header.version.token.epoch <= epoch.load() ? header.version : base::BlockVersion{};
+        const bool discarded = header.version.token.epoch > discarded_above_.load() &&
+                               header.published.count() <= discarded_until_.load();
+        return discarded ? base::BlockVersion{} : header.version;
     }
+
+    std::atomic<std::uint64_t> discarded_above_{~std::uint64_t{0}};
+    std::atomic<std::int64_t> discarded_until_{0};
 };
 
 }  // namespace quorate::io

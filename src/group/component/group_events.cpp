@@ -261,10 +261,14 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
     const ShowAtEnd show_at_end{*this};  // no sooner: this call sleeps on that flag
     while (true) {
         collect();
+        // The replicas supply replies, and checkpoints must not wait for this call. One of their
+        // handlers may await another request, which invalidates `searched`.
+        const std::size_t removed = pending_.removed();
+        run_replicas();
+        if (pending_.removed() != removed) searched = nullptr;
         if (std::optional<RequestDone> done = pending_.extract_outcome(*request, searched)) {
             const std::optional<Answered> answered = take_completion(*request, done->poll);
             registry_.follow();
-            run_replicas();
             if (auto outcome =
                     replica_outcome(*done, answered ? answered->synced.get() : nullptr)) {
                 done = std::move(outcome);
@@ -276,14 +280,7 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
             take_completion(*request, {});
             return left_before_done();
         }
-        if (replicas_.has_work()) {
-            // Keep the replicas running, so that checkpoints do not wait for this call. A handler
-            // may await another request, which invalidates `searched`.
-            const std::size_t removed = pending_.removed();
-            run_replicas();
-            if (pending_.removed() != removed) searched = nullptr;
-            if (replicas_.has_work() && group::read_monotonic() < deadline) continue;
-        }
+        if (replicas_.has_work() && group::read_monotonic() < deadline) continue;
         const group::Woken woken = events_wait_.wait(deadline);
         if (woken == group::Woken::timeout) {
             return Error{ErrorCode::unknown_outcome,

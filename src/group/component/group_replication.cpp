@@ -51,7 +51,7 @@ void Group::Impl::close_mirror(const std::shared_ptr<io::MirrorChannel>& channel
 }
 
 std::size_t Group::Impl::run_replicas(std::size_t& budget, std::size_t share) {
-    if (replicas_.empty() || in_child()) return 0;
+    if (in_child()) return 0;
     const std::size_t granted = share;
     const std::size_t handled = replicas_.run(share);
     budget -= granted - share;

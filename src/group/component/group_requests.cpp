@@ -125,7 +125,7 @@ std::optional<Error> Group::Impl::find_why_never(const std::string& what) const 
     }
     if (role == Role::witness) {
         return Error{ErrorCode::bad_argument,
-                     "a witness holds no " + what + ": use another member to read or change it"};
+                     "a witness holds no " + what + ": use a member with another role"};
     }
     return std::nullopt;
 }

@@ -60,13 +60,12 @@ void MachineReplica::reject(Error error) {
     problem_ = error;
     errors_.push_back(std::move(error));
     machine_ = nullptr;
-    backlog_ = no_backlog;
     accepts_commands_ = false;
 }
 
 void MachineReplica::stop() {
     machine_ = nullptr;
-    backlog_ = no_backlog;
+    pending_from_ = nothing_pending;
     on_current = nullptr;
     on_error = nullptr;
 }
@@ -81,10 +80,13 @@ void MachineReplica::member_left() {
 }
 
 void MachineReplica::inspect_view() {
-    if (machine_ == nullptr) return;
+    if (machine_ == nullptr) {
+        pending_from_ = nothing_pending;
+        return;
+    }
     const io::MachineView& view = backend_.feed.view();
     if (!view.member) {
-        backlog_ = no_backlog;
+        pending_from_ = nothing_pending;
         if (!can_run_) return;
         if (const auto why = backend_.never()) {
             can_run_ = false;
@@ -99,10 +101,8 @@ void MachineReplica::inspect_view() {
         refusal ? report(refusal->code, refusal->message) : problem_.reset();
     }
     const UserMachine& machine = stored();
-    if (status_.valid && cursor_ < machine.commands.begin()) {
-        status_.valid = false;
-        status_changed_ = true;
-    }
+    // The cursor is past the end only if a faulty leader has sent an inconsistent Raft snapshot.
+    if (cursor_ < machine.commands.begin() || cursor_ > machine.commands.end()) invalidate();
     if (std::exchange(synced_, view.synced) != view.synced || !status_.valid) {
         caught_up_at_ = machine.commands.end();
         current_in_ = 0;
@@ -119,14 +119,20 @@ void MachineReplica::follow_member(const io::MachineView& view) {
     }
     incarnation_ = view.incarnation;
     status_.member = view.member;
-    status_.valid = untouched_;
+    // The first checkpoint verifies the initial state, but only if snapshots are compared.
+    status_.valid = untouched_ && (compares_snapshots_ || stored().control->snapshot_id == 0);
     status_.passed = 0;
     status_.snapshot = {};
     status_changed_ = true;
-    cursor_ = last_index_ = awaited_snapshot_ = 0;
+    cursor_ = last_index_ = awaited_snapshot_ = replayed_through_ = 0;
     retry_at_ = base::long_ago;
     awaits_verdict_ = false;
     replies_ = RecentReplies(view.member, backend_.max_outstanding());
+}
+
+void MachineReplica::invalidate() {
+    status_changed_ |= std::exchange(status_.valid, false);
+    current_in_ = 0;
 }
 
 void MachineReplica::capture_initial_state() {
@@ -179,6 +185,8 @@ void MachineReplica::restore(const UserMachine& stored) {
         failure = "the initial state is not available";
     }
     accepts_commands_ = !failure;
+    status_.retries_restore = failure.has_value();
+    status_changed_ = true;
     if (failure) {
         const bool is_repeated =
             std::exchange(rejected_snapshot_, control.snapshot_id) == control.snapshot_id &&
@@ -194,19 +202,29 @@ void MachineReplica::restore(const UserMachine& stored) {
     replies_.merge(bytes.substr(state_bytes));
     cursor_ = stored.commands.begin();
     last_index_ = cursor_ > 0 ? control.snapshot_id : 0;
-    failures_ = foreign_failures_ = 0;
+    failures_ = last_failure_ = last_foreign_failure_ = verified_through_ = 0;
     retry_at_ = base::long_ago;
     awaits_verdict_ = false;
     status_.valid = true;
     status_.passed = control.snapshot_id;
     status_.snapshot = {.took = status_.snapshot.took};
-    status_changed_ = true;
     if (can_run_) problem_.reset();
 }
 
-void MachineReplica::apply_next(const UserMachine& stored) {
+std::optional<CommandRecord> MachineReplica::next_record(const UserMachine& stored) const {
+    if (cursor_ == stored.commands.end()) return std::nullopt;
     const std::string_view bytes = stored.commands.from(cursor_);
+    if (bytes.size() < CommandRecord::header_bytes) return std::nullopt;
     const CommandRecord record = CommandRecord::read(bytes.data());
+    if (record.command_bytes > bytes.size() || record.size() > bytes.size()) return std::nullopt;
+    return record;
+}
+
+void MachineReplica::apply_next(const UserMachine& stored) {
+    const std::optional<CommandRecord> next = next_record(stored);
+    if (!next) return invalidate();  // An inconsistent Raft snapshot has moved the records.
+    const CommandRecord& record = *next;
+    const std::string_view bytes = stored.commands.from(cursor_);
     struct {
         std::string_view command;
         CommandInfo info;
@@ -223,7 +241,8 @@ void MachineReplica::apply_next(const UserMachine& stored) {
         exception_of([this, &call] { call.reply.text = machine_->apply(call.command, call.info); });
     if (what) {
         ++failures_;
-        if (record.sender != status_.member) ++foreign_failures_;
+        last_failure_ = record.index;
+        if (record.sender != status_.member) last_foreign_failure_ = record.index;
         current_in_ = 0;
         report(ErrorCode::machine_failed, "apply() threw for the committed command at index " +
                                               std::to_string(record.index) + ": " + *what);
@@ -237,13 +256,13 @@ void MachineReplica::update_status(const UserMachine& stored) {
     status_changed_ |=
         std::exchange(status_.wants_checkpoint, wants_checkpoint) != wants_checkpoint;
     if (!status_.valid) {
-        backlog_ = may_restore(stored) ? 0 : no_backlog;
+        pending_from_ = may_restore(stored) ? 0 : nothing_pending;
     } else if (cursor_ == stored.commands.end()) {
-        backlog_ = no_backlog;
+        pending_from_ = nothing_pending;
     } else {
         // A command that was carried over from an earlier incarnation has no log index.
-        const std::uint64_t index = CommandRecord::read(stored.commands.from(cursor_).data()).index;
-        backlog_ = index - std::min(index, backend_.feed.view().machines.index_base());
+        const std::uint64_t index = next_record(stored).value_or(CommandRecord{}).index;
+        pending_from_ = index - std::min(index, backend_.feed.view().machines.index_base());
     }
     const bool current = can_run_ && status_.valid && failures_ == 0 && cursor_ >= caught_up_at_;
     const std::uint64_t period = current ? synced_ : 0;
@@ -277,7 +296,7 @@ std::size_t MachineReplica::notify() {
     return handled;
 }
 
-void MachineReplica::put_reply_in(RequestDone& done) {
+void MachineReplica::fill_reply(RequestDone& done) {
     const bool was_reset = io::tagged_member(done) != status_.member;
     done.poll = {};
     done.data = {};
@@ -304,6 +323,10 @@ void MachineReplica::put_reply_in(RequestDone& done) {
 }
 
 std::optional<Error> MachineReplica::fault() const {
+    if (machine_ == nullptr) {
+        return Error{ErrorCode::machine_failed,
+                     "the Replicated was destroyed before its sync completed"};
+    }
     if (can_run_ && status_.valid && failures_ == 0) return std::nullopt;
     if (!can_run_ && problem_) return problem_;
     return Error{ErrorCode::machine_failed, "the replica of \"" + name() +

@@ -54,10 +54,10 @@ public:
     void reject(Error error);
 
     /// Returns whether advance() has work left in the current view for entries up to `log_index`.
-    bool is_behind(std::uint64_t log_index) const { return backlog_ <= log_index; }
-    bool has_backlog() const { return backlog_ != no_backlog; }
+    bool is_behind(std::uint64_t log_index) const { return pending_from_ <= log_index; }
+    bool has_backlog() const { return pending_from_ != nothing_pending; }
     /// Replaces the tag in the outcome of a submitted command with the reply, or with an error.
-    void put_reply_in(RequestDone& done);
+    void fill_reply(RequestDone& done);
     /// Returns an error if the state may not reflect all commands that advance() has reached.
     std::optional<Error> fault() const;
 
@@ -76,7 +76,7 @@ public:
     std::function<void(const Error&)> on_error;
 
 private:
-    static constexpr std::uint64_t no_backlog = ~std::uint64_t{0};
+    static constexpr std::uint64_t nothing_pending = ~std::uint64_t{0};
     using UserMachine = consensus::UserMachine;
 
     const UserMachine& stored() const;
@@ -84,7 +84,10 @@ private:
     void capture_initial_state();
     bool may_restore(const UserMachine& stored) const;
     void restore(const UserMachine& stored);
+    /// Returns the record at the cursor, or nullopt if there is no whole record.
+    std::optional<consensus::CommandRecord> next_record(const UserMachine& stored) const;
     void apply_next(const UserMachine& stored);
+    void invalidate();
     void update_status(const UserMachine& stored);
     void report(ErrorCode code, const std::string& what);
 
@@ -111,13 +114,18 @@ private:
     std::uint64_t cursor_ = 0;      ///< the offset of the next record in UserMachine::commands
     std::uint64_t last_index_ = 0;  ///< the index up to which the state includes all commands
     /// The lowest log index for which advance() has work left; 0 if it must restore.
-    std::uint64_t backlog_ = 0;
+    std::uint64_t pending_from_ = 0;
     RecentReplies replies_;
 
     // ---- verification ----
-    std::uint64_t failures_ = 0;          ///< exceptions from apply() that are not yet verified
-    std::uint64_t foreign_failures_ = 0;  ///< those of them that concern other members' commands
-    std::uint64_t foreign_failures_in_snapshot_ = 0;
+    std::uint64_t failures_ = 0;      ///< exceptions from apply() that are not yet verified
+    std::uint64_t last_failure_ = 0;  ///< the index of the last command for which apply() threw
+    /// The index of the last such command that another member submitted, and so may have a reply
+    /// to.
+    std::uint64_t last_foreign_failure_ = 0;
+    std::uint64_t verified_through_ = 0;  ///< the id of the last checkpoint that matched the state
+    /// Exceptions up to this index have occurred in a replay too, and so are not transient.
+    std::uint64_t replayed_through_ = 0;
     bool awaits_verdict_ = false;  ///< true while status_.snapshot has not been compared
     /// The checkpoint whose snapshot will replace a state that was found to be wrong.
     std::uint64_t awaited_snapshot_ = 0;

@@ -2,6 +2,7 @@
 // the checksum with the one that the group chooses.
 #include <sodium.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "group/component/machine_replica.h"
@@ -51,7 +52,9 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     const base::Nanos began = backend_.monotonic();
     io::LocalSnapshot snapshot{.checkpoint = checkpoint};
     snapshot.report.failures = failures_;
-    snapshot.report.needs_confirmation = foreign_failures_ > 0;
+    snapshot.report.needs_confirmation =
+        last_foreign_failure_ > verified_through_ ||
+        last_failure_ > std::max(verified_through_, replayed_through_);
     const char* const consequence =
         "; the group stores all further commands until a snapshot succeeds, up to a limit";
     std::string state;
@@ -72,7 +75,6 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
         snapshot.report.total_bytes = snapshot.state.size() + snapshot.replies.size();
     }
     snapshot.took = backend_.monotonic() - began;
-    foreign_failures_in_snapshot_ = foreign_failures_;
     awaits_verdict_ = true;
     status_.passed = checkpoint;
     status_.snapshot = std::move(snapshot);
@@ -92,6 +94,12 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
             compare_with(*checkpoint.chosen, checkpoint);
         } else if (control.snapshot_id == id) {
             compare_with(control.snapshot_report, {});
+        } else if (is_latest && last_failure_ > std::max(verified_through_, replayed_through_)) {
+            // No other replica could confirm this state. Rebuild it, in case the exception was
+            // transient.
+            replayed_through_ = last_failure_;
+            status_.replayed_after = id;
+            invalidate();
         }
     }
     if (is_latest && checkpoint.is_running() && checkpoint.chosen->replica == status_.member)
@@ -111,15 +119,14 @@ void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
                                 "state, and that apply() and snapshot() are deterministic";
     if (own.has_snapshot && own.checksum == chosen.checksum) {
         failures_ -= own.failures;
-        foreign_failures_ -= foreign_failures_in_snapshot_;
+        verified_through_ = id;
         if (failures_ == 0 && can_run_) problem_.reset();
     } else if (own.has_snapshot || own.failures > 0) {
         // An exception explains the difference, and has been reported already.
         if (own.failures == 0) report(ErrorCode::diverged, "this replica's state" + differs);
-        status_.valid = false;
+        invalidate();
         awaited_snapshot_ = id;
         accepts_commands_ = false;
-        current_in_ = 0;
         return;
     }
     for (const consensus::SnapshotReport& other : checkpoint.reports) {

@@ -46,6 +46,7 @@ std::shared_ptr<MachineReplica> Replicas::add(std::string name, StateMachine& ma
                                                     machine, options);
     if (problem) replica->reject(std::move(*problem));
     replicas_.push_back(replica);
+    was_used_ = true;
     publish();
     due_ = true;
     backend_.wake();
@@ -74,17 +75,19 @@ void Replicas::publish() {
 }
 
 std::size_t Replicas::run(std::size_t& budget) {
-    if (advancing_) return 0;
-    due_ = true;  // in case a handler throws
+    if (advancing_ || !was_used_) return 0;
+    // Do this even after the last replica is gone, so that its view and snapshot are freed.
     backend_.feed.follow();
     backend_.feed.release_replicas();
+    if (empty()) return 0;
+    due_ = true;  // in case a handler throws
     std::size_t handled = 0;
-    // The user's functions may add and remove replicas, so iterate by index and hold a reference.
-    const std::size_t count = replicas_.size();
+    // The user's functions may add and remove replicas, and a handler may cause a nested call.
+    const base::RecyclingVector<std::shared_ptr<MachineReplica>> all(replicas_.begin(),
+                                                                     replicas_.end());
     const std::size_t first = first_;
-    bool changed_list = false;
-    for (std::size_t i = 0; i < count && !changed_list; ++i) {
-        const std::shared_ptr<MachineReplica> replica = replicas_[(first + i) % count];
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        MachineReplica* const replica = all[(first + i) % all.size()].get();
         // Handlers run first, so that they see the state that a restore is about to replace.
         replica->inspect_view();
         handled += replica->notify();
@@ -99,9 +102,8 @@ std::size_t Replicas::run(std::size_t& budget) {
         if (had_budget && budget == 0) first_ = first + i + 1;
         if (replica->take_status_change()) publish();
         handled += replica->notify();
-        changed_list = replicas_.size() != count;
     }
-    due_ = changed_list || std::ranges::any_of(replicas_, &MachineReplica::has_backlog);
+    due_ = std::ranges::any_of(replicas_, &MachineReplica::has_backlog);
     return handled;
 }
 
@@ -117,7 +119,7 @@ bool Replicas::holds_back(const Event& event) const {
 RequestDone Replicas::with_reply(const RequestDone& tagged) {
     RequestDone done{tagged.request, {}, tagged.index, tagged.poll};
     if (MachineReplica* const replica = find(tagged.data.view())) {
-        replica->put_reply_in(done);
+        replica->fill_reply(done);
         return done;
     }
     done.poll = {};

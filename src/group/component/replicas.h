@@ -47,6 +47,7 @@ private:
 
     const ReplicaBackend backend_;
     std::vector<std::shared_ptr<MachineReplica>> replicas_;
+    bool was_used_ = false;   ///< true once a replica has been added
     bool due_ = false;        ///< true if run() has work even without a newer view
     bool advancing_ = false;  ///< true while a user's machine may be running
     std::size_t first_ = 0;   ///< the replica with which the next run() starts

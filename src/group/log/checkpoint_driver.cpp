@@ -25,6 +25,15 @@ Payload chunk_of(const io::LocalSnapshot& snapshot, std::uint64_t offset, std::s
             nullptr};
 }
 
+/// Returns whether more than half of the attached replicas have reported the checksum of `own`.
+bool agrees_with_majority(const UserMachine::Control& control,
+                          const consensus::SnapshotReport& own) {
+    const auto agreeing = std::ranges::count_if(control.checkpoint.reports, [&](const auto& each) {
+        return each.has_snapshot && each.checksum == own.checksum;
+    });
+    return 2 * static_cast<std::size_t>(agreeing) > control.replicas.size();
+}
+
 }  // namespace
 
 bool supports_machines(const GroupState& group, const Peers& peers) {
@@ -40,18 +49,35 @@ bool supports_machines(const GroupState& group, const Peers& peers) {
 
 void CheckpointDriver::on_turn(std::span<const io::LocalReplica> replicas) {
     seen_ = group_.machine->user_machines().control_changed_at();
-    if (progress_.size() > replicas.size()) {
-        std::erase_if(progress_, [&](const auto& entry) {
-            return std::ranges::find(replicas, entry.first, &io::LocalReplica::name) ==
-                   replicas.end();
-        });
-    }
-    if (replicas.empty() || !context_.joined || context_.leaving || !group_.leader() ||
-        !supports_machines(group_, peers_)) {
+    if (replicas.empty() && progress_.empty()) return;
+    if (!context_.joined || context_.leaving || !group_.leader() ||
+        !supports_machines(group_, peers_))
         return;
-    }
+    detach_removed(replicas);
     for (const io::LocalReplica& replica : replicas) {
         if (replica.member == context_.self) drive(replica, progress_[replica.name]);
+    }
+}
+
+/// Keeps a destroyed replica's progress until its Detach has taken effect. It also waits for a step
+/// that is still on its way, because an Attach or Report would attach the replica again.
+void CheckpointDriver::detach_removed(std::span<const io::LocalReplica> replicas) {
+    for (auto entry = progress_.begin(); entry != progress_.end();) {
+        auto& [name, progress] = *entry;
+        const bool removed =
+            std::ranges::find(replicas, name, &io::LocalReplica::name) == replicas.end();
+        const UserMachine* const machine =
+            removed ? group_.machine->user_machines().find(name) : nullptr;
+        if (machine != nullptr && machine->control->has_replica(context_.self)) {
+            const std::uint64_t id = machine->control->checkpoint.id;
+            if (should_propose(Step::detach, id, progress)) {
+                propose_(consensus::ControlMachine{context_.self, name, Step::detach, id});
+            }
+        } else if (removed && context_.now() - progress.proposed_at >= request_timeout) {
+            entry = progress_.erase(entry);
+            continue;
+        }
+        ++entry;
     }
 }
 
@@ -59,7 +85,7 @@ void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress
     const consensus::UserMachines& machines = group_.machine->user_machines();
     const UserMachine* const machine = machines.find(replica.name);
     if (machine == nullptr) {
-        if (!machines.check_name(replica.name) && starts(Step::attach, 0, progress)) {
+        if (!machines.check_name(replica.name) && should_propose(Step::attach, 0, progress)) {
             propose_(consensus::ControlMachine{context_.self, replica.name, Step::attach});
         }
         return;
@@ -73,7 +99,7 @@ void CheckpointDriver::drive(const io::LocalReplica& replica, Progress& progress
     }
     const auto step = next_step(replica, *machine, context_.now() - progress.stage_since);
     if (step == Step::upload) return upload(replica, *machine, progress);
-    if (!step || !starts(*step, checkpoint.id, progress)) return;
+    if (!step || !should_propose(*step, checkpoint.id, progress)) return;
     consensus::ControlMachine command{context_.self, replica.name, *step, checkpoint.id};
     if (step == Step::report) {
         command.report = replica.snapshot.report;
@@ -91,13 +117,19 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
     const Nanos election_max = context_.timing().election_max;
     if (checkpoint.phase == Checkpoint::Phase::collecting) {
         if (!checkpoint.has_report_of(context_.self)) {
-            return has_snapshot ? std::optional(Step::report) : std::nullopt;
+            if (has_snapshot) return Step::report;
+            const bool blocks = !replica.valid && machine.control->has_replica(context_.self);
+            return blocks ? std::optional(Step::detach) : std::nullopt;
         }
-        // A slow or hung replica must not make the group reject commands.
+        // Without a majority, a faulty replica could overwrite the state of slow ones. But hung
+        // replicas must not make the group reject commands.
         const bool urgent = machine.commands.size() > machine.command_limit() / 4 * 3;
         const Nanos timeout =
             std::max({checkpoint_timeout, election_max, 4 * replica.snapshot.took});
-        return urgent || waited >= timeout ? std::optional(Step::decide) : std::nullopt;
+        return urgent || (waited >= timeout &&
+                          agrees_with_majority(*machine.control, replica.snapshot.report))
+                   ? std::optional(Step::decide)
+                   : std::nullopt;
     }
     if (checkpoint.phase == Checkpoint::Phase::uploading) {
         if (checkpoint.chosen->replica == context_.self) {
@@ -120,7 +152,9 @@ std::optional<CheckpointDriver::Step> CheckpointDriver::next_step(const io::Loca
 bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine& machine,
                               Nanos waited) const {
     // If snapshots keep failing, spend at most a tenth of the component's time on them.
-    if (machine.control->checkpoint.phase == Checkpoint::Phase::abandoned &&
+    const Checkpoint& checkpoint = machine.control->checkpoint;
+    if (checkpoint.phase == Checkpoint::Phase::abandoned &&
+        checkpoint.id != replica.replayed_after &&
         waited < std::max(checkpoint_timeout, 10 * replica.snapshot.took)) {
         return false;
     }
@@ -134,7 +168,8 @@ bool CheckpointDriver::is_due(const io::LocalReplica& replica, const UserMachine
            waited >= replica.snapshot_interval * (1 + mebibytes);
 }
 
-bool CheckpointDriver::starts(Step step, std::uint64_t checkpoint, Progress& progress) const {
+bool CheckpointDriver::should_propose(Step step, std::uint64_t checkpoint,
+                                      Progress& progress) const {
     const std::tuple proposal(step, checkpoint, group_.term());
     const bool timed_out = context_.now() - progress.proposed_at >= context_.timing().election_max;
     if (progress.proposed == proposal && !timed_out) return false;
@@ -147,7 +182,7 @@ void CheckpointDriver::upload(const io::LocalReplica& replica, const UserMachine
                               Progress& progress) {
     const Checkpoint& checkpoint = machine.control->checkpoint;
     const std::uint64_t uploaded = machine.upload.size();
-    if (starts(Step::upload, checkpoint.id, progress)) progress.upload_end = 0;
+    if (should_propose(Step::upload, checkpoint.id, progress)) progress.upload_end = 0;
     progress.upload_end = std::max(progress.upload_end, uploaded);
     // A small window keeps the latency of commands low. It grows if the upload falls behind twice
     // the rate of commands, so that the upload ends before they reach their limit.

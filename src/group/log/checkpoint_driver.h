@@ -22,8 +22,8 @@
 namespace quorate::group {
 
 /// Returns whether the group can use state machines, which needs protocol level 4. Raising the
-/// level locks older members out, so an older voter prevents it even while it is absent. This
-/// member must be in an incarnation.
+/// level locks older members out, so a voter that is known to be older prevents it even while it is
+/// absent. This member must be in an incarnation.
 bool supports_machines(const GroupState& group, const Peers& peers);
 
 class CheckpointDriver {
@@ -53,13 +53,14 @@ private:
         std::uint64_t upload_end = 0;  ///< the end of the last chunk that was proposed
     };
 
+    void detach_removed(std::span<const io::LocalReplica> replicas);
     void drive(const io::LocalReplica& replica, Progress& progress);
     std::optional<Step> next_step(const io::LocalReplica& replica,
                                   const consensus::UserMachine& machine, Nanos waited) const;
     bool is_due(const io::LocalReplica& replica, const consensus::UserMachine& machine,
                 Nanos waited) const;
     /// Returns whether `step` is new, or must be proposed again because it may have been lost.
-    bool starts(Step step, std::uint64_t checkpoint, Progress& progress) const;
+    bool should_propose(Step step, std::uint64_t checkpoint, Progress& progress) const;
     void upload(const io::LocalReplica& replica, const consensus::UserMachine& machine,
                 Progress& progress);
 

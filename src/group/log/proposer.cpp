@@ -13,6 +13,12 @@ Error no_leader() {
     return {ErrorCode::no_leader, "the group has no leader: wait for the leader_elected event"};
 }
 
+bool is_machine_command(const Payload& bytes) {
+    const auto command = consensus::decode(bytes);
+    const auto* message = command ? std::get_if<consensus::OrderedMessage>(&*command) : nullptr;
+    return message != nullptr && message->for_machine;
+}
+
 }  // namespace
 
 void Proposer::finished() {
@@ -135,7 +141,8 @@ void Proposer::retry(const io::RetryOrdered& again, StagedCopy* staged) {
     if (!serial) {
         context_.failed(
             again.request, ErrorCode::too_late,
-            "cannot retry the request: only a recent ordered message or registry change can be "
+            "cannot retry the request: only a recent ordered message, command or registry change "
+            "can be "
             "retried, and only until its final outcome is reported or the group is reset");
         return;
     }
@@ -188,8 +195,12 @@ std::optional<Error> Proposer::propose(const Origin& origin, consensus::Command 
         origin.component_request, group_.term(), deadline, {}, origin.as_leader};
     const bool can_be_repeated = consensus::can_be_repeated(command);
     auto* message = std::get_if<consensus::OrderedMessage>(&command);
-    if (leads && message != nullptr && message->for_machine) {
-        message->sent_ns = context_.clock.realtime().count();
+    if (message != nullptr && message->for_machine) {
+        // A leader of an older version would take the command for an ordinary message.
+        const MemberRecord* const leader = group_.find(group_.leader());
+        const auto level = leader != nullptr ? leader->level : group_.machine->level();
+        if (level < consensus::level_of_machines) return io::machines_unsupported();
+        if (leads) message->sent_ns = context_.clock.realtime().count();
     }
     Payload bytes;
     if (staged != nullptr) {
@@ -224,6 +235,9 @@ void Proposer::refused(const wire::ProposalReply& reply) {
     if (!ended) {
         ++context_.drops.stale;
         return;
+    }
+    if (reply.error == ErrorCode::refused && is_machine_command(ended->command)) {
+        return refuse(reply.request, *ended, reply.error, io::machines_unsupported().message);
     }
     const bool full = reply.error == ErrorCode::would_block;
     if (!full) {

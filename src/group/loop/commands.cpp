@@ -81,7 +81,6 @@ struct GroupLoop::Impl::Commands {
                     : "a witness cannot send ordered messages: it stores no application data");
             return;
         }
-        // A leader of an older version would take the command for an ordinary message.
         if (command.for_machine && loop.inside_ && !supports_machines(loop.group_, loop.peers_)) {
             return context.failed(command.request, io::machines_unsupported());
         }

@@ -230,7 +230,7 @@ void GroupLoop::Impl::settle() {
     if (inside_) {
         const std::span<const io::LocalReplica> replicas = mailbox_.replicas();
         inside_->checkpoints.on_turn(replicas);
-        machine_publisher_.keep_synced(inside_->syncs, !replicas.empty());
+        machine_publisher_.on_turn(inside_->syncs, replicas);
         inside_->syncs.on_turn();
         inside_->session_lease.on_turn();
         inside_->member_sessions.on_turn();
@@ -248,11 +248,18 @@ void GroupLoop::Impl::settle() {
     observation_.on_raft_step();
     observation_.publish_elections();
     client_proxy_.publish();
+    // Publish the machines before the lease, so that a new lease holder finds all commands there.
+    publish_machines();
     publisher_.publish();
     if (!inside_) return;
     inside_->session_lease.publish();
     // Complete syncs after publishing, so that the caller reads the state that it waited for.
     inside_->syncs.applied(inside_->replica.applied_index());
+    publish_machines();
+}
+
+void GroupLoop::Impl::publish_machines() {
+    if (!inside_) return;
     machine_publisher_.publish(inside_->replica.applied_index(), inside_->syncs.is_synced());
 }
 

@@ -58,6 +58,7 @@ private:
     /// Runs timers, processes Raft's output and publishes the results. Called after the loop
     /// iteration's inputs have been handled.
     void settle();
+    void publish_machines();
     void on_heartbeat();  ///< Runs the periodic work that needs no exact deadline.
     void notice_leader();
     void on_other_timing();

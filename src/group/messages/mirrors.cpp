@@ -49,8 +49,8 @@ void Mirrors::on_turn() {
     leader_ = group_.leader();
     if (!takes_part) return;
     for (OpenMirror& mirror : mirrors_) {
-        if (mirror.channel->epoch.load() != token.epoch) {
-            mirror.channel->epoch.store(token.epoch);
+        if (std::exchange(mirror.epoch, token.epoch) != token.epoch) {
+            mirror.channel->discard_above(token.epoch, context_.time.elapsed);
             mirror.rejected = {};
             mirror.subscribers.clear();
         }

@@ -1,16 +1,18 @@
 #include "group/status/machine_publisher.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "group/log/checkpoint_driver.h"
 
 namespace quorate::group {
 
-void MachinePublisher::keep_synced(Syncs& syncs, bool has_replicas) {
+void MachinePublisher::on_turn(Syncs& syncs, std::span<const io::LocalReplica> replicas) {
+    wakes_replicas_ = std::ranges::any_of(replicas, &io::LocalReplica::retries_restore);
     const bool stalled = stall_ended_at_ != context_.stall_ended_at;
     stall_ended_at_ = context_.stall_ended_at;
     if (stalled || !is_connected()) syncs.invalidate();
-    if (has_replicas && is_connected() && !syncs.is_synced()) syncs.ask_for_replicas();
+    if (!replicas.empty() && is_connected() && !syncs.is_synced()) syncs.ask_for_replicas();
 }
 
 void MachinePublisher::publish(std::uint64_t applied, bool synced) {
@@ -29,10 +31,10 @@ void MachinePublisher::publish(std::uint64_t applied, bool synced) {
     const consensus::UserMachines& machines = group_.machine->user_machines();
     const bool changed = view_.member != context_.self || synced != (view_.synced != 0) ||
                          machines.changed_at() != view_.machines.changed_at();
-    if (!changed && context_.now() < check_support_at_) return;
-    check_support_at_ = context_.now() + context_.timing().heartbeat;
+    if (!changed && context_.now() < check_at_) return;
+    check_at_ = context_.now() + context_.timing().heartbeat;
     const bool supported = supports_machines(group_, peers_);
-    if (!changed && supported == view_.supported) return;
+    if (!changed && !wakes_replicas_ && supported == view_.supported) return;
     view_.incarnation = group_.incarnation();
     view_.member = context_.self;
     view_.applied = applied;

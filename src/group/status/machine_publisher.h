@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 
 #include "group/core/context.h"
 #include "group/log/syncs.h"
@@ -19,7 +20,7 @@ public:
 
     /// Invalidates the last sync if this member may have missed commits since. If the component has
     /// replicas, starts a new sync when one is needed.
-    void keep_synced(Syncs& syncs, bool has_replicas);
+    void on_turn(Syncs& syncs, std::span<const io::LocalReplica> replicas);
     /// Publishes a view if it has changed. Call it before the iteration's outcomes reach the
     /// component, and before the state machine is destroyed. `applied` is the applied log index.
     /// This member must be in an incarnation.
@@ -37,7 +38,8 @@ private:
     std::uint64_t synced_periods_ = 0;
     std::uint64_t outcomes_ = 0;  ///< EventOutbox::indexed_outcomes() at the last publish()
     Nanos stall_ended_at_ = base::long_ago;
-    Nanos check_support_at_ = base::long_ago;
+    Nanos check_at_ = base::long_ago;  ///< the time of the next check without a change
+    bool wakes_replicas_ = false;      ///< true if that check must publish a view in any case
 };
 
 }  // namespace quorate::group

@@ -8,7 +8,7 @@
 //   latest.now().find("/config");             // unchanged until the next follow()
 //   compare(latest.last_notified(), latest.now()); latest.mark_notified();
 //
-// Only one thread may write, and only one may read.
+// Only one thread may write, and only one may read. The component can also be the writer.
 #pragma once
 
 #include <array>
@@ -19,7 +19,7 @@ namespace quorate::group {
 template <class Value>
 class LatestValue {
 public:
-    // ---- the worker ----
+    // ---- the writer ----
     /// Publishes `value` in a slot that the reader is not using.
     void show(const Value& value) {
         unsigned free = 0;
@@ -37,7 +37,7 @@ public:
     /// this call.
     const Value& newest() const { return values_[newest_.load()]; }
 
-    // ---- the component ----
+    // ---- the reader ----
     bool has_newer() const { return newest_.load() != now_.load(); }
     /// Switches now() to the latest value. Returns false if there is no newer value.
     bool follow() {
