@@ -123,6 +123,35 @@ void write_commands_and_states() {
     }
 }
 
+void write_machine_commands_and_states() {
+    using namespace consensus;
+    using Step = ControlMachine::Step;
+    const MemberId self = member(2);
+    const auto submit = [&](std::uint64_t request) {
+        return OrderedMessage{.from = self,
+                              .request = request,
+                              .data = Payload(std::string("\1t\0\0\0\0\0\0set", 11)),
+                              .for_machine = true};
+    };
+    const SnapshotReport report{
+        .replica = {}, .has_snapshot = true, .state_bytes = 3, .total_bytes = 3};
+    Founding founding = wire::founding();
+    founding.roster = {{self, "two", "tcp://10.0.0.2:1", Role::member}};
+    StateMachine machine(founding);
+    std::size_t number = 0;
+    for (const Command& command :
+         std::vector<Command>{RaiseLevel{level_of_machines}, submit(1),
+                              ControlMachine{self, "t", Step::report, 2, report},
+                              ControlMachine{self, "t", Step::upload, 2, {}, 0, Payload("ab")},
+                              ControlMachine{self, "t", Step::upload, 2, {}, 2, Payload("c")},
+                              ControlMachine{self, "t", Step::open, 2}, submit(2)}) {
+        const Payload bytes = encode(command);
+        machine.apply(++number, bytes);
+        write("command", "machine-" + std::to_string(number), bytes.view());
+        write("state", "machine-" + std::to_string(number), machine.serialize().view());
+    }
+}
+
 void write_texts() {
     const char* texts[] = {"tcp://10.0.0.7:5601",
                            "tcp://[fe80::1%eth0]:65535",
@@ -342,6 +371,7 @@ int main(int count, char** arguments) {
     room = arguments[1];
     write_frames();
     write_commands_and_states();
+    write_machine_commands_and_states();
     write_texts();
     write_lines();
     write_options();

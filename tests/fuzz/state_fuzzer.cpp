@@ -16,6 +16,21 @@ void check_bounds(const StateMachine& machine) {
         require(poll.topic.size() <= StateMachine::max_topic_bytes, "topics are bounded");
         require(!poll.certain() || poll.waits_for_stamp(), "what is certain has been closed");
     }
+    for (const UserMachine& each : machine.user_machines().all()) {
+        const std::uint64_t checkpoint = each.control->checkpoint.offset;
+        bool passes_checkpoint = checkpoint == each.commands.end();
+        for (std::uint64_t at = each.commands.begin(); at != each.commands.end();) {
+            const std::string_view bytes = each.commands.from(at);
+            require(bytes.size() >= CommandRecord::header_bytes &&
+                        bytes.size() >= CommandRecord::read(bytes.data()).size(),
+                    "a replica finds each command in one piece");
+            passes_checkpoint |= at == checkpoint;
+            at += CommandRecord::read(bytes.data()).size();
+        }
+        require(passes_checkpoint, "a checkpoint lies between two commands");
+        require(each.control->snapshot_report.state_bytes <= each.control->snapshot.size(),
+                "a snapshot contains the user's state");
+    }
 }
 
 /// Every member leaves, every poll is voted on and expires: whatever was restored can go on.
@@ -30,6 +45,20 @@ void go_on(StateMachine machine) {
     for (const auto& [id, poll] : polls) {
         if (!poll.electorate.empty()) apply(CastVote{id, poll.electorate.begin()->first, true});
         if (!roster.empty()) apply(CastVote{id, roster.front().id, false});
+    }
+    const UserMachines machines = machine.user_machines();
+    for (const UserMachine& each : machines.all()) {
+        const Checkpoint& checkpoint = each.control->checkpoint;
+        using Step = ControlMachine::Step;
+        for (const Step step : {Step::decide, Step::upload, Step::abandon, Step::open}) {
+            apply(ControlMachine{checkpoint.chosen ? checkpoint.chosen->replica : MemberId{1, 2},
+                                 std::string(each.name()),
+                                 step,
+                                 checkpoint.id,
+                                 {},
+                                 each.upload.size(),
+                                 Payload("c")});
+        }
     }
     if (!roster.empty()) {
         apply(Leave{roster.back().id, Departure::lost});

@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdio>
 #include <deque>
+#include <set>
 #include <string>
 
 namespace quorate {
@@ -13,9 +14,9 @@ namespace {
 
 /// A relay in the shell's place, whose number it told first.
 struct Relay {
-    explicit Relay(const std::string& name)
-        : output(popen(("echo $$; exec " README_PROGRAM " " + name).c_str(), "r")) {
-        EXPECT_EQ(std::fscanf(output, "%d ", &process), 1);
+    explicit Relay(const std::string& name, const std::string& program = README_PROGRAM)
+        : output(popen(("echo $$; exec " + program + " " + name).c_str(), "r")) {
+        EXPECT_EQ(std::fscanf(output, "%d%*c", &process), 1);
     }
     ~Relay() {
         kill(process, SIGTERM);
@@ -55,6 +56,21 @@ TEST(Readme, its_program_runs) {
         EXPECT_NE(told.find(" leads\n"), std::string::npos) << told;
         EXPECT_NE(told.find("open breaker 7: yes\n"), std::string::npos) << told;
     }
+}
+
+TEST(Guide, ItsReplicatedTableSurvivesARestart) {
+    const auto read_value = [](const Relay& member) {
+        int value = 0;
+        EXPECT_EQ(std::fscanf(member.output, "boiler is %d", &value), 1);
+        return value;
+    };
+    std::deque<Relay> members;
+    for (int i = 0; i < 3; ++i) members.emplace_back("", TABLE_PROGRAM);
+    std::set<int> values;
+    for (const Relay& member : members) values.insert(read_value(member));
+    EXPECT_EQ(values, (std::set{5, 10, 15}));
+    members.pop_front();
+    EXPECT_EQ(read_value(members.emplace_back("", TABLE_PROGRAM)), 20);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Replicated state machines whose user code misbehaves.
 #include <gtest/gtest.h>
+#include <poll.h>
 
 #include "replicated_table.h"
 
@@ -37,7 +38,7 @@ TEST(ReplicatedFaults, ReportsDivergenceAndRestoresTheMinority) {
     ASSERT_TRUE(plant.await([&] { return plant[odd].table.restores > 0; }));
     ASSERT_TRUE(plant.await_agreement());
     EXPECT_FALSE(plant[odd].table.sums.contains("noise"));
-    EXPECT_EQ(plant[odd].table.sums["a"], 1);
+    EXPECT_EQ(plant[odd].table.sum("a"), 1);
     EXPECT_TRUE(plant[odd].has_error(ErrorCode::diverged, "this replica's state differs"));
     const std::string named = "the state of member \"host-" + std::to_string(odd) + "\" differs";
     for (const std::size_t other : {(odd + 1) % 3, (odd + 2) % 3}) {
@@ -74,7 +75,7 @@ TEST(ReplicatedFaults, RestoresTheOnlyReplicaWhoseApplyThrew) {
     plant[1].table.before_apply = throw_on_poison;
     EXPECT_EQ(plant.submit(0, "poison 7").data.view(), "7");
     ASSERT_TRUE(plant.await_agreement());
-    EXPECT_EQ(plant[1].table.sums["poison"], 7);
+    EXPECT_EQ(plant[1].table.sum("poison"), 7);
     EXPECT_TRUE(plant[1].has_error(ErrorCode::machine_failed, "apply() threw"));
     EXPECT_TRUE(plant[1].has_error(ErrorCode::machine_failed, "cannot digest it"));
     EXPECT_FALSE(plant[1].replicated.problem());
@@ -113,7 +114,56 @@ TEST(ReplicatedFaults, DoesNotLetALoneFaultyReplicaOverwriteAnAcknowledgedComman
     EXPECT_EQ(sync.error->code, ErrorCode::machine_failed);
     plant.add_replica(2);
     ASSERT_TRUE(plant.await_agreement());
-    EXPECT_EQ(plant[1].table.sums["poison"], 7);
+    EXPECT_EQ(plant[1].table.sum("poison"), 7);
+}
+
+TEST(ReplicatedFaults, ALoneReplicaUndoesATransientExceptionByReplaying) {
+    TableGroup plant(1);
+    plant.start_replicas();
+    SumTable& table = plant[0].table;
+    table.before_apply = [&table, first = true](std::string_view) mutable {
+        if (!std::exchange(first, false)) return;
+        table.sums["half-applied"] = 1;
+        throw std::bad_alloc();
+    };
+    EXPECT_EQ(plant.submit(0, "a 1").error->code, ErrorCode::machine_failed);
+    ASSERT_TRUE(plant.await_agreement());
+    EXPECT_EQ(table.sums, (std::map<std::string, std::int64_t>{{"a", 1}}));
+    table.before_apply = throw_on_poison;
+    EXPECT_EQ(plant.submit(0, "poison 1").error->code, ErrorCode::machine_failed);
+    ASSERT_TRUE(plant.await_agreement());
+    EXPECT_EQ(plant.submit(0, "a 1").data.view(), "2");
+}
+
+TEST(ReplicatedFaults, DoesNotLetOneReplicaOutvoteTwoSlowOnes) {
+    TableGroup plant(3);
+    plant.start_replicas(quick_checks);
+    await_checkpoints(plant);
+    plant.host(1).hung = plant.host(2).hung = true;
+    plant[0].table.before_apply = [&](std::string_view) { plant[0].table.sums["noise"] = 1; };
+    ASSERT_TRUE(plant.submit(0, "a 1").ok());
+    // The pause under test: twice the time after which a majority would stop waiting.
+    const auto end = std::chrono::steady_clock::now() + 2s;
+    ASSERT_TRUE(plant.await([&] { return std::chrono::steady_clock::now() > end; }));
+    plant.host(1).hung = plant.host(2).hung = false;
+    ASSERT_TRUE(plant.await([&] { return plant[0].has_error(ErrorCode::diverged); }));
+    ASSERT_TRUE(plant.await_agreement());
+    EXPECT_FALSE(plant[1].table.sums.contains("noise"));
+}
+
+TEST(ReplicatedFaults, WakesASleepingComponentToRetryARestore) {
+    TableGroup plant(1);
+    plant.start_replicas({.snapshot_after_bytes = 1000});
+    plant.submit_many(0, "a 1", 1000);
+    TableReplica& next = plant.add_replica(0);
+    next.table.before_restore = [first = true]() mutable {
+        if (std::exchange(first, false)) throw std::bad_alloc();
+    };
+    for (pollfd readable{next.group.descriptor(), POLLIN, 0}; !next.replicated.is_current();) {
+        ASSERT_EQ(poll(&readable, 1, 20'000), 1);
+        plant.host(0).coordinator.dispatch();
+    }
+    EXPECT_EQ(next.table.sum("a"), 1000);
 }
 
 TEST(ReplicatedFaults, StopsAReplicaUntilItsRestoreAcceptsASnapshot) {
@@ -132,7 +182,7 @@ TEST(ReplicatedFaults, StopsAReplicaUntilItsRestoreAcceptsASnapshot) {
     EXPECT_TRUE(late.table.infos.empty());
     late.table.before_restore = nullptr;
     ASSERT_TRUE(plant.await_agreement());
-    EXPECT_EQ(late.table.sums["a"], 1100);
+    EXPECT_EQ(late.table.sum("a"), 1100);
     EXPECT_TRUE(plant[0].errors.empty());
 }
 
@@ -146,7 +196,7 @@ TEST(ReplicatedFaults, RejectsCommandsAtTheLimitWhileNoSnapshotSucceeds) {
     for (int i = 0; i < 70 && done.ok(); ++i) done = plant.submit(0, command);
     ASSERT_TRUE(done.error);
     EXPECT_EQ(done.error->code, ErrorCode::would_block);
-    EXPECT_EQ(plant[0].table.sums["a"], 64);
+    EXPECT_EQ(plant[0].table.sum("a"), 64);
     EXPECT_TRUE(plant[0].has_error(ErrorCode::machine_failed, "snapshot() threw"));
     EXPECT_TRUE(plant[0].replicated.is_current());
     plant[0].table.before_snapshot = nullptr;

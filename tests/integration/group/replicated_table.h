@@ -43,6 +43,9 @@ struct SumTable : StateMachine {
         for (std::string key; lines >> key >> sum;) sums[key] = sum;
     }
 
+    /// Returns 0 for a missing key, without inserting it: that would make the replicas diverge.
+    std::int64_t sum(const std::string& key) const { return sums.contains(key) ? sums.at(key) : 0; }
+
     std::map<std::string, std::int64_t> sums;
     std::size_t padding = 0;  ///< the number of spaces that follow the state in a snapshot
     std::vector<CommandInfo> infos;

@@ -89,7 +89,7 @@ TEST(Replicated, AReadAfterSyncSeesEveryAcknowledgedCommand) {
         ASSERT_TRUE(writer.await(plant[0].replicated.submit("a 1")));
         TableReplica& reader = plant[1 + i % 2];
         ASSERT_TRUE(reader.group.await(i % 4 < 2 ? reader.replicated.sync() : reader.group.sync()));
-        ASSERT_EQ(reader.table.sums["a"], i);
+        ASSERT_EQ(reader.table.sum("a"), i);
     }
 }
 
@@ -104,7 +104,7 @@ TEST(Replicated, RestoresALateJoinerFromMembersThatRunNoReplica) {
     plant.start(2);
     TableReplica& late = plant.add_replica(2);
     ASSERT_TRUE(plant.await([&] { return late.replicated.is_current(); }));
-    EXPECT_EQ(late.table.sums["a"], 2000);
+    EXPECT_EQ(late.table.sum("a"), 2000);
     EXPECT_EQ(late.table.restores, 1);
     EXPECT_LT(late.table.infos.size(), 1000u) << "snapshots have replaced most commands";
     EXPECT_EQ(late.changes, std::vector{true});
@@ -148,7 +148,7 @@ TEST(Replicated, RestoresAHungComponentAndStillDeliversItsReplies) {
             "own 5", [&](const RequestDone& done) { replies.push_back(done.data.str()); });
     }
     plant.host(2).hung = true;
-    ASSERT_TRUE(plant.await([&] { return plant[0].table.sums["own"] == 15; }));
+    ASSERT_TRUE(plant.await([&] { return plant[0].table.sum("own") == 15; }));
     // A replica takes its second snapshot only after the checkpoint of its first has finished.
     int snapshots = 0;
     plant[0].table.before_snapshot = [&] { ++snapshots; };
@@ -197,7 +197,7 @@ TEST(Replicated, WakesAComponentThatPollsAndPullsItsEvents) {
             }
         }
     };
-    pull_until([&] { return plant[1].table.sums["a"] == 4; });
+    pull_until([&] { return plant[1].table.sum("a") == 4; });
     ASSERT_TRUE(plant[1].replicated.submit("a 1"));
     pull_until([&] { return reply.has_value(); });
     EXPECT_EQ(reply, "5");
@@ -215,7 +215,7 @@ TEST(Replicated, AcceptsCommandsFromOtherThreads) {
             }
         });
     }
-    EXPECT_TRUE(plant.await([&] { return plant[2].table.sums["a"] == 900; }));
+    EXPECT_TRUE(plant.await([&] { return plant[2].table.sum("a") == 900; }));
 }
 
 TEST(Replicated, TakesCommandsUpToTheMessageLimit) {
@@ -244,8 +244,25 @@ TEST(Replicated, KeepsADurableGroupsStateWhenAllMembersStop) {
     plant.submit_many(0, "a 1", 1000);
     for (std::size_t i = 0; i < 3; ++i) plant.stop(i);
     plant.start_replicas(frequent_snapshots);
-    for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(plant[i].table.sums["a"], 1000);
+    for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(plant[i].table.sum("a"), 1000);
     EXPECT_EQ(plant.submit(1, "a 1").data.view(), "1001");
+}
+
+TEST(Replicated, KeepsItsStateWhenAGroupIsRecoveredFromOneDirectory) {
+    const TemporaryFolder folder;
+    TableGroup plant(3);
+    plant.spec.durable = true;
+    plant.adjust = [&](std::size_t i, MemberOptions& options) {
+        options.data_dir = folder.path() / std::to_string(i);
+    };
+    plant.start_replicas(frequent_snapshots);
+    plant.submit_many(0, "a 1", 300);
+    for (std::size_t i = 0; i < 3; ++i) plant.stop(i);
+    ASSERT_TRUE(recover_data(folder.path() / "0"));
+    plant.start(0);
+    plant.add_replica(0);
+    ASSERT_TRUE(plant.await_agreement());
+    EXPECT_EQ(plant.submit(0, "a 1").data.view(), "301");
 }
 
 TEST(Replicated, KeepsAVolatileGroupsStateWhenTheOthersLeaveCleanly) {
@@ -315,6 +332,25 @@ TEST(Replicated, ReportsThatALeaderlessGroupCannotHoldIt) {
     plant.add_replica(0);
     EXPECT_EQ(plant.submit(0, "a 1").error->code, ErrorCode::not_coordinated);
     EXPECT_TRUE(plant[0].has_error(ErrorCode::not_coordinated));
+}
+
+TEST(Replicated, DeliversItsReplyWhileAnotherReplicasHandlerChangesTheList) {
+    TableGroup plant(1);
+    plant.start_all();
+    Group& group = plant.host(0).group;
+    TableReplica faulty(group, {}, "faulty");
+    plant.add_replica(0);
+    std::optional<TableReplica> extra;
+    faulty.table.before_apply = [](std::string_view) { throw std::runtime_error("fault"); };
+    faulty.replicated.on_error([&](const Error&) {
+        if (!extra) extra.emplace(group, ReplicatedOptions{}, "extra");
+    });
+    ASSERT_TRUE(plant.await_agreement());
+    faulty.replicated.submit("a 1");
+    const auto done = group.await(plant[0].replicated.submit("a 1"));
+    ASSERT_TRUE(done) << done.error().message;
+    EXPECT_EQ(done->data.view(), "1");
+    EXPECT_TRUE(extra);
 }
 
 TEST(Replicated, MayBeDestroyedByItsOwnCallbacks) {

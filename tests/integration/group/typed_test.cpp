@@ -52,6 +52,34 @@ TEST(Typed, a_node_holds_one) {
     EXPECT_EQ(name_in(group.registry().find("/limits").data()), "limits");
 }
 
+TEST(Typed, a_state_machine_reads_commands_and_snapshots_in_place) {
+    struct Names : StateMachine {
+        std::string read(std::string_view bytes) {
+            EXPECT_EQ(reinterpret_cast<std::uintptr_t>(bytes.data()) % 8, 0u) << "needs a copy";
+            return name_in(bytes);
+        }
+        std::string apply(std::string_view command, const CommandInfo&) override {
+            return topic_of(all += read(command));
+        }
+        std::string snapshot() const override { return topic_of(all); }
+        void restore(std::string_view snapshot) override { all = read(snapshot); }
+        std::string all;
+    } first, second;
+    testing::Room room(1);
+    Group& group = room.leader().group;
+    {
+        Replicated names(group, "names", first, {.snapshot_after_bytes = 1});
+        for (std::size_t i = 1; i <= 50; ++i) {
+            const auto done = group.await(names.submit(topic_of("x")));
+            ASSERT_TRUE(done);
+            EXPECT_EQ(name_in(done->data), std::string(i, 'x'));
+        }
+    }
+    Replicated names(group, "names", second);
+    ASSERT_TRUE(group.await(names.sync()));
+    EXPECT_EQ(second.all, first.all);
+}
+
 TEST(Typed, a_message_that_outgrows_its_first_segment_is_whole) {
     const std::string long_name(10'000, 'x');
     EXPECT_EQ(name_in(named(long_name, 64)), long_name);

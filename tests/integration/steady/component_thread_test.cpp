@@ -14,7 +14,7 @@
 #include <thread>
 #include <vector>
 
-#include "tests/integration/group/members.h"
+#include "tests/integration/group/replicated_table.h"
 #include "thread_calls.h"
 
 namespace quorate::steady {
@@ -22,6 +22,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using testing::Member;
+using testing::SumTable;
 
 /// More than fit into one chunk of libzmq's pipe.
 constexpr std::size_t cycles = 600;
@@ -149,6 +150,45 @@ TEST_F(ComponentThread, MessagesOfEveryKindMakeNoHeapCall) {
         expect_no_heap_call("publish", 3,
                             [&](auto done) { return follower_.publish(topic_, data, done); });
     }
+}
+
+TEST_F(ComponentThread, MirrorPublishesWithoutHeapCallsAndReadsWithoutLocks) {
+    std::vector<std::byte> block(64 << 10);
+    Mirror active(leader_, "pid", block.size());
+    const Mirror standby(follower_, "pid", block.size());
+    ThreadCalls publishing;
+    ThreadCalls reading;
+    for (std::size_t cycle = 1; cycle <= cycles; ++cycle) {
+        {
+            const CountCalls counting(publishing);
+            ASSERT_TRUE(active.publish(block));
+        }
+        ASSERT_TRUE(dispatch_until([&] {
+            const CountCalls counting(reading);
+            const auto info = standby.read(block);
+            return info && info->sequence == cycle;
+        }));
+    }
+    EXPECT_EQ(publishing.heap, 0U);
+    EXPECT_EQ(publishing.locks_without_inheritance, 0U);
+    EXPECT_EQ(reading.heap, 0U);
+    EXPECT_EQ(reading.locks, 0U);
+}
+
+TEST_F(ComponentThread, SubmittingACommandMakesNoHeapCall) {
+    SumTable table;
+    Replicated replicated(follower_, std::string(64, 'n'), table);
+    ThreadCalls calls;
+    for (std::size_t cycle = 1; cycle <= cycles; ++cycle) {
+        {
+            const CountCalls counting(calls);
+            ASSERT_TRUE(replicated.submit(std::span(bytes_).first(4000), count_success()));
+            ASSERT_TRUE(replicated.sync());
+        }
+        ASSERT_TRUE(dispatch_until([&] { return HasFailure() || succeeded_ == cycle; }));
+    }
+    EXPECT_EQ(calls.heap, 0U);
+    EXPECT_EQ(calls.locks_without_inheritance, 0U);
 }
 
 TEST_F(ComponentThread, ReusedPayloadMakesNoHeapCall) {

@@ -66,10 +66,29 @@ std::vector<Command> kinds_of_level_3() {
     return {Retime{member(2), 13, {20ms, 100ms, 200ms, 700ms}}, FinishRetime{14}};
 }
 
+/// What level 4 adds.
+std::vector<Command> kinds_of_level_4() {
+    using Step = ControlMachine::Step;
+    const SnapshotReport report{member(2), true, true, true, 1, 0xfedc'ba98'7654'3210, 5, 46};
+    return {OrderedMessage{.from = member(1),
+                           .request = 15,
+                           .sent_ns = 16,
+                           .data = Payload(std::string("\5table\0\0a 1", 11)),
+                           .for_machine = true},
+            ControlMachine{member(2), "table", Step::attach},
+            ControlMachine{member(2), "table", Step::open, 17},
+            ControlMachine{member(2), "table", Step::report, 18, report},
+            ControlMachine{member(2), "table", Step::decide, 18},
+            ControlMachine{member(2), "table", Step::upload, 18, {}, 19, Payload("chunk")},
+            ControlMachine{member(2), "table", Step::abandon, 18},
+            ControlMachine{member(2), "table", Step::detach, 18}};
+}
+
 std::vector<Command> all_kinds() {
     std::vector<Command> all = kinds_of_level_1();
     for (Command& each : kinds_of_level_2()) all.push_back(std::move(each));
     for (Command& each : kinds_of_level_3()) all.push_back(std::move(each));
+    for (Command& each : kinds_of_level_4()) all.push_back(std::move(each));
     return all;
 }
 
@@ -99,6 +118,20 @@ TEST(Commands, OfLevel2AreReadAsTheyWereMeant) {
 
 TEST(Commands, OfLevel3AreReadAsTheyWereMeant) {
     expect_read_as_meant("3/commands.txt", kinds_of_level_3());
+}
+
+TEST(Commands, OfLevel4AreReadAsTheyWereMeant) {
+    expect_read_as_meant("4/commands.txt", kinds_of_level_4());
+}
+
+TEST(Commands, RejectAnInvalidCheckpointStep) {
+    EXPECT_TRUE(is_refused(ControlMachine{{}, "table"}));
+    EXPECT_TRUE(is_refused(ControlMachine{member(2), "a/b"}));
+    ControlMachine report{member(2), "table", ControlMachine::Step::report};
+    report.report.state_bytes = 1;
+    EXPECT_TRUE(is_refused(report)) << "the state is longer than the snapshot";
+    report.report.total_bytes = UserMachines::max_snapshot_bytes + 1;
+    EXPECT_TRUE(is_refused(report));
 }
 
 TEST(Commands, AskForNoTimingThatNoGroupCanHave) {

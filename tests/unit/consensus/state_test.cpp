@@ -136,6 +136,7 @@ struct LatestValue {
     std::string operator()(const Retimed& e) const {
         return "retimed " + std::to_string(e.request) + (e.error ? e.error->message : "");
     }
+    std::string operator()(const CommandStored& e) const { return "stored " + e.machine.str(); }
     std::string operator()(const Malformed&) const { return "malformed"; }
     std::string operator()(const RosterChanged& e) const { return "changed " + e.member.id.hex(); }
     std::string operator()(const ClientOpened& e) const {

@@ -7,16 +7,24 @@
 namespace quorate::wire {
 namespace {
 
-TEST(Protocol, FramesOfLevel1AreReadAsTheyWereMeant) {
+void expect_frames_read_as_meant(const std::string& file, const std::vector<Body>& bodies) {
     std::vector<std::string> written;
-    for (const Body& body : all_bodies()) written.push_back(encode(frame_of(body)).str());
-    const std::vector<std::string> kept = kept_bytes("1/frames.txt", written);
+    for (const Body& body : bodies) written.push_back(encode(frame_of(body)).str());
+    const std::vector<std::string> kept = kept_bytes(file, written);
     for (std::size_t i = 0; i < kept.size(); ++i) {
         const auto read = decode(Payload(kept[i]), group_name);
         const auto* frame = std::get_if<Frame>(&read);
         ASSERT_NE(frame, nullptr) << "frame " << i;
         EXPECT_EQ(to_hex(encode(*frame).view()), to_hex(written[i])) << "frame " << i;
     }
+}
+
+TEST(Protocol, FramesOfLevel1AreReadAsTheyWereMeant) {
+    expect_frames_read_as_meant("1/frames.txt", all_bodies());
+}
+
+TEST(Protocol, FramesOfLevel4AreReadAsTheyWereMeant) {
+    expect_frames_read_as_meant("4/frames.txt", bodies_of_level_4());
 }
 
 }  // namespace

@@ -182,6 +182,13 @@ inline std::vector<ElectionRecord> elections() {
     return {record, {}};
 }
 
+inline std::vector<Body> bodies_of_level_4() {
+    const base::BlockVersion version{{1'700'000'000, 7}, 54};
+    return {MirrorRequest{"pid", version, 4096, base::Nanos(55)},
+            MirrorBlock{"pid", version, base::Nanos(-56), 5, Payload("state")},
+            MirrorBlock{"pid", version, base::Nanos(57), 5000, {}}};
+}
+
 inline std::vector<Body> all_bodies() {
     std::vector<Body> bodies = {
         Hello{introduction(), standing(), spec(), 42, contacts()},
@@ -228,6 +235,7 @@ inline std::vector<Body> all_bodies() {
     bodies.push_back(Inspect{Inspect::Subject::polls, 52, "tcp://10.0.0.9:1"});
     bodies.push_back(Inspection{52, "relay 9", poll_records()});
     bodies.push_back(Inspection{53, "relay 9", whole_status()});
+    for (Body& body : bodies_of_level_4()) bodies.push_back(std::move(body));
     return bodies;
 }
 

@@ -1,0 +1,241 @@
+// The replicated storage of user state machines: commands, checkpoints and snapshots.
+#include <gtest/gtest.h>
+
+#include "consensus/state_parser.h"
+#include "group_story.h"
+#include "tests/protocol/kept_bytes.h"
+
+namespace quorate::consensus {
+namespace {
+
+using CheckpointStep = ControlMachine::Step;
+using CheckpointPhase = Checkpoint::Phase;
+
+/// Three members, of which each has attached a replica of "table" after one command.
+class UserMachineStorage : public ::testing::Test {
+protected:
+    UserMachineStorage() {
+        group.apply(RaiseLevel{level_of_machines});
+        submit("first");
+        step(1, CheckpointStep::decide);
+        attach_all();
+    }
+    void attach_all() {
+        for (std::uint64_t who = 1; who <= 3; ++who) step(who, CheckpointStep::attach);
+    }
+
+    OrderedMessage message(std::string_view command, std::string_view name = "table") {
+        const AddressedCommand addressed{name, command};
+        std::string data(addressed.size(), 'x');
+        addressed.write(data.data());
+        return {.from = member(1),
+                .request = ++request,
+                .sent_ns = 77,
+                .data = Payload(std::move(data)),
+                .for_machine = true};
+    }
+    std::optional<Error> submit(std::string_view command, std::string_view name = "table") {
+        const Effects effects = group.apply(message(command, name));
+        return only<CommandStored>(effects)->error;
+    }
+    void step(std::uint64_t who, CheckpointStep step) {
+        group.apply(ControlMachine{member(who), "table", step, checkpoint().id});
+    }
+    void report(std::uint64_t who, SnapshotReport report) {
+        report.has_snapshot = true;
+        report.state_bytes = report.total_bytes = 6;
+        group.apply(
+            ControlMachine{member(who), "table", CheckpointStep::report, checkpoint().id, report});
+    }
+    void upload(std::uint64_t who, std::uint64_t offset, const std::string& data) {
+        group.apply(ControlMachine{member(who),
+                                   "table",
+                                   CheckpointStep::upload,
+                                   checkpoint().id,
+                                   {},
+                                   offset,
+                                   Payload(data)});
+    }
+    /// Runs a checkpoint up to its decision. Returns the chosen member, or 0 if there is none.
+    std::uint64_t chosen_from(const std::vector<SnapshotReport>& reports) {
+        step(1, CheckpointStep::abandon);
+        attach_all();
+        step(1, CheckpointStep::open);
+        for (std::size_t i = 0; i < reports.size(); ++i) report(i + 1, reports[i]);
+        step(1, CheckpointStep::decide);
+        return checkpoint().chosen ? checkpoint().chosen->replica.low : 0;
+    }
+    static SnapshotReport with(std::uint64_t checksum, std::uint64_t failures = 0) {
+        return {.replica = {}, .failures = failures, .checksum = checksum};
+    }
+
+    const UserMachine& table() const { return *group.machine.user_machines().find("table"); }
+    const Checkpoint& checkpoint() const { return table().control->checkpoint; }
+    std::vector<std::string> commands() const {
+        std::vector<std::string> all;
+        for (std::uint64_t at = table().commands.begin(); at < table().commands.end();) {
+            const std::string_view bytes = table().commands.from(at);
+            const CommandRecord record = CommandRecord::read(bytes.data());
+            all.emplace_back(bytes.substr(CommandRecord::header_bytes, record.command_bytes));
+            at += record.size();
+        }
+        return all;
+    }
+    /// Leaves a snapshot, commands on both sides of a checkpoint, and half an upload.
+    void fill_every_section() {
+        chosen_from({with(1)});
+        upload(1, 0, "older!");
+        submit("before");
+        chosen_from({with(2), with(3)});
+        submit("");
+        upload(1, 0, "new");
+        submit("of another", "second");
+    }
+
+    GroupStory group{3};
+    std::uint64_t request = 0;
+};
+
+TEST_F(UserMachineStorage, StoresARepeatedCommandOnce) {
+    OrderedMessage again = message("second");
+    group.apply(again);
+    const std::uint64_t index = group.index;
+    again.again = true;
+    const Effects effects = group.apply(again);
+    EXPECT_EQ(only<Repeated>(effects)->index, index);
+    EXPECT_EQ(only<Repeated>(effects)->machine.view(), "table");
+    EXPECT_EQ(commands(), (std::vector<std::string>{"first", "second"}));
+}
+
+TEST_F(UserMachineStorage, IgnoresItsEntriesBelowLevel4) {
+    GroupStory older(3);
+    const Payload before = older.machine.serialize();
+    EXPECT_NE(only<Malformed>(older.apply(message("a"))), nullptr);
+    older.apply(ControlMachine{member(1), "table"});
+    EXPECT_TRUE(older.machine.user_machines().all().empty());
+    EXPECT_EQ(older.machine.serialize().size(), before.size());
+}
+
+TEST_F(UserMachineStorage, ReplacesTheCommandsBeforeACheckpointWithItsSnapshot) {
+    step(2, CheckpointStep::open);
+    const std::uint64_t id = checkpoint().id;
+    submit("later");
+    step(3, CheckpointStep::open);
+    for (const std::uint64_t who : {2, 3, 3}) report(who, with(5));
+    EXPECT_EQ(checkpoint().phase, CheckpointPhase::collecting) << "member 1 has not reported";
+    report(1, with(5));
+    upload(3, 0, "others");
+    upload(2, 3, "gap");
+    upload(2, 0, "too long");
+    upload(2, 0, "abc");
+    upload(2, 0, "abc");
+    EXPECT_EQ(commands().size(), 2u);
+    upload(2, 3, "def");
+    EXPECT_EQ(table().control->snapshot.view(), "abcdef");
+    EXPECT_EQ(table().control->snapshot_id, id);
+    EXPECT_EQ(commands(), std::vector<std::string>{"later"});
+}
+
+TEST_F(UserMachineStorage, ChoosesByExceptionsThenMajorityThenLeadership) {
+    SnapshotReport leader = with(9);
+    leader.leads = true;
+    SnapshotReport doubtful = with(4, 1);
+    doubtful.needs_confirmation = true;
+    EXPECT_EQ(chosen_from({leader, with(2), with(2)}), 2u);
+    EXPECT_EQ(chosen_from({with(1), with(2), leader}), 3u);
+    EXPECT_EQ(chosen_from({with(1), with(2), with(3)}), 1u);
+    EXPECT_EQ(chosen_from({with(1, 1), with(1, 1), with(3)}), 3u);
+    EXPECT_EQ(chosen_from({doubtful, doubtful}), 1u);
+    EXPECT_EQ(chosen_from({doubtful}), 0u);
+    EXPECT_EQ(checkpoint().phase, CheckpointPhase::abandoned);
+}
+
+TEST_F(UserMachineStorage, DoesNotWaitForAReplicaThatHasLeftOrWasSilent) {
+    step(1, CheckpointStep::open);
+    report(1, with(5));
+    report(2, with(5));
+    group.leave(3);
+    ASSERT_EQ(checkpoint().phase, CheckpointPhase::uploading);
+    upload(1, 0, "abc");
+    group.leave(1);
+    EXPECT_EQ(checkpoint().phase, CheckpointPhase::abandoned);
+    EXPECT_EQ(table().upload.size(), 0u);
+    group.join(1);
+    EXPECT_EQ(chosen_from({with(5)}), 1u);
+    EXPECT_EQ(table().control->replicas, std::vector{member(1)});
+}
+
+TEST_F(UserMachineStorage, DecidesWhenTheLastMissingReplicaDetaches) {
+    step(1, CheckpointStep::open);
+    report(1, with(5));
+    step(2, CheckpointStep::detach);
+    EXPECT_EQ(checkpoint().phase, CheckpointPhase::collecting);
+    step(3, CheckpointStep::detach);
+    EXPECT_EQ(checkpoint().phase, CheckpointPhase::uploading);
+}
+
+TEST_F(UserMachineStorage, RejectsAnInvalidNameAndThe65thMachine) {
+    EXPECT_EQ(submit("a", "no name")->code, ErrorCode::bad_argument);
+    for (int i = 2; i <= 64; ++i) EXPECT_FALSE(submit("a", std::to_string(i)));
+    EXPECT_EQ(submit("a", "65")->code, ErrorCode::too_large);
+    EXPECT_FALSE(submit("a"));
+}
+
+TEST_F(UserMachineStorage, ContinuesAnUploadAfterASnapshotInPiecesOfAnySize) {
+    fill_every_section();
+    const std::string whole = group.machine.serialize().str();
+    const GroupStory original = group;
+    for (const std::size_t piece : {std::size_t{1}, std::size_t{7}, whole.size()}) {
+        StateParser parser;
+        for (std::size_t at = 0; at < whole.size(); at += piece) {
+            ASSERT_TRUE(parser.add(std::string_view(whole).substr(at, piece)));
+        }
+        group = original;
+        group.machine = parser.take().value();
+        EXPECT_EQ(group.machine.serialize().view(), whole);
+        upload(1, 3, "est");
+        EXPECT_EQ(table().control->snapshot.view(), "newest");
+        EXPECT_EQ(commands(), std::vector<std::string>{""});
+    }
+}
+
+TEST_F(UserMachineStorage, RejectsASnapshotThatEndsWithinItsMachines) {
+    fill_every_section();
+    const std::string whole = group.machine.serialize().str();
+    const std::size_t for_witness = group.machine.serialize_beginning().size();
+    EXPECT_TRUE(StateMachine::restore(Payload(whole.substr(0, for_witness)))
+                    ->user_machines()
+                    .all()
+                    .empty());
+    for (std::size_t size = for_witness + 1; size < whole.size(); ++size) {
+        EXPECT_FALSE(StateMachine::restore(Payload(whole.substr(0, size)))) << size;
+    }
+}
+
+TEST_F(UserMachineStorage, ReadsTheSnapshotSampleOfLevel4) {
+    fill_every_section();
+    const std::string written = group.machine.serialize().str();
+    const auto read = StateMachine::restore(Payload(kept_bytes("4/snapshot.txt", {written}).at(0)));
+    ASSERT_TRUE(read);
+    group.machine = *read;
+    EXPECT_EQ(table().control->snapshot.view(), "older!");
+    EXPECT_EQ(table().upload.whole().view(), "new");
+    EXPECT_EQ(commands(), (std::vector<std::string>{"before", ""}));
+    EXPECT_EQ(checkpoint().reports.at(1).checksum, 3u);
+}
+
+TEST_F(UserMachineStorage, KeepsIndexesIncreasingInTheNextIncarnation) {
+    fill_every_section();
+    const std::uint64_t last = group.index;
+    const UserMachines carried = group.machine.user_machines().carried_over(last);
+    group = GroupStory(3);
+    group.machine.take_user_machines(carried);
+    EXPECT_EQ(group.machine.level(), level_of_machines);
+    EXPECT_FALSE(checkpoint().is_running());
+    const std::uint64_t end = table().commands.end();
+    submit("next");
+    EXPECT_EQ(CommandRecord::read(table().commands.from(end).data()).index, last + 1);
+}
+
+}  // namespace
+}  // namespace quorate::consensus
