@@ -22,7 +22,7 @@ def _in_python(comment: str) -> str:
     Drops indented lines (C++ examples). Also drops the sentence "Use it only on the component's thread.", because any
     Python thread may make any call. Replaces C++ spellings such as `::` and `null` with Python's.
     """
-    text = re.sub(r"(?m)^  .*\n", "", comment)
+    text = re.sub(r"(?m)^(- .*\n(?:  .*\n)*)|^  .*\n", r"\1", comment)  # keeps a list item's continuation lines
     text = re.sub(r"\s*" + r"\s+".join(r"Use it only on the component's thread\.".split()), "", text)
     text = text.replace("::", ".").replace("await()", "wait()")
     return re.sub(r"\bnull\b", "None", re.sub(r"\n{3,}", "\n\n", text)).strip()
