@@ -15,6 +15,7 @@ LEFT_OUT = {
     "Done": "mapped to None",
     "Node::Children": "mapped to a list",
     "Queue::Priority": "mapped to an int",
+    "StateMachine": "by_hand.py defines it as an abstract base class",
 }
 
 # Classes that by_hand.py defines as subclasses of built-in types: Exception, int and str.
@@ -32,7 +33,7 @@ RENAMED = {"await": "wait", "from": "from_"}
 
 # Names of the fields, parameters and functions whose strings may hold binary data. Python receives these strings as
 # bytes instead of str.
-BYTES = {"data", "topic"}
+BYTES = {"command", "data", "topic"}
 
 # Names of string fields that repr() omits, to keep secrets out of logs.
 SECRETS = {"secret_key", "token", "key_password", "trust_password", "super_digest"}
@@ -59,12 +60,18 @@ WAITING = {
     "repair_data",
 }
 
+# Functions that call state machines, besides dispatch() and await(). See raising_deferred() in native/interpreter.h.
+RUNS_MACHINES = {"Group::next_event"}
+
+# Functions that any thread may call in C++, besides those that is_for_any_thread() recognizes by their signature.
+THREAD_SAFE = {"Lock::held", "Mirror::info", "Mirror::publish", "Mirror::read", "Replicated::is_current"}
+
 
 def is_for_any_thread(owner: str, name: str, returns: str, is_const: bool) -> bool:
     """Returns whether the binding treats the C++ function as thread-safe, and calls it without locking the component.
 
     See Turn in native/component.h.
     """
-    if owner in ("Group", "Registry") and returns == "Request":
+    if owner in ("Group", "Registry", "Replicated") and returns == "Request":
         return True
-    return (owner == "Group" and is_const) or (owner, name) == ("Lock", "held")
+    return (owner == "Group" and is_const) or f"{owner}::{name}" in THREAD_SAFE

@@ -15,6 +15,8 @@ _SIMPLE = {
     "std::chrono::steady_clock::time_point": "float",
     "std::string": "str",
     "std::string_view": "str",
+    "std::span<const std::byte>": "ReadableBuffer",
+    "std::span<std::byte>": "WriteableBuffer",
     "Payload": "bytes",
     "void": "None",
     "Done": "None",
@@ -58,6 +60,8 @@ class Types:
             return Type("*", (self.parse(bare[:-1], scope),), text)
         name, _, rest = bare.partition("<")
         inside = rest.removesuffix(">")
+        if name == "std::span":
+            return Type(bare, (), f"Buffer<{inside}>")
         if scope.full_name(name) in {*self.scopes, *self.aliases, *table.LEFT_OUT}:
             name = scope.full_name(name)
         if name in self.aliases and name not in self.ids and name not in ("Duration", "Event"):

@@ -14,7 +14,8 @@ from .types import Type, Types, python_name
 class NativeWriter:
     def __init__(self, types: Types) -> None:
         self.types = types
-        self.given = {"ErrorCode"}  # types that Python passes to C++, including the types nested in them
+        # Types that Python passes to C++, including the types nested in them. python/native reads the initial ones.
+        self.given = {"ErrorCode", "ReplicatedOptions"}
         self.made: set[str] = set()  # types that C++ returns by value or passes to a handler
         self.declarations: list[str] = []
         self.definitions: list[str] = []
@@ -112,6 +113,8 @@ class NativeWriter:
             for each in function.parameters
             if self.types.parse(each.type, scope).name == "std::function" and not call.may_be_none(each)
         ]
+        returns = self.types.parse(function.returns or scope.name, scope)
+        is_thread_safe = table.is_for_any_thread(scope.name, function.name, returns.name, function.is_const)
         objects, arguments, handles = [], [], []
         for source, name, type in given:
             self._is_given(type)
@@ -121,7 +124,10 @@ class NativeWriter:
             if type.name != "std::function" and (stands_on or type.name == "Node"):
                 handles.append(source)
             if self.types.kind(type.name) == "class" and (name == "self" or source in handles):
-                objects.append(f'auto the_{name} = object_of<{type.name}>({source}, "{name}");')
+                # A call without the component's lock must not share ownership. If another thread closed the object
+                # while the result is converted, this call would destroy it.
+                borrow = ".get()" * is_thread_safe
+                objects.append(f'auto the_{name} = object_of<{type.name}>({source}, "{name}"){borrow};')
                 arguments.append(f"*the_{name}")
             elif name == "done" and function.returns == "Request":
                 values.append(f"Asking asking({source});")
@@ -133,14 +139,13 @@ class NativeWriter:
         if call.full_name == "Group::set_actuator":
             values = ["auto the_actuator = read_actuator(given_actuator);"]
 
-        returns = self.types.parse(function.returns or scope.name, scope)
         if function.returns and function.returns[-1] not in "&*":
             self.made |= {each.spelled for each in (returns, *returns.arguments)}
         lines = []
         if handles and function.is_const and returns.name == "bool":
             lines.append("if (has_ended(self)) return py::bool_(false);")
         makes = any(self.types.kind(each) == "class" for each in returns.names() - table.PLAIN)
-        if table.is_for_any_thread(scope.name, function.name, returns.name, function.is_const):
+        if is_thread_safe:
             lines.append("const Turn turn(Turn::not_needed, {self});")
         elif handles or makes:
             lines.append(f"const Turn turn(Turn::needed, {{{', '.join(handles)}}});")
@@ -162,6 +167,8 @@ class NativeWriter:
         expression = f"{callee}({', '.join(arguments[call.has_self :])})"
         if call.full_name in table.WAITING:
             expression = f"without_gil([&] {{ return {expression}; }})"
+        if call.full_name in table.RUNS_MACHINES:
+            expression = f"raising_deferred([&] {{ return {expression}; }})"
         if returns.name == "void":
             return [f"{expression};", "return py::none();"]
         if call.function.returns == f"{scope.name}&":

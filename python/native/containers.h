@@ -132,6 +132,7 @@ void read(py::handle from, std::function<Answer(Arguments...)>& handler, const c
     const SharedObject function = read_function(from, what);
     if (!function) return;
     handler = [=](Arguments... arguments) {
+        const WithGil locked;  // Group::await() runs the handlers of a Replicated without the GIL
         if (!handlers_may_run()) return Answer();
         const py::object answer =
             run_handler(function, {to_handler(std::forward<Arguments>(arguments))...});

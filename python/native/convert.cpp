@@ -281,6 +281,18 @@ void read(py::handle from, const Group*& group, const char* what) {
     group = object_of<Group>(from, what).get();
 }
 
+py::object read_buffer(py::handle from, bool writable, const char* what) {
+    if (PyObject_CheckBuffer(from.ptr()) != 0) {
+        py::object view = checked(PyMemoryView_FromObject(from.ptr()));
+        const Py_buffer* buffer = PyMemoryView_GET_BUFFER(view.ptr());
+        const bool is_contiguous = PyBuffer_IsContiguous(buffer, 'C') != 0;
+        if (is_contiguous && (!writable || buffer->readonly == 0)) return view;
+    }
+    wrong_type(from, what,
+               writable ? "a writable, contiguous buffer such as a bytearray"
+                        : "a contiguous bytes-like object");
+}
+
 SharedObject read_function(py::handle from, const char* what) {
     if (from.is_none()) return nullptr;
     if (PyCallable_Check(from.ptr()) == 0) wrong_type(from, what, "a function");

@@ -10,8 +10,10 @@
 #include <concepts>
 #include <limits>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <typeinfo>
 
 #include "python/native/component.h"
@@ -142,6 +144,23 @@ void read(py::handle from, const Group*& group, const char* what);
 void read(py::handle from, LogSink& sink, const char* what);
 void read(py::handle from, std::function<void(Registration&)>& add, const char* what);
 void read(py::handle from, ErrorCode& value, const char* what);  // generated
+
+/// The memory of a bytes-like object, which cannot be resized or freed while `view` exists.
+template <class Byte>
+struct Buffer {
+    py::object view;
+    operator std::span<Byte>() const {
+        const Py_buffer& buffer = *PyMemoryView_GET_BUFFER(view.ptr());
+        return {static_cast<Byte*>(buffer.buf), static_cast<std::size_t>(buffer.len)};
+    }
+};
+/// Returns a memoryview of `from`, which must be a contiguous bytes-like object.
+py::object read_buffer(py::handle from, bool writable, const char* what);
+template <class Byte>
+void read(py::handle from, Buffer<Byte>& buffer, const char* what) {
+    buffer.view = read_buffer(from, !std::is_const_v<Byte>, what);
+}
+
 /// Returns a reference to the callable `from`, or null if `from` is None.
 SharedObject read_function(py::handle from, const char* what);
 /// Throws TypeError if `from` is None. Used for callbacks that C++ calls without a null check.

@@ -67,6 +67,10 @@ void check_signals() {
     if (PyErr_CheckSignals() != 0) throw py::error_already_set();
 }
 
+void defer_exception() {
+    if (!deferred_exception) deferred_exception = std::current_exception();
+}
+
 SharedObject keep(py::handle object) {
     return {object.inc_ref().ptr(), drop};
 }

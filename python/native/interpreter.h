@@ -8,8 +8,11 @@
 
 #include <pybind11/pybind11.h>
 
+#include <exception>
 #include <initializer_list>
 #include <memory>
+#include <optional>
+#include <utility>
 
 namespace quorate::python {
 
@@ -52,6 +55,27 @@ py::object call(py::handle function, std::initializer_list<py::handle> arguments
 /// Runs the Python handlers of pending signals, and throws any exception that they raise, such as
 /// KeyboardInterrupt.
 void check_signals();
+
+/// The exception that this thread's innermost raising_deferred() will throw, or null.
+inline thread_local std::exception_ptr deferred_exception;
+/// Stores the exception that is being handled for raising_deferred(), unless one is already stored.
+void defer_exception();
+/// Returns `step()`, or throws the first exception that `step` deferred or threw. The library
+/// catches all exceptions of a state machine, so a KeyboardInterrupt must take this path to the
+/// caller.
+template <class Step>
+auto raising_deferred(Step step) {
+    const std::exception_ptr outer = std::exchange(deferred_exception, nullptr);
+    std::optional<decltype(step())> result;
+    try {
+        result.emplace(step());
+    } catch (const std::exception&) {
+        defer_exception();
+    }
+    if (const auto raised = std::exchange(deferred_exception, outer))
+        std::rethrow_exception(raised);
+    return std::move(*result);
+}
 
 /// A reference to a Python object that any thread may copy or destroy, with or without the GIL.
 /// Destruction never waits for the GIL, because the caller may hold a library mutex that the GIL's

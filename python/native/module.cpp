@@ -10,6 +10,7 @@
 #include <limits>
 
 #include "python/native/containers.h"
+#include "python/native/state_machine.h"
 #include "quorate/version.h"
 
 namespace quorate::python {
@@ -59,7 +60,8 @@ std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
             const auto coordinator = object_of<Coordinator>(self, "self");
             turn.component().count_dispatch();
             deliver_log(turn.component());
-            if (const std::size_t handled = coordinator->dispatch({}, limit)) return handled;
+            const auto run = [&] { return coordinator->dispatch({}, limit); };
+            if (const std::size_t handled = raising_deferred(run)) return handled;
             descriptor = coordinator->descriptor();
         }
         const Duration left = deadline - Clock::now();
@@ -104,7 +106,13 @@ py::object wait(py::handle self, py::handle request, py::handle timeout) {
         {
             const Turn turn(Turn::needed, {self});
             const Duration left = std::clamp<Duration>(deadline - Clock::now(), {}, longest);
-            if (!*outcome) *outcome = await_outcome(*object_of<Group>(self, "self"), number, left);
+            // Store the outcome before a deferred exception is raised, so that the caller can
+            // wait for the request again.
+            raising_deferred([&] {
+                if (!*outcome)
+                    *outcome = await_outcome(*object_of<Group>(self, "self"), number, left);
+                return Done{};
+            });
         }
         if (const KnownOutcome& known = *outcome) {
             if (known->error) raise(*known->error);
@@ -141,6 +149,7 @@ PYBIND11_MODULE(_native, module) {
     module.def("dispatch", dispatch);
     module.def("wait", wait);
     module.def("children", children);
+    module.def("replicate", replicate);
     module.def("has_ended", has_ended);
     module.def("is_in_handler", is_in_handler);
     module.def("close", [](py::handle object) {

@@ -27,7 +27,7 @@ def public_functions() -> set[str]:
 def test_each_public_function_has_a_counterpart_or_a_reason() -> None:
     headers = "".join((ROOT / "include/quorate" / each).read_text() for each in TABLE["LEFT_OUT"] if "." in each)
     left_out = {*TABLE["LEFT_OUT"], *re.findall(r"(?m)^(?:struct |class |[^ /].* (?=\w+\())(\w+)", headers)}
-    functions = public_functions() - {"Group::impl", "Group::publish_view"}  # they are private
+    functions = public_functions() - {"Group::impl", "Group::publish_view", "Replicated::submit_view"}  # private
     assert len(functions) > 150 and "Group::send_vote" in functions
     missing = []
     for name in sorted(functions):
