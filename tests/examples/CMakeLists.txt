@@ -9,6 +9,14 @@ if(example_tests)
   add_dependencies(examples_test quorate_examples)
 endif()
 
+# Members that only the tests run. They are placed beside the examples, where members.h starts programs.
+foreach(program ledger_member mirror_member)
+  add_executable(${program} ${program}.cpp)
+  target_link_libraries(${program} PRIVATE quorate::quorate test_flags)
+  set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/examples)
+  add_dependencies(examples_test ${program})
+endforeach()
+
 # control_loop under RealtimeSanitizer. The sanitizer intercepts calls into the C library, so only the example needs
 # clang. The usual compiler links it with clang's runtime and with the library as it was built.
 target_compile_definitions(examples_test PRIVATE QUORATE_RTSAN_SUPPRESSIONS="${CMAKE_CURRENT_SOURCE_DIR}/rtsan.supp")

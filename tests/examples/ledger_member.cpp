@@ -1,0 +1,160 @@
+// A member for replicated_processes_test.cpp. It replicates a list of keys, to which each command
+// adds a unique key, so the list shows every lost or duplicated command.
+//
+//   ledger_member NAME [data=DIRECTORY] [refound] [mailbox] [SEED...]
+//
+// Instructions on standard input:
+//   flow    submits commands continuously, and prints "ack KEY REPLY {first | retry}" for each
+//   burst   submits 8 commands at once, then prints "submitted"
+//   pause   stops the flow, and prints "idle" once every command has an outcome
+//   dump    prints "ledger KEY..." after a sync()
+//   block   prints "blocked", and does not dispatch until the next line arrives
+#include <quorate/quorate.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <iostream>
+#include <utility>
+
+#include "input_line.h"
+
+namespace {
+
+using namespace std::chrono_literals;
+using quorate::ErrorCode;
+using Clock = std::chrono::steady_clock;
+
+struct Ledger : quorate::StateMachine {
+    std::string keys;  ///< Each key follows a space.
+    std::ptrdiff_t count = 0;
+
+    /// Returns the position of the added key, counted from 1.
+    std::string apply(std::string_view command, const quorate::CommandInfo&) override {
+        keys += command.substr(std::string_view("add").size());
+        return std::to_string(++count);
+    }
+    std::string snapshot() const override { return keys; }
+    void restore(std::string_view snapshot) override {
+        keys = snapshot;
+        count = std::ranges::count(keys, ' ');
+        if (count > 0) std::cout << "restored\n";
+    }
+};
+
+/// Submits commands, and retries each one with an unknown outcome until the outcome is final.
+class Submitter {
+public:
+    Submitter(quorate::Replicated& replica, const std::string& name)
+        : replica_(replica), prefix_(name + '.' + std::to_string(getpid()) + '.') {}
+
+    std::size_t unfinished() const { return in_flight_ + to_retry_.size(); }
+    void submit() {
+        const std::string key = prefix_ + std::to_string(++submitted_);
+        if (replica_.submit("add " + key, completion({key, 0}))) ++in_flight_;
+    }
+    void retry() {
+        for (const Command& command : std::exchange(to_retry_, {})) {
+            if (replica_.retry(command.first_attempt, completion(command))) {
+                ++in_flight_;
+            } else {
+                to_retry_.push_back(command);
+            }
+        }
+    }
+
+private:
+    struct Command {
+        std::string key;
+        quorate::RequestId first_attempt = 0;  ///< 0 until that attempt has failed
+    };
+
+    quorate::Completion completion(const Command& command) {
+        return [this, command](const quorate::RequestDone& done) { finish(command, done); };
+    }
+    void finish(const Command& command, const quorate::RequestDone& done) {
+        --in_flight_;
+        const bool is_retry = command.first_attempt != 0;
+        if (done.ok()) {
+            std::cout << "ack " << command.key << ' ' << done.data.view()
+                      << (is_retry ? " retry\n" : " first\n");
+            return;
+        }
+        const ErrorCode code = done.error->code;
+        const bool was_rejected = code == ErrorCode::no_leader || code == ErrorCode::no_quorum ||
+                                  code == ErrorCode::would_block;
+        // A rejected retry leaves the outcome of the first attempt unknown.
+        if (code == ErrorCode::unknown_outcome || (is_retry && was_rejected)) {
+            to_retry_.push_back({command.key, is_retry ? command.first_attempt : done.request});
+        } else if (was_rejected) {
+            std::cout << "rejected " << command.key << '\n';
+        } else {
+            std::cout << "failed " << command.key << ' ' << to_string(code) << '\n';
+        }
+    }
+
+    quorate::Replicated& replica_;
+    const std::string prefix_;
+    std::uint64_t submitted_ = 0;
+    std::size_t in_flight_ = 0;
+    std::vector<Command> to_retry_;
+};
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    if (argc < 2) return 64;
+    quorate::GroupSpec spec{.size = 3, .refound_after = std::nullopt};
+    // With a short log, a member that falls behind catches up from a Raft snapshot.
+    quorate::MemberOptions options{.beacon = "", .kept_entries = 100};
+    for (const std::string& argument : std::vector<std::string>(argv + 2, argv + argc)) {
+        if (argument.starts_with("data=")) {
+            options.data_dir = argument.substr(5);
+            spec = {.size = 3, .durable = true};
+        } else if (argument == "refound") {
+            spec.refound_after = 2s;
+        } else if (argument == "mailbox") {
+            options.mailbox_events = 16;
+        } else {
+            options.seeds.push_back(argument);
+        }
+    }
+    std::setvbuf(stdout, nullptr, _IOLBF, 0);
+    quorate::Coordinator coordinator{{.component = argv[1]}};
+    quorate::Group& group = coordinator.join_group("ledger", "A", spec, options);
+    std::cout << argv[1] << " listens at " << group.status().endpoint << '\n';
+    group.on_leader_elected([](const auto& e) { std::cout << "leader " << e.name << '\n'; });
+    group.on_member_left([](const auto& e) { std::cout << "left " << e.name << '\n'; });
+    group.on_events_lost([](const auto&) { std::cout << "events lost\n"; });
+    group.on_seats([](const auto& seats) { std::cout << "voters " << seats.voters << '\n'; });
+
+    Ledger ledger;
+    quorate::Replicated replica{group, "ledger", ledger, {.snapshot_after_bytes = 1024}};
+    replica.on_error([](const auto& e) { std::cout << "error " << to_string(e.code) << '\n'; });
+    Submitter submitter(replica, argv[1]);
+
+    std::string mode;
+    for (std::string line; line != "quit"; line = quorate::blackbox::read_input_line(0)) {
+        if (line == "block") {
+            std::cout << "blocked\n";
+            quorate::blackbox::read_input_line(-1);
+        } else if (line == "burst") {
+            for (int i = 0; i < 8; ++i) submitter.submit();
+            std::cout << "submitted\n";
+        } else if (!line.empty()) {
+            mode = line;
+        }
+        const auto next = Clock::now() + 5ms;
+        while (Clock::now() < next) coordinator.dispatch(next - Clock::now());
+        submitter.retry();
+        if (mode == "flow" && submitter.unfinished() < 8) {
+            submitter.submit();
+            group.send("noise");  // Commands cause no events at other members, but messages do.
+        } else if (mode == "pause" && submitter.unfinished() == 0) {
+            std::cout << "idle\n";
+            mode.clear();
+        } else if (mode == "dump" && group.await(replica.sync()) && replica.is_current()) {
+            std::cout << "ledger" << ledger.keys << '\n';
+            mode.clear();
+        }
+    }
+}
