@@ -11,6 +11,7 @@
 #include <new>
 
 #include "tests/sim/core/seed_run.h"
+#include "tests/sim/world/profile.h"
 #include "tests/sim/world/seed_run.h"
 
 namespace quorate::sim {
@@ -59,6 +60,7 @@ struct Report {
 template <class World>
 void work(Report<World>& report, std::uint64_t from, const Range& range) {
     for (std::uint64_t seed = from; seed < range.first + range.count; seed += range.jobs) {
+        if (range.only_machines && !has_user_machines(seed)) continue;
         report.current = seed;
         const auto verdict = World::run(seed);
         report.tally.add(World::tally(verdict));

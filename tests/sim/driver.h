@@ -13,6 +13,7 @@ struct Range {
     std::uint64_t first = 1;
     std::uint64_t count = 100;
     unsigned jobs = 2;
+    bool only_machines = false;  ///< skip the seeds without user state machines
 };
 
 /// Each prints a failing seed when it fails, and returns the sum over all seeds.

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "tests/runs.h"
+#include "tests/sim/world/profile.h"
 #include "tests/sim/world/seed_run.h"
 
 namespace quorate::sim {
@@ -63,6 +64,21 @@ TEST(Seeds, the_first_ones_of_durable_groups_keep_all_rules) {
     // One seed of five has any.
     if (seeds >= 40) {
         EXPECT_GT(total.outdated, 0u);
+    }
+}
+
+TEST(Seeds, TheFirstSeedsWithUserMachinesPass) {
+    for (const auto run : {run_seed, run_durable_seed}) {
+        Counters total;
+        for (std::uint64_t seed = 1; total.seeds < runs(16); ++seed) {
+            if (!has_user_machines(seed)) continue;
+            const Verdict verdict = run(seed, {});
+            EXPECT_TRUE(verdict.ok()) << verdict.describe();
+            total.add(verdict.counters);
+        }
+        EXPECT_GT(total.commands, 20 * total.seeds);
+        EXPECT_GT(total.restores, total.seeds);
+        EXPECT_GT(total.blocks, 20 * total.seeds);
     }
 }
 

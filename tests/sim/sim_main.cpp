@@ -6,6 +6,7 @@
 // Worlds: groups are GroupLoops on a simulated network, default those of default groups, durable
 // those that keep all on simulated disks, core are Raft cores with such disks; all by default.
 // --require-coverage: a branch of the core's world that was never reached is a failure.
+// --only-machines: skip the seeds of the range that run no user state machines.
 // Exit status: 0 every rule held, 1 a seed failed, 64 bad usage.
 #include <chrono>
 #include <cstdio>
@@ -37,7 +38,7 @@ struct Arguments {
                  "quorate_sim: %s\n"
                  "usage: quorate_sim [--world groups|default|durable|core|all] [--seeds N] "
                  "[--first S] [--jobs J]\n"
-                 "                   [--require-coverage] | --seed S [--trace]\n",
+                 "                   [--require-coverage] [--only-machines] | --seed S [--trace]\n",
                  problem.c_str());
     std::exit(64);
 }
@@ -72,6 +73,10 @@ Arguments parse(int argc, char** argv) {
         }
         if (option == "--require-coverage") {
             arguments.require_coverage = true;
+            continue;
+        }
+        if (option == "--only-machines") {
+            arguments.range.only_machines = true;
             continue;
         }
         const char* text = i + 1 < argc ? argv[++i] : nullptr;

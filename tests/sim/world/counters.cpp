@@ -8,7 +8,7 @@ namespace quorate::sim {
 namespace {
 using Field = std::pair<std::uint64_t Counters::*, const char*>;
 
-constexpr std::array<Field, 33> told = {{
+constexpr std::array<Field, 37> told = {{
     {&Counters::elections, "elections"},
     {&Counters::cuts, "cuts"},
     {&Counters::pauses, "pauses"},
@@ -40,6 +40,10 @@ constexpr std::array<Field, 33> told = {{
     {&Counters::ordered, "ordered messages"},
     {&Counters::messages, "messages"},
     {&Counters::messages_lost, "lost and told"},
+    {&Counters::commands, "commands applied"},
+    {&Counters::restores, "replicas restored"},
+    {&Counters::replica_faults, "replica faults"},
+    {&Counters::blocks, "mirrored blocks"},
     {&Counters::frames, "frames"},
     {&Counters::forged, "forged frames"},
 }};

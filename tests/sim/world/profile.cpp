@@ -132,6 +132,11 @@ void draw_retiming(base::Random& random, Profile& profile) {
 
 }  // namespace
 
+bool has_user_machines(std::uint64_t seed) {
+    // The multiplier is chosen so that the seeds pinned for other bugs are not selected.
+    return static_cast<std::uint32_t>(seed * 0x9fb0bfadU) % 97 < 16;
+}
+
 Profile draw_profile(std::uint64_t seed) {
     base::Random random(seed * 0x9e3779b97f4a7c15ULL + 1);
     Profile profile;
@@ -189,6 +194,12 @@ Profile draw_profile(std::uint64_t seed) {
     profile.renumbers = seed % 19 == 4;
     // One seed in four is of members that serve clients, too.
     if (seed % 4 == 1) profile.outside_clients = 1 + seed % 5;
+    if (has_user_machines(seed)) {
+        profile.user_machines = random.one_in(2) ? 1 : 2;
+        if (random.one_in(2)) profile.old_level = consensus::level_of_machines - 1;
+        // Each chunk of an uploaded snapshot is a log entry, so tiny chunks would flood the log.
+        profile.compaction.chunk_bytes = std::max<std::size_t>(profile.compaction.chunk_bytes, 500);
+    }
     return profile;
 }
 
@@ -227,6 +238,7 @@ Profile draw_default_profile(std::uint64_t seed) {
     }
     profile.resize_to = 0;
     profile.other_timing.reset();
+    profile.user_machines = 0;
     profile.witnesses = 0;
     profile.mutes_candidates = false;
     for (const Fault fault : {Fault::strand, Fault::interrupt_state, Fault::shuttle}) {

@@ -65,6 +65,9 @@ struct Profile {
     bool preferences = false;  ///< members differ in their wish to lead
     /// Each machine's first process is of the first version, and all after it are of this one.
     bool updates = false;
+    std::uint16_t old_level = 1;  ///< with `updates`: the protocol level of the first version
+    /// The number of user state machines. If it is not 0, there is a mirror too (replication.h).
+    std::uint32_t user_machines = 0;
     std::uint32_t anchors =
         1;  ///< machines that never change their endpoint and are everybody's seeds
     bool renumbers = false;     ///< machines get other addresses (renumbering.h)
@@ -116,6 +119,8 @@ struct Profile {
     std::string describe() const;
 };
 
+/// Returns whether the seed runs user state machines and a mirror, as about one seed in six does.
+bool has_user_machines(std::uint64_t seed);
 Profile draw_profile(std::uint64_t seed);
 /// The same for a durable one. Who is one too many comes once there is a group (operator.h).
 Profile draw_durable_profile(std::uint64_t seed);

@@ -10,6 +10,7 @@
 #include "tests/sim/world/outside_clients.h"
 #include "tests/sim/world/put_back.h"
 #include "tests/sim/world/renumbering.h"
+#include "tests/sim/world/replication.h"
 #include "tests/sim/world/settling.h"
 #include "tests/sim/world/workload.h"
 #include "tests/sim/world/world.h"
@@ -42,15 +43,21 @@ public:
           operator_(world_, seed),
           clients_(world_, seed),
           renumbering_(world_, seed),
-          put_back_(world_, seed) {
-        world_.on_start = [this](Process& process) { workload_.begin(process); };
+          put_back_(world_, seed),
+          replication_(world_, seed) {
+        world_.on_start = [this](Process& process) {
+            workload_.begin(process);
+            replication_.begin(process);
+        };
         world_.on_event = [this](Process& process, const Event& event) {
+            if (replication_.take(process, event)) return;
             workload_.react(process, event);
             settling_.watch(process, event);
         };
         world_.on_turned = [this](Process& process) {
             workload_.turned(process);
             clients_.turned(process);
+            replication_.turned(process);
         };
         world_.on_exit = [this](Node node) { faults_.exited(node); };
     }
@@ -69,9 +76,11 @@ public:
         put_back_.begin();
         world_.scheduler().run_until(profile_.chaos);
         workload_.calm_down();
+        replication_.calm_down();
         hostile_.stop();
         faults_.end();
         settling_.run();
+        replication_.converge([this] { settling_.run(); });
         put_back_.run();
     }
 
@@ -91,6 +100,7 @@ private:
     OutsideClients clients_;
     Renumbering renumbering_;
     PutBack put_back_;
+    Replication replication_;
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "group/thread/action_time.h"
 #include "group/thread/clients_feed.h"
+#include "group/thread/replication_feed.h"
 #include "io/mailbox.h"
 #include "tests/sim/world/names.h"
 
@@ -44,7 +45,13 @@ public:
         known_time_ = time;
         group_time_.set(time);
     }
+    void publish_machines(const io::MachineView& view) override { replication_.publish_view(view); }
+    std::span<const io::LocalReplica> replicas() override { return replication_.replicas(); }
+    std::span<const std::shared_ptr<io::MirrorChannel>> mirrors() override {
+        return replication_.mirrors();
+    }
 
+    group::ReplicationFeed& replication() { return replication_; }
     std::deque<Event>& waiting() { return waiting_; }
     group::ClientsFeed& clients() { return clients_; }
     const GroupStatus& status() const { return status_; }
@@ -70,6 +77,7 @@ private:
     std::uint64_t commit_index_ = 0;
     registry::Tree registry_;
     group::ClientsFeed clients_;
+    group::ReplicationFeed replication_;
     std::uint64_t session_ = 0;
     Nanos session_until_ = base::long_ago;
     base::GroupTime known_time_;

@@ -140,8 +140,9 @@ void World::start(Node node, bool move) {
     Process& process = *machine.process;
     network_.listen(life, node, process.endpoint, profile_.member.link_messages, profile_.beacon);
     group::LoopOptions options = loop_options(node, process);
+    options.level = machine.level;
     // A machine runs the first version, until it is started again.
-    if (profile_.updates && machine.starts++ == 0) options.level = 1;
+    if (profile_.updates && machine.starts++ == 0) options.level = profile_.old_level;
     process.level = options.level;
     io::LogStore::Stored stored;
     if (profile_.is_durable(node)) stored = open_disk(node, process);
@@ -273,6 +274,10 @@ void World::submit(Process& process, io::Command command) {
 
 void World::ask_for_clients(Process& process, io::ClientRequests requests) {
     process.inputs.clients.push_back(std::move(requests));
+    if (!stopped(process.node)) plan_turn(process, scheduler_.now() + random_.between(5us, 50us));
+}
+
+void World::wake_worker(Process& process) {
     if (!stopped(process.node)) plan_turn(process, scheduler_.now() + random_.between(5us, 50us));
 }
 

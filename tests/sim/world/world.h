@@ -57,6 +57,8 @@ public:
     bool is_deployed(Node node) const { return node >= profile_.deployed() || node < deployed_; }
     /// Of the machines that aren't for observers, the first ones.
     void deploy(Node machines) { deployed_ = machines; }
+    /// Sets the newest protocol level that the node's future processes support.
+    void install(Node node, std::uint16_t level) { machines_[node].level = level; }
     /// A running process that leads.
     std::optional<Node> leader();
 
@@ -85,6 +87,8 @@ public:
     void submit(Process& process, io::Command command);
     /// The component has asked for something on behalf of clients (io/clients.h).
     void ask_for_clients(Process& process, io::ClientRequests requests);
+    /// Makes the member's loop run an iteration without a request.
+    void wake_worker(Process& process);
     /// The component doesn't read its events, or does again.
     void set_reading(Process& process, bool reading);
 
@@ -108,6 +112,7 @@ private:
         bool off = false;
         bool power_was_cut = false;  ///< since a process last started
         std::uint32_t starts = 0;
+        std::uint16_t level = consensus::newest_level;
         std::uint32_t host = 0;
         std::uint32_t port = 5000;
     };

@@ -1,0 +1,71 @@
+// Checks the replicas of one user state machine (quorate/state_machine.h).
+//
+// A replica's state is a hash chain over its commands and their CommandInfo, so all states of a run
+// form a tree. Invariant: the states of one incarnation lie on a single path of that tree, and the
+// path contains each acknowledged command exactly once.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "quorate/state_machine.h"
+#include "tests/sim/world/names.h"
+
+namespace quorate::sim {
+
+class ReplicasAgree {
+public:
+    /// The hash of a chain of commands. The initial state is 0.
+    using Hash = std::uint64_t;
+
+    /// In a durable group, acknowledged commands must also outlast their incarnation.
+    explicit ReplicasAgree(bool durable) : durable_(durable) {}
+
+    // `who` names the replica, and `in` is the incarnation that it follows.
+    /// Records that a replica applies `command` to the state `before`, and returns the new state.
+    Hash apply(const std::string& who, IncarnationId in, Hash before, std::string_view command,
+               const CommandInfo& info);
+    /// Checks that `state` is on the incarnation's path, and extends the path if necessary.
+    void observe(const std::string& who, IncarnationId in, Hash state);
+    /// Records that the submitter has learned that `command` is committed at `index`.
+    void acknowledge(IncarnationId in, std::uint64_t index, MemberId sender, std::string command);
+    std::size_t acknowledged() const { return acknowledged_.size(); }
+    /// Checks that `reply` is the state that the command at `index` has produced.
+    void check_reply(const std::string& who, IncarnationId in, std::uint64_t index, Hash reply);
+    /// Checks that `state` includes the first `count` acknowledged commands, except those that a
+    /// reset may have lost.
+    void check_read(const std::string& who, IncarnationId in, Hash state, std::size_t count);
+
+    /// Returns whether `state` equals `earlier` or was derived from it.
+    bool includes(Hash state, Hash earlier) const;
+    /// Returns the largest difference between the timestamp of the command at `index` and that of a
+    /// later command, or zero if there is no such command.
+    Nanos age_of(IncarnationId in, std::uint64_t index);
+
+private:
+    struct Step {
+        Hash before = 0;
+        std::size_t depth = 0;  ///< the number of commands up to and including this one
+        std::string command;
+        CommandInfo info;
+    };
+    struct Acknowledged {
+        IncarnationId in;
+        std::uint64_t index = 0;
+        MemberId sender;
+        std::string command;
+    };
+    /// Returns the state after the incarnation's command at `index`, or 0 if there is none.
+    Hash state_at(IncarnationId in, std::uint64_t index);
+
+    const bool durable_;
+    std::map<Hash, Step> steps_{{0, {}}};       ///< by resulting state
+    std::multimap<std::string, Hash> results_;  ///< the states that each command has produced
+    std::map<IncarnationId, std::vector<Hash>> paths_;  ///< the state after each command
+    std::vector<Acknowledged> acknowledged_;
+};
+
+}  // namespace quorate::sim

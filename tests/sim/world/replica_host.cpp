@@ -1,0 +1,277 @@
+#include "tests/sim/world/replica_host.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <stdexcept>
+#include <utility>
+
+#include "tests/sim/rules/sender_order.h"
+
+namespace quorate::sim {
+
+using namespace std::chrono_literals;
+
+struct ReplicaHost::Machine final : StateMachine {
+    Machine(ReplicaHost& its_host, MachineRecord& its_record)
+        : host(its_host), record(its_record), who(host.process_.label() + "/" + record.name) {}
+
+    std::string apply(std::string_view command, const CommandInfo& info) override {
+        ++host.world_.counters().commands;
+        guarded([&] {
+            state.chain = record.history.apply(who, view().incarnation, state.chain, command, info);
+        });
+        if (draws_fault(40, "nondeterminism in apply()")) taint();
+        if (draws_fault(40, "an exception in apply()")) {
+            if (host.random_.one_in(2)) {
+                taint();
+                state.corrupt |= info.sender != view().member ? 1 : 0;
+            }
+            record.threw_for.emplace(command);
+            unreported = true;
+            throw std::runtime_error("injected");
+        }
+        return std::to_string(state.chain);
+    }
+    std::string snapshot() const override {
+        if (state.chain != 0 && draws_fault(20, "an exception in snapshot()")) {
+            unreported = true;
+            throw std::runtime_error("injected");
+        }
+        return encode(state);
+    }
+    void restore(std::string_view bytes) override {
+        ++host.world_.counters().restores;
+        if (record.history.includes(state.chain, furthest) && !was_lost) furthest = state.chain;
+        if (draws_fault(6, "an exception in restore()")) {
+            state.corrupt = 1;
+            throw std::runtime_error("injected");
+        }
+        was_lost = false;
+        guarded([&] {
+            State restored;
+            std::memcpy(static_cast<void*>(&restored), bytes.data(),
+                        std::min(bytes.size(), sizeof restored));
+            if (bytes != encode(restored)) broken("snapshots arrive intact", who + " got garbage");
+            if (restored.corrupt != 0) {
+                broken("a corrupt state is never used", who + " was restored to one");
+            }
+            record.history.observe(who, view().incarnation, restored.chain);
+            state = restored;
+        });
+        trace("is restored");
+    }
+
+    void on_error(const Error& error) {
+        trace("reports: " + error.message);
+        if (error.code == ErrorCode::machine_failed) unreported = false;
+        if (error.code == ErrorCode::lost) {
+            furthest = 0;
+            was_lost = true;
+        }
+        const bool is_explained =
+            error.code == ErrorCode::refused ||
+            (error.code == ErrorCode::diverged && record.tainted) ||
+            (error.code == ErrorCode::machine_failed && record.had_faults) ||
+            (error.code == ErrorCode::lost && !host.world_.profile().spec.durable);
+        if (!is_explained) broken("a replica reports only real faults", who + ": " + error.message);
+    }
+    /// Checks a state that the library has declared fit for reading.
+    void check_usable() {
+        if (state.corrupt != 0) broken("a corrupt state is never used", who + " offers one");
+        record.history.observe(who, view().incarnation, state.chain);
+        if (!record.history.includes(state.chain, furthest)) {
+            broken("a replica reports lost commands", who + " silently lacks some that it had");
+        }
+        furthest = state.chain;
+    }
+
+    /// The size varies, so that some uploads take several chunks.
+    static std::string encode(const State& value) {
+        std::string bytes(reinterpret_cast<const char*>(&value), sizeof value);
+        while (bytes.size() < value.chain % 1500) bytes += std::to_string(bytes.size());
+        return bytes;
+    }
+    const io::MachineView& view() const { return host.process_.mailbox.replication().view(); }
+    void trace(const std::string& what) const {
+        const Story& story = host.world_.story();
+        if (story.on()) story.tell(host.world_.scheduler().now(), who, what);
+    }
+    bool draws_fault(std::uint64_t one_in, const std::string& what) const {
+        if (!host.injects_faults || !host.random_.one_in(one_in)) return false;
+        ++host.world_.counters().replica_faults;
+        trace("gets " + what);
+        return record.had_faults = true;
+    }
+    void taint() {
+        state.taint = host.random_.next();
+        record.tainted = true;
+    }
+    void guarded(const std::function<void()>& check) {
+        try {
+            if (!host.violation_) check();
+        } catch (const RuleBroken& violation) {
+            host.violation_ = violation;
+        }
+    }
+
+    ReplicaHost& host;
+    MachineRecord& record;
+    const std::string who;
+    std::shared_ptr<group::MachineReplica> replica;  ///< null once closed
+    State state;
+    /// The latest state that this replica has had since it last reported ErrorCode::lost.
+    ReplicasAgree::Hash furthest = 0;
+    bool was_lost = false;            ///< true from that report until the next restore
+    mutable bool unreported = false;  ///< true from an exception until on_error() gets it
+};
+
+ReplicaHost::ReplicaHost(World& world, Process& process, std::uint64_t seed)
+    : world_(world),
+      process_(process),
+      life_(process.life),
+      random_(seed),
+      replicas_({.feed = process.mailbox.replication(),
+                 .wake_worker = [this] { world_.wake_worker(process_); },
+                 .wake = [this] { wake(); },
+                 .never = [] { return std::optional<Error>(); },
+                 .max_outstanding = [this] { return world_.profile().member.mailbox_commands; },
+                 .name_of = [](MemberId id) { return "member " + brief(id); },
+                 .monotonic = [this] { return process_.clock.now().monotonic; }}) {}
+
+ReplicaHost::~ReplicaHost() = default;
+
+void ReplicaHost::open(MachineRecord& machine) {
+    close(machine);
+    const auto local = open_[machine.name] = std::make_shared<Machine>(*this, machine);
+    local->replica = replicas_.add(machine.name, *local, machine.options);
+    local->replica->on_error = [self = local.get()](const Error& error) { self->on_error(error); };
+    local->trace("is created");
+}
+
+void ReplicaHost::close(const MachineRecord& machine) {
+    const auto node = open_.extract(machine.name);
+    if (node.empty()) return;
+    replicas_.remove(*std::exchange(node.mapped()->replica, nullptr));
+    node.mapped()->trace("is destroyed");
+}
+
+const ReplicaHost::State& ReplicaHost::state(const MachineRecord& machine) const {
+    return open_.at(machine.name)->state;
+}
+
+const group::MachineReplica& ReplicaHost::replica(const MachineRecord& machine) const {
+    return *open_.at(machine.name)->replica;
+}
+
+void ReplicaHost::submit(MachineRecord& machine) {
+    if (!replica(machine).accepts_commands()) return;
+    const std::string command = compose_message('c', life_, ++submitted_, random_.below(200));
+    const consensus::AddressedCommand addressed{machine.name, command};
+    std::string bytes(addressed.size(), '\0');
+    addressed.write(bytes.data());
+    issue(io::SendOrdered{.data = Payload(std::move(bytes)), .for_machine = true},
+          {&machine, open_.at(machine.name), command, process_.loop->id(), {}});
+}
+
+void ReplicaHost::sync(MachineRecord& machine) {
+    issue(io::Sync{}, {&machine, open_.at(machine.name), "", process_.loop->id(),
+                       process_.mailbox.status().incarnation, machine.history.acknowledged()});
+}
+
+void ReplicaHost::issue(io::Command command, Pending request) {
+    if (process_.leaving) return;
+    world_.submit(process_, std::move(command));
+    requests_.emplace(process_.last_request, std::move(request));
+}
+
+bool ReplicaHost::take(const RequestDone& done) {
+    if (!requests_.contains(done.request)) return false;
+    outcomes_.emplace_back(done);
+    wake();
+    return true;
+}
+
+void ReplicaHost::wake() {
+    if ((outcomes_.empty() && !replicas_.has_work()) || std::exchange(scheduled_, true)) return;
+    const Nanos longest = random_.one_in(200) ? Nanos(2s) : random_.one_in(10) ? 50ms : 1ms;
+    world_.scheduler().after(random_.between(1us, longest), [this] {
+        scheduled_ = false;
+        if (world_.find(life_) == nullptr || !process_.reading) return;
+        if (!world_.stopped(process_.node)) dispatch();
+    });
+}
+
+void ReplicaHost::dispatch() {
+    std::size_t budget = random_.one_in(2) ? 1 + random_.below(3) : 1000;
+    if (!replicas_.empty()) replicas_.run(budget);
+    if (violation_) broken(violation_->rule, violation_->details);
+    for (const auto& [name, local] : open_) {
+        if (local->unreported) broken("a replica reports exceptions", local->who + " did not");
+        if (local->replica->is_current()) local->check_usable();
+    }
+    while (!outcomes_.empty() && (replicas_.empty() || !replicas_.holds_back(outcomes_.front()))) {
+        complete(std::get<RequestDone>(outcomes_.front()));
+        outcomes_.pop_front();
+    }
+    wake();
+}
+
+void ReplicaHost::complete(const RequestDone& posted) {
+    const Pending request = std::move(requests_.extract(posted.request).mapped());
+    Machine& local = *request.local;
+    if (posted.error) {
+        last_error = posted.error;
+        if (posted.error->code != ErrorCode::unknown_outcome || request.command.empty()) return;
+        // A second retry of the same request must not apply the command again either.
+        for (std::uint64_t retries = random_.below(3); retries > 0; --retries) {
+            world_.scheduler().after(random_.between(0ms, 1s),
+                                     [this, request, of = posted.request] {
+                                         if (world_.find(life_) != nullptr)
+                                             issue(io::RetryOrdered{0, of}, request);
+                                     });
+        }
+    } else if (!request.command.empty()) {
+        check_outcome(posted, request);
+    } else if (local.replica != nullptr) {
+        if (const auto fault = local.replica->fault()) {
+            last_error = fault;
+            return;
+        }
+        ++succeeded;
+        // After a reset, the state belongs to another history than the one that the sync covered.
+        if (request.member != process_.loop->id() || !request.incarnation) return;
+        local.check_usable();
+        request.machine->history.check_read(local.who, request.incarnation, local.state.chain,
+                                            request.acknowledged);
+    }
+}
+
+void ReplicaHost::check_outcome(const RequestDone& tagged, const Pending& request) {
+    const Machine& local = *request.local;
+    MachineRecord& machine = *request.machine;
+    if (!io::is_tagged(tagged))
+        broken("a submitter gets the agreed reply", local.who + " got none");
+    const RequestDone done = replicas_.with_reply(tagged);
+    if (done.error) last_error = done.error;
+    const bool was_reset = request.member != process_.loop->id();
+    if (done.error && (was_reset || local.replica == nullptr)) return;
+    const IncarnationId in = local.view().incarnation;
+    machine.history.acknowledge(in, done.index, io::tagged_member(tagged), request.command);
+    if (!done.error) {
+        ++succeeded;
+        return machine.history.check_reply(local.who, in, done.index,
+                                           std::strtoull(done.data.str().c_str(), nullptr, 10));
+    }
+    const bool has_expired =
+        machine.history.age_of(in, done.index) > Nanos(group::RecentReplies::max_age_ns);
+    const bool is_explained =
+        done.error->code == ErrorCode::machine_failed
+            ? machine.threw_for.contains(request.command)
+            : done.error->code == ErrorCode::reply_lost && (has_expired || local.replica->fault());
+    if (!is_explained) {
+        broken("a submitter gets the agreed reply", local.who + ": " + done.error->message);
+    }
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,93 @@
+// A simulated component that runs user state machines through group::Replicas, as Group::dispatch()
+// does. It checks what its replicas apply, restore and report.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "group/component/replicas.h"
+#include "tests/sim/rules/replicas_agree.h"
+#include "tests/sim/rules/rule_broken.h"
+#include "tests/sim/world/world.h"
+
+namespace quorate::sim {
+
+/// What all replicas of one machine share.
+struct MachineRecord {
+    std::string name;
+    ReplicatedOptions options;
+    ReplicasAgree history;
+    bool tainted = false;                  ///< true once a fault has changed a replica's state
+    bool had_faults = false;               ///< true once any fault has been injected
+    std::set<std::string> threw_for = {};  ///< the commands for which apply() has thrown
+};
+
+class ReplicaHost {
+public:
+    struct State {
+        ReplicasAgree::Hash chain = 0;
+        /// Injected faults change only this field, so that `chain` can be checked in every seed.
+        std::uint64_t taint = 0;
+        /// Nonzero if an exception has left a state that must never be used: apply() threw for
+        /// another member's command, or restore() threw.
+        std::uint64_t corrupt = 0;
+        bool operator==(const State&) const = default;
+    };
+
+    ReplicaHost(World& world, Process& process, std::uint64_t seed);
+    ~ReplicaHost();
+
+    /// Creates a replica in the initial state, and destroys the previous one.
+    void open(MachineRecord& machine);
+    void close(const MachineRecord& machine);
+    bool is_open(const MachineRecord& machine) const { return open_.contains(machine.name); }
+    // The following functions require an open replica.
+    void submit(MachineRecord& machine);
+    void sync(MachineRecord& machine);
+    const State& state(const MachineRecord& machine) const;
+    const group::MachineReplica& replica(const MachineRecord& machine) const;
+
+    /// Takes the outcome of one of its own requests. Returns false for any other outcome.
+    bool take(const RequestDone& done);
+    /// Schedules a dispatch if there is work. Call it after each iteration of the member's loop.
+    void wake();
+    bool is_idle() const { return requests_.empty(); }
+
+    bool injects_faults = false;
+    std::size_t succeeded = 0;        ///< the number of requests without an error
+    std::optional<Error> last_error;  ///< of the last request that failed
+
+private:
+    struct Machine;
+    struct Pending {
+        MachineRecord* machine = nullptr;
+        std::shared_ptr<Machine> local;
+        std::string command;  ///< empty for a sync
+        MemberId member;
+        IncarnationId incarnation;
+        std::size_t acknowledged = 0;  ///< ReplicasAgree::acknowledged() when it was issued
+    };
+    void issue(io::Command command, Pending request);
+    void dispatch();
+    void complete(const RequestDone& posted);
+    void check_outcome(const RequestDone& tagged, const Pending& request);
+
+    World& world_;
+    Process& process_;  ///< valid while World::find(life_) returns it
+    const Life life_;
+    base::Random random_;
+    group::Replicas replicas_;
+    std::map<std::string, std::shared_ptr<Machine>> open_;
+    std::map<RequestId, Pending> requests_;
+    std::deque<Event> outcomes_;
+    std::uint64_t submitted_ = 0;
+    bool scheduled_ = false;
+    /// A violation found inside a machine's function, whose exceptions the library catches.
+    std::optional<RuleBroken> violation_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,157 @@
+#include "tests/sim/world/replication.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::sim {
+
+using namespace std::chrono_literals;
+
+Replication::Replication(World& world, std::uint64_t seed)
+    : world_(world), random_(seed ^ 0x7265706c69636173ULL) {
+    for (std::uint32_t i = 0; i < world.profile().user_machines; ++i) {
+        ReplicatedOptions options;
+        options.snapshot_after_bytes = 1 + random_.below(4000);
+        options.snapshot_interval = random_.between(100ms, 5s);
+        machines_.push_back({i == 0 ? "a" : "second_machine", options,
+                             ReplicasAgree(world.profile().spec.durable)});
+    }
+    request_gap_ = random_.between(200ms, 1500ms);
+    publish_gap_ = random_.between(10ms, 500ms);
+    injects_faults_ = random_.one_in(3);
+}
+
+void Replication::begin(Process& process) {
+    // An old member runs the current code, so it must not be given what its version lacks.
+    if (machines_.empty() || process.level < consensus::level_of_machines ||
+        world_.profile().role_of(process.node) == Role::witness) {
+        return;
+    }
+    auto& host = hosts_[process.life];
+    host = std::make_unique<ReplicaHost>(world_, process, random_.next());
+    host->injects_faults = injects_faults_ && process.node == 0 && !calm_;
+    if (random_.one_in(5)) return;  // This process only stores the machines.
+    for (MachineRecord& machine : machines_) {
+        if (!random_.one_in(5)) host->open(machine);
+    }
+    mirrors_.open(process);
+    repeat(process.life, request_gap_, [this](Process& self) { act(self); });
+    repeat(process.life, publish_gap_, [this](Process& self) {
+        const std::uint64_t largest = random_.one_in(20) ? MirrorHosts::capacity - 8 : 100;
+        // Bursts fill the subscribers' windows.
+        for (int count = random_.one_in(10) ? 3 : 1; count > 0; --count) {
+            mirrors_.publish(self, random_.below(largest));
+        }
+    });
+}
+
+void Replication::repeat(Life life, Nanos longest, std::function<void(Process&)> action) {
+    world_.scheduler().after(random_.between(1ms, longest), [=, this] {
+        Process* const process = world_.find(life);
+        if (process == nullptr || calm_) return;
+        if (!world_.stopped(process->node)) action(*process);
+        repeat(life, longest, action);
+    });
+}
+
+void Replication::act(Process& process) {
+    ReplicaHost& host = *hosts_.at(process.life);
+    MachineRecord& machine = machines_[random_.below(machines_.size())];
+    // A leader that reopens its mirror would reuse sequence numbers under the same token.
+    const bool leads = process.mailbox.status().leader == process.loop->id();
+    if (random_.one_in(50) && !leads) mirrors_.open(process);
+    if (random_.one_in(host.is_open(machine) ? 60 : 4)) return host.open(machine);
+    if (!host.is_open(machine)) return;
+    if (random_.one_in(60)) return host.close(machine);
+    if (random_.one_in(3)) return host.sync(machine);
+    for (auto count = random_.one_in(8) ? 1 + random_.below(8) : 1; count > 0; --count) {
+        host.submit(machine);
+    }
+}
+
+void Replication::turned(Process& process) {
+    const auto host = hosts_.find(process.life);
+    if (host == hosts_.end()) return;
+    host->second->wake();
+    mirrors_.check(process);
+}
+
+bool Replication::take(Process& process, const Event& event) {
+    const auto* done = std::get_if<RequestDone>(&event);
+    const auto host = done != nullptr ? hosts_.find(process.life) : hosts_.end();
+    return host != hosts_.end() && host->second->take(*done);
+}
+
+void Replication::calm_down() {
+    calm_ = true;
+    for (const auto& [life, host] : hosts_) host->injects_faults = false;
+}
+
+void Replication::converge(const std::function<void()>& settle) {
+    if (machines_.empty()) return;
+    for (Node node = 0; node < world_.machines(); ++node) {
+        const Process* const process = world_.process(node);
+        if (process == nullptr || process->level >= consensus::level_of_machines) continue;
+        world_.kill(node);
+        world_.start(node);
+        settle();
+    }
+    Scheduler& scheduler = world_.scheduler();
+    const Nanos deadline = scheduler.now() + 60s;
+    while (const auto missing = what_is_missing()) {
+        if (scheduler.now() >= deadline) broken("replicas and mirrors converge", *missing);
+        scheduler.run_until(scheduler.now() + 100ms);
+    }
+}
+
+std::optional<std::string> Replication::what_is_missing() {
+    std::erase_if(final_round_, [&](const auto& entry) { return !world_.find(entry.first); });
+    std::optional<std::string> missing;
+    const auto running = std::ranges::count_if(
+        hosts_, [&](const auto& entry) { return world_.find(entry.first) != nullptr; });
+    for (const auto& [life, host] : hosts_) {
+        Process* const process = world_.find(life);
+        if (process == nullptr) continue;
+        if (!mirrors_.is_open(*process)) mirrors_.open(*process);
+        // Each member must complete a sync and a command on every machine.
+        const auto [round, is_first] = final_round_.try_emplace(life);
+        if (!is_first && host->succeeded == round->second + 2 * machines_.size()) continue;
+        missing = process->label() + " cannot complete its requests: " +
+                  (host->last_error ? host->last_error->message : "no outcome");
+        if (!host->is_idle()) {
+            if (is_first) final_round_.erase(round);
+            continue;
+        }
+        round->second = host->succeeded;
+        for (MachineRecord& machine : machines_) {
+            // After an exception for another member's command, only a second replica can confirm
+            // the state. Without one, the user must recreate the replica.
+            const bool is_stranded = running == 1 && !machine.threw_for.empty() &&
+                                     host->is_open(machine) && host->replica(machine).fault();
+            if (!host->is_open(machine) || is_stranded) host->open(machine);
+            host->sync(machine);
+            host->submit(machine);
+        }
+    }
+    for (const MachineRecord& machine : machines_) {
+        if (!missing) missing = find_difference(machine);
+    }
+    return missing ? missing : mirrors_.what_is_missing();
+}
+
+std::optional<std::string> Replication::find_difference(const MachineRecord& machine) {
+    std::optional<ReplicaHost::State> first;
+    for (const auto& [life, host] : hosts_) {
+        const Process* const process = world_.find(life);
+        if (process == nullptr) continue;
+        const std::string who = process->label() + "/" + machine.name;
+        if (!host->replica(machine).is_current()) return who + " is not current";
+        if (!first) first = host->state(machine);
+        if (host->state(machine) != *first) return who + " differs from another replica";
+        const auto* stored = process->loop->machine()->user_machines().find(machine.name);
+        if (stored == nullptr || stored->commands.size() > 0) return who + " is not compacted";
+    }
+    return std::nullopt;
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,52 @@
+// The workload of user state machines and mirrors, in the seeds that have them
+// (Profile::user_machines). It uses its own random stream.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "tests/sim/world/mirror_hosts.h"
+#include "tests/sim/world/replica_host.h"
+
+namespace quorate::sim {
+
+class Replication {
+public:
+    Replication(World& world, std::uint64_t seed);
+
+    void begin(Process& process);
+    void turned(Process& process);
+    /// Returns true if `event` is the outcome of one of this workload's requests.
+    bool take(Process& process, const Event& event);
+    /// Ends the random requests and the injected faults.
+    void calm_down();
+    /// Upgrades all old members, and gives every member replicas and a mirror. Throws RuleBroken
+    /// unless all of them converge and the stored commands are compacted. `settle` must run the
+    /// world until the group is complete.
+    void converge(const std::function<void()>& settle);
+
+private:
+    /// Calls `action` at random intervals of up to `longest` while the component can run.
+    void repeat(Life life, Nanos longest, std::function<void(Process&)> action);
+    void act(Process& process);
+    std::optional<std::string> what_is_missing();
+    std::optional<std::string> find_difference(const MachineRecord& machine);
+
+    World& world_;
+    base::Random random_;
+    std::deque<MachineRecord> machines_;
+    std::map<Life, std::unique_ptr<ReplicaHost>> hosts_;
+    MirrorHosts mirrors_{world_};
+    Nanos request_gap_{};
+    Nanos publish_gap_{};
+    bool injects_faults_ = false;  ///< into the replicas of node 0
+    bool calm_ = false;
+    /// For each host, the value of ReplicaHost::succeeded before its last round of final requests.
+    std::map<Life, std::size_t> final_round_;
+};
+
+}  // namespace quorate::sim
