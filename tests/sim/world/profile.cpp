@@ -133,7 +133,7 @@ void draw_retiming(base::Random& random, Profile& profile) {
 }  // namespace
 
 bool has_user_machines(std::uint64_t seed) {
-    // The multiplier is chosen so that the seeds pinned for other bugs are not selected.
+    // The multiplier is chosen so that seeds pinned for bugs in other features are not selected.
     return static_cast<std::uint32_t>(seed * 0x9fb0bfadU) % 97 < 16;
 }
 

@@ -225,11 +225,10 @@ void ReplicaHost::complete(const RequestDone& posted) {
         if (posted.error->code != ErrorCode::unknown_outcome || request.command.empty()) return;
         // A second retry of the same request must not apply the command again either.
         for (std::uint64_t retries = random_.below(3); retries > 0; --retries) {
-            world_.scheduler().after(random_.between(0ms, 1s),
-                                     [this, request, of = posted.request] {
-                                         if (world_.find(life_) != nullptr)
-                                             issue(io::RetryOrdered{0, of}, request);
-                                     });
+            const Nanos delay = random_.between(0ms, retries_promptly ? 1ms : 1s);
+            world_.scheduler().after(delay, [this, request, of = posted.request] {
+                if (world_.find(life_) != nullptr) issue(io::RetryOrdered{0, of}, request);
+            });
         }
     } else if (!request.command.empty()) {
         check_outcome(posted, request);

@@ -58,6 +58,8 @@ public:
     bool is_idle() const { return requests_.empty(); }
 
     bool injects_faults = false;
+    /// If true, a retry is likely to reach the log while the first attempt is still uncommitted.
+    bool retries_promptly = false;
     std::size_t succeeded = 0;        ///< the number of requests without an error
     std::optional<Error> last_error;  ///< of the last request that failed
 

@@ -19,6 +19,7 @@ Replication::Replication(World& world, std::uint64_t seed)
     request_gap_ = random_.between(200ms, 1500ms);
     publish_gap_ = random_.between(10ms, 500ms);
     injects_faults_ = random_.one_in(3);
+    retries_promptly_ = seed % 3 == 0;
 }
 
 void Replication::begin(Process& process) {
@@ -30,6 +31,7 @@ void Replication::begin(Process& process) {
     auto& host = hosts_[process.life];
     host = std::make_unique<ReplicaHost>(world_, process, random_.next());
     host->injects_faults = injects_faults_ && process.node == 0 && !calm_;
+    host->retries_promptly = retries_promptly_;
     if (random_.one_in(5)) return;  // This process only stores the machines.
     for (MachineRecord& machine : machines_) {
         if (!random_.one_in(5)) host->open(machine);
