@@ -139,8 +139,9 @@ public:
     /// - diverged: the replicas' checksums differ. The minority is restored from the majority's snapshot.
     /// - machine_failed: apply(), snapshot() or restore() threw.
     /// - too_large: the snapshot exceeds max_snapshot_bytes, or the group has 64 other machines.
-    /// - lost: the group was reset and lost commands. When the handler runs, the machine still has its
-    ///   old state. It then gets the new group's state, which is normally the initial state.
+    /// - lost: the group was reset and lost commands, or this replica cannot verify that it kept them.
+    ///   When the handler runs, the machine still has its old state. It then gets the new group's state,
+    ///   which is normally the initial state.
     /// - refused, bad_argument or not_coordinated: the replica cannot run in this member or group.
     void on_error(std::function<void(const Error&)> handler);
 

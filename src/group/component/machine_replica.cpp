@@ -101,6 +101,7 @@ void MachineReplica::inspect_view() {
         refusal ? report(refusal->code, refusal->message) : problem_.reset();
     }
     const UserMachine& machine = stored();
+    seen_snapshot_ = {machine.control->snapshot_id, machine.control->snapshot_report.replica};
     // The cursor is past the end only if a faulty leader has sent an inconsistent Raft snapshot.
     if (cursor_ < machine.commands.begin() || cursor_ > machine.commands.end()) invalidate();
     if (std::exchange(synced_, view.synced) != view.synced || !status_.valid) {
@@ -112,9 +113,10 @@ void MachineReplica::inspect_view() {
 /// Starts over under a new member id. The new member's log may differ from the old one's even in
 /// the same incarnation, for example after a restore from backups, so the state is always rebuilt.
 void MachineReplica::follow_member(const io::MachineView& view) {
-    if (view.incarnation != incarnation_ && last_index_ > view.machines.index_base()) {
+    if (view.incarnation != incarnation_ && !is_carried_over(view)) {
+        furthest_ = {};
         report(ErrorCode::lost,
-               "the group was reset and has lost commands, so this replica's state will be "
+               "the group was reset and may have lost commands, so this replica's state will be "
                "replaced; a durable group keeps its state");
     }
     incarnation_ = view.incarnation;
@@ -124,7 +126,7 @@ void MachineReplica::follow_member(const io::MachineView& view) {
     status_.passed = 0;
     status_.snapshot = {};
     status_changed_ = true;
-    cursor_ = last_index_ = awaited_snapshot_ = replayed_through_ = 0;
+    cursor_ = awaited_snapshot_ = replayed_through_ = 0;
     retry_at_ = base::long_ago;
     awaits_verdict_ = false;
     replies_ = RecentReplies(view.member, backend_.max_outstanding());
@@ -133,6 +135,28 @@ void MachineReplica::follow_member(const io::MachineView& view) {
 void MachineReplica::invalidate() {
     status_changed_ |= std::exchange(status_.valid, false);
     current_in_ = 0;
+}
+
+/// Returns true if the new incarnation in `view` is known to include all commands that this replica
+/// has had. Indexes alone cannot show that, because the founder may have carried over the machines
+/// of an older incarnation. Returns false if an unknown snapshot has replaced those commands.
+bool MachineReplica::is_carried_over(const io::MachineView& view) const {
+    if (furthest_.index == 0) return true;
+    if (furthest_.index > view.machines.index_base()) return false;
+    const UserMachine& machine = stored();
+    const UserMachine::Control& control = *machine.control;
+    if (furthest_.index <= control.snapshot_id) {
+        return seen_snapshot_ == std::pair(control.snapshot_id, control.snapshot_report.replica);
+    }
+    for (std::uint64_t at = machine.commands.begin(); at < machine.commands.end();) {
+        const CommandRecord record = CommandRecord::read(machine.commands.from(at).data());
+        if (record.index == furthest_.index) {
+            return record.sender == furthest_.sender &&
+                   record.timestamp_ns == furthest_.timestamp_ns;
+        }
+        at += record.size();
+    }
+    return false;
 }
 
 void MachineReplica::capture_initial_state() {
@@ -201,7 +225,9 @@ void MachineReplica::restore(const UserMachine& stored) {
     }
     replies_.merge(bytes.substr(state_bytes));
     cursor_ = stored.commands.begin();
-    last_index_ = cursor_ > 0 ? control.snapshot_id : 0;
+    if (cursor_ > 0 && control.snapshot_id > furthest_.index) {
+        furthest_ = {control.snapshot_id, {}};
+    }
     failures_ = last_failure_ = last_foreign_failure_ = verified_through_ = 0;
     retry_at_ = base::long_ago;
     awaits_verdict_ = false;
@@ -235,7 +261,7 @@ void MachineReplica::apply_next(const UserMachine& stored) {
         {}};
     untouched_ = false;
     cursor_ += record.size();
-    last_index_ = record.index;
+    if (record.index > furthest_.index) furthest_ = record;
     // With only two captures, the std::function does not allocate.
     const auto what =
         exception_of([this, &call] { call.reply.text = machine_->apply(call.command, call.info); });

@@ -14,6 +14,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "group/component/recent_replies.h"
 #include "group/thread/replication_feed.h"
@@ -81,6 +82,7 @@ private:
 
     const UserMachine& stored() const;
     void follow_member(const io::MachineView& view);
+    bool is_carried_over(const io::MachineView& view) const;
     void capture_initial_state();
     bool may_restore(const UserMachine& stored) const;
     void restore(const UserMachine& stored);
@@ -109,10 +111,14 @@ private:
     /// The state before the first command, to which a reset group returns. Nullopt if snapshot()
     /// threw.
     std::optional<std::string> initial_state_;
-    bool untouched_ = true;         ///< true until the first apply() or restore()
-    IncarnationId incarnation_;     ///< of the commands that were applied
-    std::uint64_t cursor_ = 0;      ///< the offset of the next record in UserMachine::commands
-    std::uint64_t last_index_ = 0;  ///< the index up to which the state includes all commands
+    bool untouched_ = true;      ///< true until the first apply() or restore()
+    IncarnationId incarnation_;  ///< of the commands that were applied
+    std::uint64_t cursor_ = 0;   ///< the offset of the next record in UserMachine::commands
+    /// The latest command that the state has included since the last report of lost commands. Only
+    /// its index is set if the state got it from a snapshot.
+    consensus::CommandRecord furthest_;
+    /// The id and the uploader of the stored snapshot in the last view.
+    std::pair<std::uint64_t, MemberId> seen_snapshot_;
     /// The lowest log index for which advance() has work left; 0 if it must restore.
     std::uint64_t pending_from_ = 0;
     RecentReplies replies_;
