@@ -19,12 +19,15 @@ void Syncs::fail(const Waiting& sync, ErrorCode code, const std::string& why) {
 
 void Syncs::on_turn() {
     const Nanos now = context_.now();
-    while (!waiting_.empty() && waiting_.front().deadline <= now) {
-        fail(waiting_.front(), ErrorCode::no_quorum,
+    // The deadlines are not sorted: a request that was made before this member joined can follow
+    // the sync of ask_for_replicas().
+    std::erase_if(waiting_, [&](const Waiting& each) {
+        if (each.deadline > now) return false;
+        fail(each, ErrorCode::no_quorum,
              "sync timed out after about 5 s, before this member had caught up with the leader's "
              "commit index: try again");
-        waiting_.erase(waiting_.begin());
-    }
+        return true;
+    });
     const bool new_ones = !waiting_.empty() && waiting_.back().round == 0;
     if (!new_ones && now < ask_again_at_) return;
     ask_again_at_ = base::never;
@@ -66,7 +69,8 @@ void Syncs::fail_all(ErrorCode code, const std::string& why) {
 }
 
 Nanos Syncs::next_deadline() const {
-    return waiting_.empty() ? base::never : std::min(ask_again_at_, waiting_.front().deadline);
+    if (waiting_.empty()) return base::never;
+    return std::min(ask_again_at_, std::ranges::min(waiting_, {}, &Waiting::deadline).deadline);
 }
 
 // ---- the leader's side ----
