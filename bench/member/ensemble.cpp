@@ -101,7 +101,12 @@ void Ensemble::await_settled() {
     const std::int64_t deadline = monotonic_ns() + bound.count();
     while (!look()) {
         if (monotonic_ns() > deadline) {
-            throw Failed("timed out waiting for the group to become stable");
+            std::string message = "timed out waiting for the group to become stable";
+            for (Process& each : members_) {
+                each.say("status");
+                message += "\n  status " + each.expect("status", burst_bound);
+            }
+            throw Failed(message);
         }
         std::this_thread::sleep_for(std::chrono::milliseconds(5));
     }
