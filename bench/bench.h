@@ -50,6 +50,8 @@ struct Figure {
     /// was told of a state in place of the log.
     std::optional<double> evicted = {};
     std::optional<double> by_state = {};
+    std::optional<double> elections = {};  ///< the number of terms that began during the samples
+    std::optional<double> failed_requests = {};
     std::optional<double> baseline_p50_us = {};
     std::optional<double> baseline_per_second = {};
     std::optional<double> baseline_resident_kib = {};

@@ -121,6 +121,21 @@ double resident_kib(pid_t pid) {
     return resident * static_cast<double>(sysconf(_SC_PAGESIZE)) / 1024.0;
 }
 
+double peak_resident_kib(pid_t pid) {
+    const std::string path = "/proc/" + std::to_string(pid) + "/status";
+    std::ifstream file(path);
+    for (std::string line; std::getline(file, line);) {
+        if (line.starts_with("VmHWM:")) return std::stod(line.substr(line.find(':') + 1));
+    }
+    throw Failed("cannot read peak memory usage from " + path);
+}
+
+void reset_peak_resident(pid_t pid) {
+    const std::string path = "/proc/" + std::to_string(pid) + "/clear_refs";
+    std::ofstream file(path);
+    if (!(file << "5" << std::flush)) throw Failed("cannot reset peak memory usage in " + path);
+}
+
 std::uint64_t segments_sent_to(const std::vector<Port>& ports) {
     SocketDiagnosis diagnosis;
     diagnosis.ask();

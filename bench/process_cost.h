@@ -16,6 +16,10 @@ std::int64_t processor_ns(pid_t pid);
 std::int64_t main_thread_ns(pid_t pid);
 /// Resident memory, pages shared with other processes included.
 double resident_kib(pid_t pid);
+/// Returns the maximum of resident_kib() since the process started or reset_peak_resident() was
+/// called.
+double peak_resident_kib(pid_t pid);
+void reset_peak_resident(pid_t pid);
 /// TCP segments with data that were sent to any of these ports, over connections that are open now.
 /// An idle group sends each frame in a segment of its own.
 std::uint64_t segments_sent_to(const std::vector<Port>& ports);

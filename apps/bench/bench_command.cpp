@@ -70,6 +70,8 @@ void print_json(const bench::Figure& figure) {
     add("baseline_allocations_per_entry", figure.baseline_allocations_per_entry);
     add("evicted", figure.evicted);
     add("by_state", figure.by_state);
+    add("elections", figure.elections);
+    add("failed_requests", figure.failed_requests);
     add("baseline_p50_us", figure.baseline_p50_us);
     add("baseline_per_second", figure.baseline_per_second);
     add("baseline_resident_kib", figure.baseline_resident_kib);
@@ -94,6 +96,8 @@ void print_row(const bench::Figure& figure) {
     add("KiB", figure.resident_kib, 0);
     add("evicted", figure.evicted, 0);
     add("by snapshot", figure.by_state, 0);
+    add("elections", figure.elections, 0);
+    add("failed requests", figure.failed_requests, 0);
     add("ns per step", figure.step_ns, 1);
     add("allocations per entry", figure.allocations_per_entry, 3);
     add("payload allocations per entry", figure.payload_allocations_per_entry, 3);

@@ -63,8 +63,9 @@ Component::Component(Coordinator& coordinator, Group& group)
 
 bool Component::turn() {
     const bool waiting_for_lease = unleased_term_.has_value();
-    const auto wait =
-        waiting_for_lease ? Duration(std::chrono::microseconds(50)) : milliseconds(10);
+    auto wait = waiting_for_lease ? Duration(std::chrono::microseconds(50)) : milliseconds(10);
+    if (replica_) replica_->turn();
+    if (mirror_) wait = std::min(wait, mirror_->turn());
     const bool handled = coordinator_.dispatch(wait) > 0;
     watch_lease();
     return handled;
@@ -253,6 +254,12 @@ void Component::broadcast(std::uint64_t count, std::size_t bytes) {
 void Component::ordered(std::uint64_t outstanding, Duration duration, std::size_t bytes) {
     keep_asking(outstanding, duration, [&](Completion done) {
         return group_.send_ordered(make_message(Mark::first, bytes), std::move(done));
+    });
+}
+
+void Component::submit(std::uint64_t outstanding, Duration duration, std::size_t bytes) {
+    keep_asking(outstanding, duration, [&](Completion done) {
+        return replica().submit(make_message(Mark::first, bytes), std::move(done));
     });
 }
 

@@ -8,6 +8,8 @@
 #include <string>
 
 #include "bench/member/control_loop.h"
+#include "bench/member/mirror_worker.h"
+#include "bench/member/replica_worker.h"
 #include "bench/samples.h"
 #include "bench/worker_lines.h"
 #include "quorate/quorate.h"
@@ -54,6 +56,11 @@ public:
     /// The first so long from now, by the clock that actions are timed by.
     void meet(std::uint64_t count, Duration in, Duration between);
     void tell_meetings(std::uint64_t count);
+    void start_replica() { replica_.emplace(group_); }
+    ReplicaWorker& replica() { return replica_.value(); }
+    void submit(std::uint64_t outstanding, Duration duration, std::size_t bytes);
+    void start_mirror(int record, bool ordered) { mirror_.emplace(group_, record, ordered); }
+    MirrorWorker& mirror() { return mirror_.value(); }
 
 private:
     void keep_asking(std::uint64_t outstanding, Duration duration,
@@ -82,6 +89,8 @@ private:
     std::optional<Lock> lock_;
     Presence present_;
     View present_view_;
+    std::optional<ReplicaWorker> replica_;
+    std::optional<MirrorWorker> mirror_;
     std::uint64_t missed_ = 0;
     std::optional<std::uint64_t> unleased_term_;  ///< a term of ours, before its first lease
 };

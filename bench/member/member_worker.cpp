@@ -65,6 +65,20 @@ void carry_out(const Words& command, Component& component, WorkerLines& lines) {
         component.tell_meetings(number(1));
     } else if (word == "results") {
         component.tell_results();
+    } else if (word == "replicate") {
+        component.start_replica();
+    } else if (word == "submit") {
+        component.submit(number(1), std::chrono::milliseconds(number_at(command, 2)), number(3));
+    } else if (word == "grow") {
+        component.replica().grow(number(1));
+    } else if (word == "load") {
+        component.replica().set_load(number(1));
+    } else if (word == "counts") {
+        component.replica().print_counts();
+    } else if (word == "mirror") {
+        component.start_mirror(static_cast<int>(number(1)), number(2) != 0);
+    } else if (word == "time-calls") {
+        component.mirror().time_calls(number(1));
     } else {
         throw Failed("unknown worker command \"" + word + "\"");
     }

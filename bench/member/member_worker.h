@@ -15,6 +15,13 @@
 //   polls COUNT                     begun NS…        when each was asked for, one by one
 //   results                         results NS…      when those since the last asking ended here
 //   cycles COUNT                    see control_loop.h
+//   replicate                       current STATE_BYTES NS   whenever the replica becomes current
+//   submit OUTSTANDING MS BYTES     the same output as `ordered`
+//   grow BYTES                      grown STATE_BYTES
+//   load OUTSTANDING                no output; submits commands until `load 0`
+//   counts                          counts COMPLETED FAILED TERM NS
+//   mirror DESCRIPTOR ORDERED       behind BLOCKS    whenever this member gets the lease
+//   time-calls COUNT                samples NS…      see mirror_worker.h
 //
 // Unasked: elected TERM NS at each leader_elected; of a leader itself, committed TERM NS for the
 // first ordered message of its term, and lease TERM NS for its first am_leader(); restored INDEX of

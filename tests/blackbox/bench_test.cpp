@@ -12,8 +12,8 @@
 namespace quorate::blackbox {
 namespace {
 
-/// The moment, in nanoseconds, of the next line "WORD NS"; 0 without one.
-std::int64_t await_moment(Process& worker, const std::string& word) {
+/// Returns the first number of the next line that starts with `word`, or 0 if there is none.
+std::int64_t await_number(Process& worker, const std::string& word) {
     const auto line =
         worker.await_line([&](const std::string& said) { return said.rfind(word + " ", 0) == 0; });
     EXPECT_TRUE(line) << "never said " << word << ": " << worker.errors();
@@ -44,12 +44,26 @@ TEST(Bench, the_baseline_of_a_leader_that_hangs_is_a_silence_that_lasted) {
     Process watcher(watching);
     Process pulse(beating);
     for (int round = 0; round < 2; ++round) {
-        const std::int64_t heard = await_moment(watcher, "heard");
+        const std::int64_t heard = await_number(watcher, "heard");
         pulse.send_signal(SIGSTOP);
-        const std::int64_t missed = await_moment(watcher, "missed");
+        const std::int64_t missed = await_number(watcher, "missed");
         EXPECT_GE(missed - heard, 500'000'000) << "the shortest timeout, since the last beat";
         pulse.send_signal(SIGCONT);
     }
+}
+
+TEST(Bench, ReplicaWorkerBuildsItsStateThroughCommands) {
+    const std::string port = std::to_string(Loopback(SOCK_STREAM).port());
+    Process worker({"bench", "--worker", "member", "replica-" + port, "0", "50000", "500000",
+                    "1000000", "5000000", "usual", port});
+    worker.write_line("replicate");
+    EXPECT_EQ(await_number(worker, "current"), 0) << "the size of the initial state";
+    worker.write_line("grow 4194304");
+    EXPECT_EQ(await_number(worker, "grown"), 4 << 20);
+    worker.write_line("submit 64 50 256");
+    EXPECT_GE(await_number(worker, "ordered"), 64);
+    worker.write_line("grow 0");
+    EXPECT_EQ(await_number(worker, "grown"), 4 << 20) << "the load must not change the size";
 }
 
 }  // namespace
