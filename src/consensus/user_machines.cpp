@@ -219,7 +219,9 @@ std::optional<Error> UserMachines::add_command(std::uint64_t index, MemberId sen
 void UserMachines::control(std::uint64_t index, const ControlMachine& command) {
     UserMachine* const machine = find_or_create(index, command.machine);
     if (machine == nullptr) return;
+    const std::uint64_t snapshot_id = machine->control->snapshot_id;
     apply_step(*machine, index_base_ + index, command);
+    if (machine->control->snapshot_id != snapshot_id) edit(*machine).stored_at = index;
     changed_at_ = control_changed_at_ = index;
 }
 
@@ -237,10 +239,20 @@ UserMachines UserMachines::carried_over(std::uint64_t last) const {
     next.machines_ = machines_;
     next.index_base_ = index_base_ + last;
     for (UserMachine& machine : next.machines_) {
-        edit(machine).replicas.clear();
+        UserMachine::Control& control = edit(machine);
+        control.replicas.clear();
+        control.stored_at = 0;
         if (machine.control->checkpoint.is_running()) abandon_checkpoint(machine);
     }
     return next;
+}
+
+std::uint64_t UserMachines::snapshot_bytes_since(std::uint64_t index) const {
+    std::uint64_t total = 0;
+    for (const UserMachine& machine : machines_) {
+        if (machine.control->stored_at > index) total += machine.control->snapshot.size();
+    }
+    return total;
 }
 
 std::uint64_t UserMachines::bytes() const {

@@ -46,6 +46,9 @@ struct UserMachine {
         std::uint64_t snapshot_id = 0;
         SnapshotReport snapshot_report = {};
         Payload snapshot = {};
+        /// The log index at which this member applied the end of the snapshot's upload; 0 if it
+        /// received the snapshot otherwise. Not part of the replicated state.
+        std::uint64_t stored_at = 0;
 
         bool has_replica(MemberId id) const;
     };
@@ -93,6 +96,8 @@ public:
     std::optional<Error> check_name(std::string_view name) const;
     /// Returns the total size of the snapshots, uploads and commands.
     std::uint64_t bytes() const;
+    /// Returns the total size of the snapshots whose upload finished after log index `index`.
+    std::uint64_t snapshot_bytes_since(std::uint64_t index) const;
     /// Returns the number that is added to a log index to get a command's index or a checkpoint's
     /// id. It keeps both increasing when the machines are carried over to another log.
     std::uint64_t index_base() const { return index_base_; }

@@ -102,7 +102,12 @@ void Replica::compact_log(raft::Index applied) {
     const raft::Log& log = raft.log();
     const CompactionLimits& limits = context_.options.compaction;
     const bool is_long = applied - log.snapshot()->index >= limits.after_entries;
-    if (!is_long && applied_bytes_ < limits.after_bytes) return;
+    // When a user state machine gets a large new snapshot, the log's snapshot still holds the old
+    // one and its commands. Compacting frees them, and spares a newcomer their transfer.
+    const std::uint64_t replacing =
+        group_.machine->user_machines().snapshot_bytes_since(log.snapshot()->index);
+    if (!is_long && applied_bytes_ < limits.after_bytes && replacing <= limits.after_bytes / 4)
+        return;
     // A durable member writes the whole snapshot at each compaction. Wait until the applied entries
     // amount to a quarter of the registry and user state machines, so that the write is worth its
     // cost.
@@ -114,7 +119,7 @@ void Replica::compact_log(raft::Index applied) {
     // The byte limit on the entries kept for lagging followers. In a durable group it grows with
     // the state, because more entries accumulate while a larger snapshot is transferred.
     const std::size_t most_needed = std::max(limits.keep_bytes_needed, 2 * snapshot_threshold);
-    if (applied_bytes_ < snapshot_threshold) return;
+    if (applied_bytes_ + replacing < snapshot_threshold) return;
     const raft::Index needed_after = raft.needed_after(context_.time);
     std::size_t keep = 0;
     std::size_t bytes = 0;

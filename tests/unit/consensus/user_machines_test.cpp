@@ -133,6 +133,8 @@ TEST_F(UserMachineStorage, ReplacesTheCommandsBeforeACheckpointWithItsSnapshot) 
     upload(2, 3, "def");
     EXPECT_EQ(table().control->snapshot.view(), "abcdef");
     EXPECT_EQ(table().control->snapshot_id, id);
+    EXPECT_EQ(group.machine.user_machines().snapshot_bytes_since(group.index - 1), 6u);
+    EXPECT_EQ(group.machine.user_machines().snapshot_bytes_since(group.index), 0u);
     EXPECT_EQ(commands(), std::vector<std::string>{"later"});
 }
 
