@@ -48,12 +48,14 @@ void print_error(const quorate::Error& error) {
 void execute(quorate::Group& group, quorate::Replicated& replica, const std::string& command) {
     const quorate::Request first = replica.submit(command);
     auto done = group.await(first);
-    for (int tries = 0; !done; ++tries) {
-        if (done.error().code != quorate::ErrorCode::unknown_outcome || tries == 20)
-            return print_error(done.error());
+    using enum quorate::ErrorCode;
+    for (int tries = 0; !done && done.error().code == unknown_outcome && tries < 20; ++tries) {
         poll(nullptr, 0, 100);  // Allow time for an election.
-        if (auto again = group.await(replica.retry(*first))) done = again;
+        const auto again = group.await(replica.retry(*first));
+        const auto code = again ? internal : again.error().code;
+        if (code != no_leader && code != no_quorum && code != would_block) done = again;
     }
+    if (!done) return print_error(done.error());
     std::cout << "reply: " << done->data.view() << '\n';
 }
 }  // namespace

@@ -66,7 +66,8 @@ public:
 
     /// Returns an error if this Mirror cannot work: bad_argument for an invalid argument, a name that is in
     /// use or a witness; not_coordinated in a leaderless group; too_large if the last block that was
-    /// published here or offered by another member exceeds the capacity. Otherwise returns nothing.
+    /// published here or offered by another member exceeds the capacity; left if the Coordinator is gone.
+    /// Otherwise returns nothing.
     std::optional<Error> problem() const;
 
 private:

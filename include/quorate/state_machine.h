@@ -106,8 +106,9 @@ public:
     /// - left: the command may be applied if the request had been accepted.
     /// - would_block: too many commands have accumulated since the last snapshot.
     /// - refused: a member runs a version of Quorate without replicated state machines.
-    /// - machine_failed: apply() threw for this command. If returned immediately, this replica has no
-    ///   valid state, and the command was not submitted.
+    /// - machine_failed: apply() threw for this command. Do not submit it again: it is committed, and a
+    ///   replay or another replica may apply it successfully. If returned immediately, this replica has
+    ///   no valid state, and the command was not submitted.
     /// - reply_lost: the command is committed, but this replica cannot produce the reply.
     /// - lost: the command was committed, but the group was reset before this replica applied it.
     Request submit(std::string command, Completion done = {});
@@ -129,14 +130,15 @@ public:
     /// its member is in contact with a quorum. A current replica can still lack the newest commands;
     /// sync() waits for them. Lock-free.
     bool is_current() const;
-    /// Returns the last error passed to the handler of on_error(), or nothing if there was none or the
-    /// replica has since recovered.
+    /// Returns the last error passed to the handler of on_error(), unless it concerns another replica or
+    /// this one has since recovered.
     std::optional<Error> problem() const;
 
     /// Sets the handler that is called when is_current() has changed, replacing any previous handler.
     void on_current(std::function<void(bool current)> handler);
     /// Sets the handler for this replica's errors, replacing any previous handler. The codes are:
-    /// - diverged: the replicas' checksums differ. The minority is restored from the majority's snapshot.
+    /// - diverged: the replicas' checksums differ. The minority of the running replicas is restored from
+    ///   the majority's snapshot.
     /// - machine_failed: apply(), snapshot() or restore() threw.
     /// - too_large: the snapshot exceeds max_snapshot_bytes, or the group has 64 other machines.
     /// - lost: the group was reset and lost commands, or this replica cannot verify that it kept them.

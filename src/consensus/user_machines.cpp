@@ -61,9 +61,8 @@ void decide_checkpoint(UserMachine& machine) {
     Checkpoint& checkpoint = control.checkpoint;
     std::erase_if(control.replicas, [&](MemberId id) { return !checkpoint.has_report_of(id); });
     checkpoint.chosen = choose_snapshot(checkpoint.reports);
-    const bool can_upload = checkpoint.chosen && control.has_replica(checkpoint.chosen->replica);
-    checkpoint.phase = can_upload ? Phase::uploading : Phase::abandoned;
-    if (can_upload) finish_if_uploaded(machine);
+    checkpoint.phase = checkpoint.chosen ? Phase::uploading : Phase::abandoned;
+    if (checkpoint.chosen) finish_if_uploaded(machine);
 }
 
 void decide_if_all_reported(UserMachine& machine) {
@@ -81,8 +80,11 @@ void attach_replica(UserMachine& machine, MemberId member) {
 void detach_replica(UserMachine& machine, MemberId member) {
     UserMachine::Control& control = edit(machine);
     std::erase(control.replicas, member);
-    const Checkpoint& checkpoint = control.checkpoint;
+    Checkpoint& checkpoint = control.checkpoint;
     if (checkpoint.phase == Phase::collecting) {
+        // Withdraw its report, or a faulty replica could confirm itself after a restart.
+        std::erase_if(checkpoint.reports,
+                      [member](const SnapshotReport& each) { return each.replica == member; });
         decide_if_all_reported(machine);
     } else if (checkpoint.phase == Phase::uploading && checkpoint.chosen->replica == member) {
         abandon_checkpoint(machine);

@@ -76,6 +76,11 @@ struct MirrorChannel {
         return (own_version > received_version ? own : received).load(into);
     }
 
+    /// Returns the sequence number that precedes that of the next own block.
+    std::uint64_t last_sequence() const {
+        return std::max(sequence_floor, newest().value_or(BlockHeader{}).version.sequence);
+    }
+
     /// Ignores the present blocks for good if their epoch exceeds `epoch`. After a split, a member
     /// can join an incarnation with a lower epoch, whose blocks the old ones would outrank. Only
     /// the worker may call it. `now` is Moment::elapsed.
@@ -88,6 +93,9 @@ struct MirrorChannel {
     const std::uint64_t id;  ///< unique among the channels that a group has ever had
     const std::string name;
     const std::size_t capacity;
+    /// The last_sequence() of this member's previous mirror of that name. Subscribers would ignore
+    /// blocks that repeat its numbers under the same token. Not used by the worker.
+    std::uint64_t sequence_floor = 0;
     LatestBlock own{capacity};       ///< written by Mirror::publish()
     LatestBlock received{capacity};  ///< written by the worker
     /// The size of the last block that was published or received if it did not fit; otherwise 0.

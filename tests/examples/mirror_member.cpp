@@ -3,8 +3,8 @@
 //   mirror_member NAME [SEED...]
 //
 // The member named "publisher" has the highest priority. Instructions on standard input:
-//   publish N   publishes N blocks, one per millisecond, then prints "published SEQUENCE
-//   HEAP_BYTES" await S     prints "received {intact | corrupt}" once this member has block S
+//   publish N   publishes N blocks at 1 kHz, then prints "published SEQUENCE HEAP_BYTES"
+//   await S     prints "received {intact | corrupt}" once this member has block S
 #include <malloc.h>
 #include <quorate/quorate.h>
 

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -210,6 +211,7 @@ private:
     group::ReplicaBackend replica_backend();
     /// Runs the replicas on at most `share` of `budget`, and subtracts what they used.
     std::size_t run_replicas(std::size_t& budget, std::size_t share);
+    /// Runs the replicas until they have nothing left to do.
     void run_replicas();
     /// Returns the outcome to deliver in place of `done`, or nullopt to deliver `done` itself.
     /// `synced` is the replica whose sync() made the request, or null.
@@ -254,6 +256,7 @@ private:
     bool favours_replicas_ = false;  ///< alternates, to share an odd dispatch budget
     std::vector<std::shared_ptr<io::MirrorChannel>> mirrors_;
     std::uint64_t mirrors_opened_ = 0;
+    std::map<std::string, std::uint64_t> closed_mirror_sequences_;  ///< by name
     Registry::Impl registry_{
         {.published = published_,
          .ask =

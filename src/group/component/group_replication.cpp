@@ -40,12 +40,14 @@ std::shared_ptr<io::MirrorChannel> Group::Impl::open_mirror(const std::string& n
     if (std::ranges::find(mirrors_, name, &io::MirrorChannel::name) != mirrors_.end())
         return nullptr;
     mirrors_.push_back(std::make_shared<io::MirrorChannel>(++mirrors_opened_, name, capacity));
+    mirrors_.back()->sequence_floor = closed_mirror_sequences_[name];
     published_.replication().publish_mirrors(mirrors_);
     wake_worker();
     return mirrors_.back();
 }
 
 void Group::Impl::close_mirror(const std::shared_ptr<io::MirrorChannel>& channel) {
+    closed_mirror_sequences_[channel->name] = channel->last_sequence();
     std::erase(mirrors_, channel);
     published_.replication().publish_mirrors(mirrors_);
 }
@@ -60,7 +62,10 @@ std::size_t Group::Impl::run_replicas(std::size_t& budget, std::size_t share) {
 
 void Group::Impl::run_replicas() {
     std::size_t budget = group::InprocMailbox::all_events;
-    run_replicas(budget, budget);
+    // A replica that finds its state invalid ends the run, and is restored in the next one.
+    do {
+        run_replicas(budget, budget);
+    } while (replicas_.has_backlog() && !replicas_.is_advancing() && !in_child());
 }
 
 std::optional<RequestDone> Group::Impl::replica_outcome(const RequestDone& done,

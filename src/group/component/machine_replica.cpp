@@ -51,9 +51,10 @@ const consensus::UserMachine& MachineReplica::stored() const {
     return found != nullptr ? *found : *empty;
 }
 
-void MachineReplica::report(ErrorCode code, const std::string& what) {
-    problem_ = Error{code, "state machine \"" + name() + "\": " + what};
-    if (errors_.size() < max_pending_errors) errors_.push_back(*problem_);
+void MachineReplica::report(ErrorCode code, const std::string& what, bool persists) {
+    Error error{code, "state machine \"" + name() + "\": " + what};
+    if (persists) problem_ = error;
+    if (errors_.size() < max_pending_errors) errors_.push_back(std::move(error));
 }
 
 void MachineReplica::reject(Error error) {
@@ -128,7 +129,7 @@ void MachineReplica::follow_member(const io::MachineView& view) {
     status_changed_ = true;
     cursor_ = awaited_snapshot_ = replayed_through_ = 0;
     retry_at_ = base::long_ago;
-    awaits_verdict_ = false;
+    awaits_verdict_ = has_replayed_ = false;
     replies_ = RecentReplies(view.member, backend_.max_outstanding());
 }
 

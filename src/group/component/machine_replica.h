@@ -91,7 +91,8 @@ private:
     void apply_next(const UserMachine& stored);
     void invalidate();
     void update_status(const UserMachine& stored);
-    void report(ErrorCode code, const std::string& what);
+    /// Queues an error for the handler. If it `persists`, problem() returns it too.
+    void report(ErrorCode code, const std::string& what, bool persists = true);
 
     // machine_replica_checks.cpp
     void pass_checkpoints(const UserMachine& stored);
@@ -132,6 +133,7 @@ private:
     std::uint64_t verified_through_ = 0;  ///< the id of the last checkpoint that matched the state
     /// Exceptions up to this index have occurred in a replay too, and so are not transient.
     std::uint64_t replayed_through_ = 0;
+    bool has_replayed_ = false;    ///< true from such a replay until the next comparison
     bool awaits_verdict_ = false;  ///< true while status_.snapshot has not been compared
     /// The checkpoint whose snapshot will replace a state that was found to be wrong.
     std::uint64_t awaited_snapshot_ = 0;

@@ -52,9 +52,10 @@ void MachineReplica::take_snapshot(std::uint64_t checkpoint) {
     const base::Nanos began = backend_.monotonic();
     io::LocalSnapshot snapshot{.checkpoint = checkpoint};
     snapshot.report.failures = failures_;
+    // One replay suffices for this member's own commands. Otherwise a steady stream of commands
+    // that throw would keep a lone replica from ever storing a snapshot.
     snapshot.report.needs_confirmation =
-        last_foreign_failure_ > verified_through_ ||
-        last_failure_ > std::max(verified_through_, replayed_through_);
+        last_foreign_failure_ > verified_through_ || (failures_ > 0 && !has_replayed_);
     const char* const consequence =
         "; the group stores all further commands until a snapshot succeeds, up to a limit";
     std::string state;
@@ -98,7 +99,7 @@ void MachineReplica::check_verdict(const UserMachine& stored) {
             // No other replica could confirm this state. Rebuild it, in case the exception was
             // transient.
             replayed_through_ = last_failure_;
-            status_.replayed_after = id;
+            if (!std::exchange(has_replayed_, true)) status_.replayed_after = id;
             invalidate();
         }
     }
@@ -113,6 +114,7 @@ void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
                                   const consensus::Checkpoint& checkpoint) {
     const consensus::SnapshotReport own = status_.snapshot.report;
     const std::uint64_t id = status_.snapshot.checkpoint;
+    has_replayed_ = false;
     const std::string differs = " differs from that of " + backend_.name_of(chosen.replica) +
                                 " at index " + std::to_string(id) +
                                 " and will be replaced: check that all replicas start in the same "
@@ -131,8 +133,8 @@ void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
     }
     for (const consensus::SnapshotReport& other : checkpoint.reports) {
         if (other.has_snapshot && other.failures == 0 && other.checksum != chosen.checksum) {
-            report(ErrorCode::diverged,
-                   "the state of " + backend_.name_of(other.replica) + differs);
+            report(ErrorCode::diverged, "the state of " + backend_.name_of(other.replica) + differs,
+                   false);
         }
     }
 }

@@ -48,10 +48,9 @@ public:
             const std::lock_guard lock(publish_mutex_);
             const std::optional<FencingToken> token = group->fencing_token();
             if (!token) return false;
-            const std::uint64_t last =
-                channel_->newest().value_or(io::BlockHeader{}).version.sequence;
-            channel_->own.store({{*token, last + 1}, group::read_elapsed(), state.size()},
-                                state.data());
+            channel_->own.store(
+                {{*token, channel_->last_sequence() + 1}, group::read_elapsed(), state.size()},
+                state.data());
         }
         channel_->rejected_bytes.store(0, std::memory_order_relaxed);
         group->wake_worker();

@@ -34,6 +34,7 @@ public:
     bool has_work() const { return has_backlog() || (!empty() && backend_.feed.has_newer_view()); }
     /// Returns whether the last run() has left work undone.
     bool has_backlog() const { return !empty() && due_; }
+    bool is_advancing() const { return advancing_; }
     /// Returns whether `event` must wait for another run().
     bool holds_back(const Event& event) const;
     /// Returns the outcome that the user gets for an outcome with io::is_tagged().

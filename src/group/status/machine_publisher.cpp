@@ -8,11 +8,12 @@
 namespace quorate::group {
 
 void MachinePublisher::on_turn(Syncs& syncs, std::span<const io::LocalReplica> replicas) {
+    has_replicas_ = !replicas.empty();
     wakes_replicas_ = std::ranges::any_of(replicas, &io::LocalReplica::retries_restore);
     const bool stalled = stall_ended_at_ != context_.stall_ended_at;
     stall_ended_at_ = context_.stall_ended_at;
     if (stalled || !is_connected()) syncs.invalidate();
-    if (!replicas.empty() && is_connected() && !syncs.is_synced()) syncs.ask_for_replicas();
+    if (has_replicas_ && is_connected() && !syncs.is_synced()) syncs.ask_for_replicas();
 }
 
 void MachinePublisher::publish(std::uint64_t applied, bool synced) {
@@ -25,7 +26,10 @@ void MachinePublisher::publish(std::uint64_t applied, bool synced) {
     const std::uint64_t outcomes = context_.outbox.indexed_outcomes();
     const bool has_outcome = std::exchange(outcomes_, outcomes) != outcomes;
     if (!synced && !has_outcome && (is_connected() || !context_.joined)) {
-        if (std::exchange(view_.synced, 0) != 0) mailbox_.publish_machines(view_);
+        // A replica that is created later must not start from an abandoned incarnation's machines.
+        const bool obsolete = !has_replicas_ && view_.member && view_.member != context_.self;
+        if (obsolete) view_ = {};
+        if (std::exchange(view_.synced, 0) != 0 || obsolete) mailbox_.publish_machines(view_);
         return;
     }
     const consensus::UserMachines& machines = group_.machine->user_machines();

@@ -39,7 +39,8 @@ private:
     std::uint64_t outcomes_ = 0;  ///< EventOutbox::indexed_outcomes() at the last publish()
     Nanos stall_ended_at_ = base::long_ago;
     Nanos check_at_ = base::long_ago;  ///< the time of the next check without a change
-    bool wakes_replicas_ = false;      ///< true if that check must publish a view in any case
+    bool has_replicas_ = false;
+    bool wakes_replicas_ = false;  ///< true if that check must publish a view in any case
 };
 
 }  // namespace quorate::group

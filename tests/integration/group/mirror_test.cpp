@@ -32,7 +32,7 @@ std::uint64_t read_words(const Mirror& mirror) {
 struct MirrorGroup : TableGroup {
     MirrorGroup() : TableGroup(3) {
         start_all();
-        first = leader();
+        first = await_leader();
         second = (first + 1) % 3;
         third = (first + 2) % 3;
     }
@@ -78,13 +78,24 @@ TEST(Mirror, GivesTheSuccessorTheLastBlockAndContinuesTheSequence) {
     ASSERT_TRUE(publish_words(active, 2));
     plant.host(plant.first).group.transfer_leadership(plant.host(plant.second).group.id());
     ASSERT_TRUE(plant.await([&] { return plant.leader() == plant.second; }));
-    EXPECT_EQ(read_words(standby), 2u);
+    ASSERT_TRUE(plant.await([&] { return read_words(standby) == 2; }));
     EXPECT_FALSE(publish_words(active, 99));
     const FencingToken former = active.info()->token;
     ASSERT_TRUE(publish_words(standby, 3));
     ASSERT_TRUE(plant.await([&] { return read_words(active) == 3; }));
     EXPECT_EQ(active.info()->sequence, 3u);
     EXPECT_GT(active.info()->token, former);
+}
+
+TEST(Mirror, ContinuesItsSequenceWhenThePublisherRecreatesIt) {
+    MirrorGroup plant;
+    const Mirror standby = plant.open(plant.second);
+    for (std::uint64_t value = 1; value <= 3; ++value) {
+        Mirror active = plant.open(plant.first);
+        ASSERT_TRUE(publish_words(active, value));
+        ASSERT_TRUE(plant.await([&] { return read_words(standby) == value; }));
+        EXPECT_EQ(standby.info()->sequence, value);
+    }
 }
 
 TEST(Mirror, ServesALateJoinerAfterThePublisherHasGone) {

@@ -32,7 +32,7 @@ TEST(ReplicatedFaults, ReportsDivergenceAndRestoresTheMinority) {
     TableGroup plant(3);
     plant.start_replicas(quick_checks);
     await_checkpoints(plant);
-    const std::size_t odd = plant.leader();
+    const std::size_t odd = plant.await_leader();
     plant[odd].table.before_apply = [&](std::string_view) { plant[odd].table.sums["noise"] = 1; };
     ASSERT_TRUE(plant.submit((odd + 1) % 3, "a 1").ok());
     ASSERT_TRUE(plant.await([&] { return plant[odd].table.restores > 0; }));
@@ -135,6 +135,21 @@ TEST(ReplicatedFaults, ALoneReplicaUndoesATransientExceptionByReplaying) {
     EXPECT_EQ(plant.submit(0, "a 1").data.view(), "2");
 }
 
+TEST(ReplicatedFaults, AwaitReturnsRepliesWhileALoneReplicaKeepsThrowing) {
+    TableGroup plant(1);
+    plant.start_replicas();
+    Group& group = plant.host(0).group;
+    SumTable& table = plant[0].table;
+    table.before_apply = throw_on_poison;
+    for (int i = 1; i <= 500; ++i) {
+        ASSERT_TRUE(plant[0].replicated.submit("poison 1"));
+        const auto done = group.await(plant[0].replicated.submit("a 1"));
+        ASSERT_TRUE(done) << done.error().message;
+        ASSERT_EQ(done->data.view(), std::to_string(i));
+    }
+    EXPECT_LT(table.infos.size(), 20'000u) << "snapshots keep the replays short";
+}
+
 TEST(ReplicatedFaults, DoesNotLetOneReplicaOutvoteTwoSlowOnes) {
     TableGroup plant(3);
     plant.start_replicas(quick_checks);
@@ -142,7 +157,7 @@ TEST(ReplicatedFaults, DoesNotLetOneReplicaOutvoteTwoSlowOnes) {
     plant.host(1).hung = plant.host(2).hung = true;
     plant[0].table.before_apply = [&](std::string_view) { plant[0].table.sums["noise"] = 1; };
     ASSERT_TRUE(plant.submit(0, "a 1").ok());
-    // The pause under test: twice the time after which a majority would stop waiting.
+    // The pause under test: well over the time after which a majority would stop waiting.
     const auto end = std::chrono::steady_clock::now() + 2s;
     ASSERT_TRUE(plant.await([&] { return std::chrono::steady_clock::now() > end; }));
     plant.host(1).hung = plant.host(2).hung = false;

@@ -89,7 +89,11 @@ public:
         bool hung = false;  ///< if true, await() does not dispatch this component
     };
 
-    explicit TableGroup(std::uint32_t size) : spec(spec_of(size)), hosts_(size + 2) {}
+    explicit TableGroup(std::uint32_t size) : spec{.size = size}, hosts_(size + 2) {
+        // The tests expect no election or eviction, even on a busy machine.
+        using namespace std::chrono_literals;
+        spec.timing = {50ms, 1000ms, 1100ms, 20s};
+    }
 
     Host& start(std::size_t i) {
         MemberOptions options{.beacon = ""};
@@ -99,11 +103,14 @@ public:
         if (adjust) adjust(i, options);
         return *(hosts_[i] = std::make_unique<Host>("host-" + std::to_string(i), spec, options));
     }
-    /// Starts all members, and waits until each has the full roster and one holds the lease.
+    /// Starts all members, and waits until each sees all of them as voters and one holds the lease.
     void start_all() {
         for (std::size_t i = 0; i < spec.size; ++i) start(i);
         ASSERT_TRUE(await([&] {
-            return all_of([&](Host& host) { return host.group.size() == spec.size; }) &&
+            return all_of([&](Host& host) {
+                       return std::ranges::count(host.group.members(), true, &MemberInfo::voter) ==
+                              std::ptrdiff_t(spec.size);
+                   }) &&
                    leader() < hosts_.size();
         }));
     }
@@ -125,6 +132,13 @@ public:
         return std::find_if(hosts_.begin(), hosts_.end(),
                             [](const auto& host) { return host && host->group.am_leader(); }) -
                hosts_.begin();
+    }
+
+    /// Waits for a lease holder, and returns its index.
+    std::size_t await_leader() {
+        std::size_t found = 0;
+        EXPECT_TRUE(await([&] { return (found = leader()) < hosts_.size(); }));
+        return found % hosts_.size();
     }
 
     bool await(const std::function<bool()>& condition) {

@@ -113,7 +113,7 @@ TEST(Replicated, RestoresALateJoinerFromMembersThatRunNoReplica) {
 TEST(Replicated, WorksWhileTheLeaderRunsNoReplica) {
     TableGroup plant(3);
     plant.start_all();
-    const std::size_t first = (plant.leader() + 1) % 3;
+    const std::size_t first = (plant.await_leader() + 1) % 3;
     const std::size_t second = (first + 1) % 3;
     plant.add_replica(first, frequent_snapshots);
     plant.submit_many(first, "a 1", 1000);

@@ -36,8 +36,7 @@ void MirrorHosts::publish(Process& process, std::size_t bytes) {
     const std::optional<FencingToken> token = lease_token_of(process);
     if (!token || !is_open(process)) return;
     io::MirrorChannel& channel = *open_.at(process.life).channel;
-    const base::BlockVersion version{
-        *token, channel.newest().value_or(io::BlockHeader{}).version.sequence + 1};
+    const base::BlockVersion version{*token, channel.last_sequence() + 1};
     const std::string block = mirror_block(blocks_.size(), 8 + bytes);
     blocks_.push_back({version, world_.scheduler().now(), block.size()});
     channel.own.store({version, process.clock.now().elapsed, block.size()}, block.data());

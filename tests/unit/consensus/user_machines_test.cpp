@@ -176,6 +176,13 @@ TEST_F(UserMachineStorage, DecidesWhenTheLastMissingReplicaDetaches) {
     EXPECT_EQ(checkpoint().phase, CheckpointPhase::uploading);
 }
 
+TEST_F(UserMachineStorage, WithdrawsTheReportOfAReplicaThatLeaves) {
+    step(1, CheckpointStep::open);
+    report(1, with(5));
+    group.leave(1);
+    EXPECT_TRUE(checkpoint().reports.empty());
+}
+
 TEST_F(UserMachineStorage, RejectsAnInvalidNameAndThe65thMachine) {
     EXPECT_EQ(submit("a", "no name")->code, ErrorCode::bad_argument);
     for (int i = 2; i <= 64; ++i) EXPECT_FALSE(submit("a", std::to_string(i)));
