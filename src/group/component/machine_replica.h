@@ -130,7 +130,7 @@ private:
     /// The index of the last such command that another member submitted, and so may have a reply
     /// to.
     std::uint64_t last_foreign_failure_ = 0;
-    std::uint64_t verified_through_ = 0;  ///< the id of the last checkpoint that matched the state
+    std::uint64_t verified_through_ = 0;  ///< the last index that a matching checkpoint covers
     /// Exceptions up to this index have occurred in a replay too, and so are not transient.
     std::uint64_t replayed_through_ = 0;
     bool has_replayed_ = false;    ///< true from such a replay until the next comparison

@@ -121,7 +121,8 @@ void MachineReplica::compare_with(const consensus::SnapshotReport& chosen,
                                 "state, and that apply() and snapshot() are deterministic";
     if (own.has_snapshot && own.checksum == chosen.checksum) {
         failures_ -= own.failures;
-        verified_through_ = id;
+        // The command that creates a machine has the index of the first checkpoint, but follows it.
+        verified_through_ = id - 1;
         if (failures_ == 0 && can_run_) problem_.reset();
     } else if (own.has_snapshot || own.failures > 0) {
         // An exception explains the difference, and has been reported already.

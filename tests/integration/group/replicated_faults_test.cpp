@@ -119,8 +119,9 @@ TEST(ReplicatedFaults, DoesNotLetALoneFaultyReplicaOverwriteAnAcknowledgedComman
 
 TEST(ReplicatedFaults, ALoneReplicaUndoesATransientExceptionByReplaying) {
     TableGroup plant(1);
-    plant.start_replicas();
-    SumTable& table = plant[0].table;
+    plant.start_all();
+    // The first command is submitted before the replica attaches, and so creates the machine.
+    SumTable& table = plant.add_replica(0).table;
     table.before_apply = [&table, first = true](std::string_view) mutable {
         if (!std::exchange(first, false)) return;
         table.sums["half-applied"] = 1;
