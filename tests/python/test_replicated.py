@@ -58,6 +58,12 @@ def raising(exception):
     return hook
 
 
+def once(hook):
+    """Returns a hook that acts only in its first call, and so not when a lone replica replays the command."""
+    hooks = [hook]
+    return lambda: hooks.pop()() if hooks else None
+
+
 def test_replicas_apply_the_same_commands_and_return_replies(plant):
     groups = plant.found(3)
     tables = [Table() for _ in groups]
@@ -186,7 +192,7 @@ def test_replica_that_failed_is_restored_from_the_others(plant):
 def test_interrupt_in_the_machine_propagates_once(plant, kind, call):
     (anna,) = plant.found(1)
     exception = kind()
-    replica = start(plant, anna, Table(raising(exception)))
+    replica = start(plant, anna, Table(once(raising(exception))))
     request = replica.submit("hook")
     calls = {
         "dispatch": plant.coordinators[0].dispatch,
@@ -203,7 +209,7 @@ def test_interrupt_in_the_machine_propagates_once(plant, kind, call):
 
 def test_interrupt_takes_precedence_over_a_later_exception_of_a_handler(plant):
     (anna,) = plant.found(1)
-    replica = start(plant, anna, Table(lambda: os.kill(os.getpid(), signal.SIGINT)))
+    replica = start(plant, anna, Table(once(lambda: os.kill(os.getpid(), signal.SIGINT))))
     replica.on_error(raising(ValueError()))
     replica.submit("hook")
     with pytest.raises(KeyboardInterrupt):
