@@ -102,7 +102,8 @@ void MachineReplica::inspect_view() {
         refusal ? report(refusal->code, refusal->message) : problem_.reset();
     }
     const UserMachine& machine = stored();
-    seen_snapshot_ = {machine.control->snapshot_id, machine.control->snapshot_report.replica};
+    seen_snapshot_ = {machine.control->snapshot_id, machine.commands.begin()};
+    seen_checkpoint_ = {machine.control->checkpoint.id, machine.control->checkpoint.offset};
     // The cursor is past the end only if a faulty leader has sent an inconsistent Raft snapshot.
     if (cursor_ < machine.commands.begin() || cursor_ > machine.commands.end()) invalidate();
     if (std::exchange(synced_, view.synced) != view.synced || !status_.valid) {
@@ -147,7 +148,8 @@ bool MachineReplica::is_carried_over(const io::MachineView& view) const {
     const UserMachine& machine = stored();
     const UserMachine::Control& control = *machine.control;
     if (furthest_.index <= control.snapshot_id) {
-        return seen_snapshot_ == std::pair(control.snapshot_id, control.snapshot_report.replica);
+        const std::pair snapshot(control.snapshot_id, machine.commands.begin());
+        return snapshot == seen_snapshot_ || snapshot == seen_checkpoint_;
     }
     for (std::uint64_t at = machine.commands.begin(); at < machine.commands.end();) {
         const CommandRecord record = CommandRecord::read(machine.commands.from(at).data());

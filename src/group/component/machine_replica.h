@@ -118,8 +118,10 @@ private:
     /// The latest command that the state has included since the last report of lost commands. Only
     /// its index is set if the state got it from a snapshot.
     consensus::CommandRecord furthest_;
-    /// The id and the uploader of the stored snapshot in the last view.
-    std::pair<std::uint64_t, MemberId> seen_snapshot_;
+    /// The id and the offset of the stored snapshot, and of the latest checkpoint, in the last
+    /// view. That checkpoint may finish in the uncommitted entries that a founder carries over.
+    std::pair<std::uint64_t, std::uint64_t> seen_snapshot_;
+    std::pair<std::uint64_t, std::uint64_t> seen_checkpoint_;
     /// The lowest log index for which advance() has work left; 0 if it must restore.
     std::uint64_t pending_from_ = 0;
     RecentReplies replies_;

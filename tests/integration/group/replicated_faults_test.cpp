@@ -25,7 +25,11 @@ void await_checkpoints(TableGroup& plant) {
     while (*std::min_element(snapshots, snapshots + 3) < 3 && !::testing::Test::HasFailure()) {
         ASSERT_TRUE(plant.submit(0, "warm 1").ok());
     }
-    for (std::size_t i = 0; i < 3; ++i) plant[i].table.before_snapshot = nullptr;
+    ASSERT_TRUE(plant.await_agreement());
+    for (std::size_t i = 0; i < 3; ++i) {
+        plant[i].table.before_snapshot = nullptr;
+        plant[i].table.restores = 0;  // A replica may have been restored before it attached.
+    }
 }
 
 TEST(ReplicatedFaults, ReportsDivergenceAndRestoresTheMinority) {
