@@ -314,6 +314,9 @@ struct GroupStatus {
     bool disk_full = false;  ///< DiskState::full: this member takes no part in decisions
     /// By which this member goes now. Nothing: it has not started yet, or is of a version that doesn't tell.
     std::optional<Timing> timing = {};
+    /// With MemberOptions::waits_for_resign, on the leader: the member of higher priority that takes over once the
+    /// component resigns. None if there is no such member.
+    MemberId successor = {};
     bool operator==(const GroupStatus&) const = default;
 };
 

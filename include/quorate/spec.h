@@ -177,6 +177,10 @@ struct MemberOptions {
     /// For a durable group whose size changes while members are started. A member that finds the group full waits
     /// for a place, and is not refused. It takes the group's size, whatever its own GroupSpec::size is.
     bool waits_for_place = false;
+    /// Lets the component choose the time of a transfer to a member of higher priority. A lease that this member
+    /// already holds is renewed until the component calls Group::resign(), and GroupStatus::successor names the
+    /// waiting member. No new lease begins while there is a successor. Requires keeps_lease.
+    bool waits_for_resign = false;
 };
 std::optional<Error> find_problem(const MemberOptions& options);
 

@@ -144,6 +144,34 @@ TEST(KeptLease, holds_a_successor_off_until_it_ends_or_its_holder_resigns) {
     });
 }
 
+TEST(KeptLease, IsRenewedUntilResignWithWaitsForResign) {
+    with_many_seeds([](std::uint64_t seed) {
+        Controllers plant(seed, 3, {.keeps_lease = true, .waits_for_resign = true});
+        const Node holder = plant.acting().value();
+        const Node preferred = (holder + 1) % 3;
+        const auto status = [&](Node node) {
+            return plant.world().process(node)->mailbox.status();
+        };
+        EXPECT_FALSE(status(holder).successor);
+        plant.ask(preferred, io::SetPriority{0, 2});
+        for (int step = 0; step < 300; ++step) {
+            plant.run_for(10ms);
+            ASSERT_EQ(plant.acting(), holder);
+        }
+        EXPECT_EQ(status(holder).successor, status(preferred).id);
+        if (seed % 2 == 0) {
+            plant.ask(holder, io::Resign{});
+            plant.run_for(20ms);
+            EXPECT_EQ(plant.acting(), preferred);
+        } else {
+            plant.world().kill(preferred);
+            plant.run_for(500ms);
+            EXPECT_FALSE(status(holder).successor);
+            EXPECT_EQ(plant.acting(), holder);
+        }
+    });
+}
+
 TEST(CleanLeaves, cost_no_data_while_a_member_stays) {
     with_many_seeds([](std::uint64_t seed) {
         const auto size = static_cast<Node>(2 + seed % 4);

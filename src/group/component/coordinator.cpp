@@ -60,6 +60,10 @@ std::optional<Error> find_problem_in_join(const std::string& component, const st
         return Error{ErrorCode::bad_argument,
                      "waits_for_place requires a durable group: set durable in the GroupSpec"};
     }
+    if (options.waits_for_resign && !options.keeps_lease) {
+        return Error{ErrorCode::bad_argument,
+                     "waits_for_resign requires keeps_lease: set both in the MemberOptions"};
+    }
     return find_problem(options);
 }
 

@@ -51,10 +51,18 @@ Nanos Leadership::lease_until() const {
     // having applied everything that earlier leaders committed.
     if (!context_.joined || !raft.is_up_to_date()) return base::long_ago;
     // With keeps_lease, a leadership transfer must wait until the published lease has expired. So
-    // stop renewing the lease when a transfer is pending or about to begin.
-    const bool yields = context_.options.member.keeps_lease &&
-                        (context_.leaving || raft.handing_on() || raft.preferred(context_.time));
+    // stop renewing the lease when a transfer is pending or about to begin. With waits_for_resign,
+    // a running lease is renewed, which postpones a transfer to a preferred member until resign().
+    const MemberOptions& member = context_.options.member;
+    const bool postpones = member.waits_for_resign && is_kept() && reported_.held;
+    const bool yields = member.keeps_lease && (context_.leaving || raft.handing_on() ||
+                                               (!postpones && raft.preferred(context_.time)));
     return yields ? base::long_ago : raft.lease_until();
+}
+
+MemberId Leadership::successor() const {
+    if (!context_.options.member.waits_for_resign || !group_.leads() || declines_) return {};
+    return group_.raft->preferred(context_.time);
 }
 
 void Leadership::shown(Nanos until) {

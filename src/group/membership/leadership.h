@@ -31,6 +31,8 @@ public:
     /// Invariant: the result is never later than Raft::lease_until().
     Nanos lease_until() const;
     void shown(Nanos until);
+    /// Returns the value of GroupStatus::successor.
+    MemberId successor() const;
     /// Returns whether the component may still rely on a published lease
     /// (MemberOptions::keeps_lease). While this is true, this member must send neither TimeoutNow
     /// nor Farewell, because either lets another member take the lease early.

@@ -48,6 +48,7 @@ void StatusPublisher::write(GroupStatus& status) const {
     status.lease = context_.time.elapsed < leadership_.lease_until();
     status.disk_full = disk_.is_full();
     status.may_fail = seats_.may_fail();
+    status.successor = leadership_.successor();
     status.members.resize(group_.roster().size());
     auto member = status.members.begin();
     for (const MemberRecord& record : group_.roster()) {
@@ -78,6 +79,7 @@ void StatusPublisher::publish() {
     if (commit != commit_) mailbox_.publish_commit(commit_ = commit);
     show_registry();
     if (group_.raft) notice_other_token();
+    if (leadership_.successor() != shown_.successor) context_.status_changed();
     if (context_.status_is_new()) {
         seats_.refresh();
         show();
