@@ -129,6 +129,7 @@ struct GroupMetrics {
     /// Durable groups: the names of members that were heard recently but are not in the roster, such as those that
     /// wait for a place (MemberOptions::waits_for_place).
     std::vector<std::string> newcomers;
+    std::uint32_t may_fail = 0;  ///< how many more voters can fail without loss of the quorum, as in Seats
 };
 
 }  // namespace quorate

@@ -41,7 +41,14 @@ public:
         for (const Group* group : groups_) all.push_back({group->name(), group->metrics()});
         auto families = observe::describe_metrics(all);
         std::lock_guard lock(mutex_);
-        for (const ServerMetric& each : shown_) families.push_back(observe::describe_metric(each));
+        for (const ServerMetric& each : shown_) {
+            prometheus::MetricFamily family = observe::describe_metric(each);
+            if (!families.empty() && families.back().name == family.name) {
+                families.back().metric.push_back(std::move(family.metric.front()));
+            } else {
+                families.push_back(std::move(family));
+            }
+        }
         return families;
     }
     void show(std::vector<ServerMetric> metrics) {

@@ -114,6 +114,8 @@ void describe_standing(Describer& to) {
              [](const GroupMetrics& m) { return m.has_leader ? 1 : 0; });
     to.gauge("has_quorum", "1 if this member is in contact with a quorum, 0 otherwise.",
              [](const GroupMetrics& m) { return m.quorum ? 1 : 0; });
+    to.gauge("may_fail", "How many more voters can fail without loss of the quorum.",
+             [](const GroupMetrics& m) { return m.may_fail; });
     to.gauge("term", "The current Raft term.", [](const GroupMetrics& m) { return m.term; });
     to.gauge("epoch", "The epoch of the group's incarnation; 0 if this member has not joined one.",
              [](const GroupMetrics& m) { return m.epoch; });
@@ -221,6 +223,7 @@ MetricFamily describe_metric(const ServerMetric& metric) {
     family.name = metric.name;
     family.help = metric.meaning;
     ClientMetric& series = family.metric.emplace_back();
+    for (const Property& label : metric.labels) series.label.push_back({label.name, label.value});
     switch (metric.kind) {
         case ServerMetric::Kind::gauge:
             family.type = MetricType::Gauge;
