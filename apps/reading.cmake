@@ -1,8 +1,9 @@
-# The parsers for options, configuration files and member commands. They form a separate library because the fuzzers
+# The parsers for options, configuration files, member commands and a standby group's shared state. They form a separate library because the fuzzers
 # link them too.
 set(reading common/command_line common/config_file common/cpu_list common/encoding common/event_output common/json_input
             common/line_io common/manual common/nearest common/option_values common/option_words common/security_options
-            common/screen common/words member/member_commands member/member_options member/registry_commands)
+            common/screen common/words member/member_commands member/member_options member/registry_commands
+            standby/program_status standby/switchovers standby/control)
 list(TRANSFORM reading PREPEND ${CMAKE_CURRENT_LIST_DIR}/)
 list(TRANSFORM reading APPEND .cpp)
 add_library(quorate_reading STATIC ${reading})

@@ -1,0 +1,34 @@
+// The operator's orders to a standby group. `quorate switchover` and `quorate maintenance` store
+// them as the JSON data of one registry node, and each `quorate run` follows that node. This code
+// does no I/O.
+#pragma once
+
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "quorate/registry.h"
+
+namespace quorate::apps::standby {
+
+inline constexpr const char* control_path = "/quorate-run/control";
+
+struct Control {
+    /// The names of the members that must not become active.
+    std::set<std::string> maintenance = {};
+    /// The name of the member that a switch-over has chosen, or empty. That member outranks all
+    /// others, until another member's program becomes active and clears this field.
+    std::string chosen = {};
+    bool operator==(const Control&) const = default;
+};
+
+/// Decodes the node's data. Ignores invalid fields.
+Control decode_control(std::string_view data);
+std::string encode(const Control& control);
+
+/// Returns a transaction that stores `data` at `path` unless the node has changed since it was
+/// read. `version` is the version that was read, or nullopt if the node was missing.
+Transaction compare_and_set(const char* path, std::string data,
+                            std::optional<std::uint32_t> version);
+
+}  // namespace quorate::apps::standby

@@ -1,0 +1,119 @@
+#include "apps/standby/program_status.h"
+
+#include <algorithm>
+
+namespace quorate::apps::standby {
+
+std::string_view to_string(ProgramState state) {
+    constexpr std::array names{"starting", "ready", "active", "failed", "maintenance"};
+    return names.at(static_cast<std::size_t>(state));
+}
+
+std::string_view to_string(Redundancy redundancy) {
+    constexpr std::array names{"good", "degraded", "down"};
+    return names.at(static_cast<std::size_t>(redundancy));
+}
+
+Json parse_object(std::string_view text) {
+    // Copying a value is recursive, so deep nesting could overflow the stack.
+    constexpr int deepest = 4;
+    const auto is_shallow = [](int depth, Json::parse_event_t, Json&) { return depth <= deepest; };
+    const Json parsed = Json::parse(text, is_shallow, false);
+    return parsed.is_object() ? parsed : Json::object();
+}
+
+std::string serialize(const Json& json) {
+    return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+std::string encode(const ProgramStatus& program) {
+    Json json{{"state", to_string(program.state)}};
+    if (program.restarts > 0) json["restarts"] = program.restarts;
+    if (!program.last_exit.empty()) json["last_exit"] = program.last_exit;
+    if (!program.reason.empty()) json["reason"] = program.reason;
+    const auto delay = std::chrono::duration_cast<std::chrono::milliseconds>(program.preempt_after);
+    if (delay.count() > 0) json["preempt_after_ms"] = delay.count();
+    return serialize(json);
+}
+
+std::optional<ProgramStatus> published_program(const MemberInfo& member) {
+    const auto property = std::ranges::find(member.properties, program_property, &Property::name);
+    if (property == member.properties.end()) return std::nullopt;
+    const Json json = parse_object(property->value);
+    const auto name = field_or<std::string>(json, "state", "");
+    ProgramStatus program;
+    for (const ProgramState state : program_states) {
+        if (to_string(state) == name) program.state = state;
+    }
+    program.restarts = field_or<std::uint64_t>(json, "restarts", 0);
+    program.last_exit = field_or<std::string>(json, "last_exit", "");
+    program.reason = field_or<std::string>(json, "reason", "");
+    const std::chrono::milliseconds delay(field_or<std::int64_t>(json, "preempt_after_ms", 0));
+    program.preempt_after = std::clamp<std::chrono::milliseconds>(delay, {}, std::chrono::years(1));
+    return program;
+}
+
+std::optional<ProgramStatus> program_of(const MemberInfo& member, const GroupStatus& group) {
+    std::optional<ProgramStatus> program = published_program(member);
+    if (!program || program->state == ProgramState::maintenance) return program;
+    const bool leads = group.quorum && group.leader == member.id;
+    if (!member.alive) {
+        program->state = ProgramState::failed;
+        program->reason = "the member does not respond";
+    } else if (program->state == ProgramState::active && !leads) {
+        program->state = ProgramState::starting;
+        program->reason = "the member has lost the lease";
+    } else if (program->state == ProgramState::ready && !member.voter) {
+        program->state = ProgramState::starting;
+        program->reason = "the member is not a voter";
+    }
+    return program;
+}
+
+void add_program(Json& member, const ProgramStatus& program) {
+    const auto or_null = [](const std::string& text) { return text.empty() ? Json() : Json(text); };
+    member["program"] = to_string(program.state);
+    member["restarts"] = program.restarts;
+    member["last_exit"] = or_null(program.last_exit);
+    member["program_reason"] = or_null(program.reason);
+}
+
+std::string details_of(const ProgramStatus& program) {
+    std::string text = program.reason.empty() ? "" : " (" + program.reason + ')';
+    if (program.restarts > 0) {
+        text += ", " + std::to_string(program.restarts) +
+                (program.restarts == 1 ? " restart" : " restarts");
+    }
+    if (!program.last_exit.empty()) text += ", last exit: " + program.last_exit;
+    return text;
+}
+
+std::optional<Assessment> assess(const GroupStatus& group) {
+    Assessment result;
+    std::size_t programs = 0;
+    std::size_t present = 0;
+    for (const MemberInfo& member : group.members) {
+        if (member.role != Role::observer) ++present;
+        const std::optional<ProgramStatus> program = program_of(member, group);
+        if (!program) continue;
+        ++programs;
+        if (program->state == ProgramState::active) result.active = member.name;
+        if (program->state == ProgramState::ready) result.ready.push_back(member.name);
+    }
+    if (programs == 0) return std::nullopt;
+    if (result.active.empty()) {
+        result.problem =
+            group.quorum ? "no program is active" : "no program is active: there is no quorum";
+        return result;
+    }
+    const bool expects_standby = programs > 1 || present < group.size;
+    if (expects_standby && result.ready.empty()) {
+        result.problem = "no standby is ready";
+    } else if (expects_standby && group.size > 2 && group.may_fail == 0) {
+        result.problem = "the group would lose its quorum with the next member that fails";
+    }
+    result.redundancy = result.problem.empty() ? Redundancy::good : Redundancy::degraded;
+    return result;
+}
+
+}  // namespace quorate::apps::standby
