@@ -10,7 +10,6 @@
 #include "apps/common/manual.h"
 #include "apps/common/option_values.h"
 #include "apps/common/security_options.h"
-#include "apps/page/server.h"
 #include "apps/registry/registry_tool.h"
 
 namespace quorate::apps {
@@ -36,8 +35,7 @@ OptionGroups inspect_options(const std::string& name) {
             "group to query, as TYPE.INSTANCE; without --connect, one of its members is discovered\n(default: the oldest group at the --connect address)")
         ("timeout-ms", text("2000"), "time to wait for a response, in ms, 1 to 600000");
     if (name == "page") {
-        all.add("Web server").add_options()
-            ("listen", text(page::default_address), "address to serve the page on, as HOST:PORT; port 0 picks a free port");
+        page::add_page_options(all.add("Web server"));
     } else {
         options.add_options()
             ("listen", po::value<std::string>(), "address to receive responses on, as tcp://HOST:PORT; the member must be able to reach it\n(default: the local address that routes to the member)")
@@ -239,7 +237,8 @@ InspectCommandOptions check(const po::variables_map& map) {
 /// Its --listen is for browsers. It asks many members, and hears each at a port of its own.
 InspectCommandOptions check_page(const po::variables_map& map) {
     InspectCommandOptions options = check(map);
-    options.page_address = std::exchange(options.inspector.listen, "");
+    options.inspector.listen.clear();
+    options.page = page::take_page_options(map);
     return options;
 }
 

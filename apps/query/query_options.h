@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "apps/common/subcommand.h"
+#include "apps/page/page_options.h"
 #include "apps/registry/copy_command.h"
 #include "quorate/inspector.h"
 
@@ -21,7 +22,7 @@ struct InspectCommandOptions {
     InspectorOptions inspector;
     Duration interval{};  ///< watch: between two looks
     bool json = false;
-    std::string page_address = {};  ///< page: where it is served
+    page::PageOptions page = {};
     // registry
     std::vector<std::string> words = {};  ///< what to do, the path, and the data
     std::int64_t version = any_version;
