@@ -45,6 +45,7 @@ Duration milliseconds_in(const Values& values, const std::string& option) {
 const std::vector<std::string>& choices_of(const std::string& option) {
     static const std::map<std::string, std::vector<std::string>> all = {
         {"clock", {"realtime", "tai", "monotonic", "group"}},
+        {"kill-mode", {"group", "main"}},
         {"kind", {"coordinated", "membership", "default"}},
         {"output", {"table", "json"}},
         {"profile", {"rt", "lan", "wan", "riaps"}},

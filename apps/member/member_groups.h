@@ -28,6 +28,10 @@ public:
     /// Resets the timer of --component-timeout. dispatch() runs no handlers here, because the
     /// sessions pull their events.
     void report_alive() { coordinator_.dispatch(); }
+    /// Serves `metrics` in addition to those of the groups, if there is a metrics server.
+    void show(std::vector<ServerMetric> metrics) {
+        if (metrics_) metrics_->show(std::move(metrics));
+    }
     /// Stops the sessions of all groups.
     void stop();
 

@@ -136,11 +136,16 @@ void ServiceManager::report(const Groups& groups, bool leaving) {
             status += (status.empty() ? "" : "; ") + status_line(each->group());
             all_joined &= joined_.contains(&each->group());
         }
+        if (!detail_.empty()) status += "; " + detail_;
         status_ = "STATUS=" + cut(std::move(status)) + '\n';
         ready_ |= all_joined;
     }
     changed_ = false;
     send_changes(leaving);
+}
+
+void ServiceManager::extend_timeout(Duration time) const {
+    if (socket_ >= 0) send("EXTEND_TIMEOUT_USEC=" + std::to_string(time.count() / 1000) + '\n');
 }
 
 void ServiceManager::report_ready(const std::string& status, bool leaving) {

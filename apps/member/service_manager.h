@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "apps/member/group_session.h"
@@ -45,6 +46,12 @@ public:
     /// that it is not leaving. If `leaving` is true, sends STOPPING=1 instead of READY=1 and keeps
     /// the previous status line.
     void report(const Groups& groups, bool leaving);
+    /// Sets text for report() to append to the status line.
+    void set_detail(const std::string& detail) {
+        changed_ |= std::exchange(detail_, detail) != detail;
+    }
+    /// Asks the service manager to allow at least `time` from now for the shutdown.
+    void extend_timeout(Duration time) const;
     /// Like report(), but for a service that is already ready and composes its own status line.
     /// Sends READY=1 (STOPPING=1 if `leaving`) and a non-empty `status`, unless they were already
     /// sent.
@@ -76,6 +83,7 @@ private:
     std::set<const Group*> joined_;
     bool changed_ = false;  ///< true if the status line must be rebuilt
     std::string status_;
+    std::string detail_;
     /// The notifications to send, each in its own datagram: READY=1 or STOPPING=1, and the status
     /// line.
     std::array<std::string, 2> wanted_;

@@ -21,7 +21,9 @@ inline constexpr unsigned long wanted_descriptors = 16'384;
 /// joins the session's groups, and runs the session. Returns the exit status.
 template <class Make>
 int run_session(const std::string& subcommand, const std::string& name, const Make& make) {
-    const Descriptor signals(take_over_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1}));
+    const Descriptor signals(subcommand == "run"
+                                 ? take_over_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2})
+                                 : take_over_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1}));
     if (const auto problem = allow_descriptors(wanted_descriptors)) {
         complain(subcommand, *problem);
         return exit_internal;

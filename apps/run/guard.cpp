@@ -1,22 +1,15 @@
 #include "apps/run/guard.h"
 
-#include <fcntl.h>
 #include <poll.h>
-#include <sched.h>
-#include <spawn.h>
 #include <sys/ioctl.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 
 #include <algorithm>
 #include <csignal>
-#include <cstdlib>
-#include <system_error>
 
 #include "apps/common/ending_signals.h"
-#include "apps/common/subcommand.h"
 #include "apps/run/connections.h"
 #include "apps/run/guard_checks.h"
 #include "apps/run/watchdog.h"
@@ -27,16 +20,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The guard's process name. It omits "quorate", so that `pkill -9 quorate` spares the guard.
-constexpr const char* guard_name = "lease-guard";
 constexpr Duration no_deadline = Duration::max();
-constexpr Duration longest_hook = 10s;
 /// A guard that stalls for this long between activations is killed. The member then starts a new
 /// guard.
 constexpr Duration longest_stall = 1s;
-/// The minimum delay before restarting a --warm program that has exited. Its exit may start a
-/// leadership transfer, and its startup should not compete with that transfer for the CPU.
-constexpr Duration before_warm_restart = 50ms;
+/// A --warm program that has not read its first line after this time is assumed to be ready. It may
+/// be a server that never reads its lines, and that the hooks switch over.
+constexpr Duration longest_unread = 5s;
+/// A program that exits successfully within this time and leaves a process running has daemonized.
+constexpr Duration longest_daemon_start = 1min;
+/// The kernel does not signal that a pipe has become empty, so the guard polls it at this interval.
+constexpr Duration between_pipe_checks = 2ms;
 
 /// The guard's main loop, written as sequential code. Every step blocks in wait(), which also
 /// processes the member's orders, exited children and watchdog messages.
@@ -57,10 +51,10 @@ public:
                 report(Report::ready);
             } else if (program_ && program_->status) {
                 end_everything();
-            } else if (plan_.warm && !program_ && boot_time() >= restart_at_) {
+            } else if (plan_.warm && !program_ && wants_program_) {
                 start_program();
             } else {
-                wait(plan_.warm && !program_ ? restart_at_ : no_deadline);
+                wait(no_deadline);
             }
         }
         if (next_activation_) report(Report::released);
@@ -123,7 +117,8 @@ private:
         while (!hook_->status && may_act() && boot_time() < limit) wait(std::min(limit, stop_at()));
         if (hook_->status == 0) return true;
         if (may_act())
-            trouble("the --on-active command failed or ran for over 10 s: giving up the lease");
+            trouble(hook_problem("--on-active", hook_->status, plan_.hook_timeout) +
+                    ": giving up the lease");
         return false;
     }
 
@@ -133,6 +128,7 @@ private:
         send_to_program("active " + std::to_string(activation_.epoch) + ' ' +
                         std::to_string(activation_.term));
         report(Report::active);
+        check_readiness();
         while (!program_->status && !hung_ && may_act()) wait(stop_at());
     }
 
@@ -144,13 +140,19 @@ private:
         if (exits_ || hung_) return false;
         // The program must read the line within three quarters of the time until `end`. The last
         // quarter is for finishing its current work or, if it has not read the line, for handling
-        // SIGTERM.
-        const Duration end = std::min(kill_at(), boot_time() + plan_.stop_within);
-        const Duration read_by = end - (end - boot_time()) / 4;
+        // SIGTERM. A planned stop allows more time to read, for as long as the lease is renewed.
+        const Duration planned_limit = boot_time() + plan_.shutdown_within;
+        Duration end = std::min(kill_at(), boot_time() + plan_.stop_within);
+        const Duration last_quarter = (end - boot_time()) / 4;
+        const Duration read_by = end - last_quarter;
         while (!program_->status && boot_time() < read_by) wait(read_by);
+        while (stops_ && !program_->status && !has_read_lines() && lease_is_renewed() &&
+               boot_time() < planned_limit) {
+            wait(std::min(boot_time() + between_pipe_checks, stop_at()));
+            end = std::min(kill_at(), boot_time() + last_quarter);
+        }
         if (program_->status) return false;
-        int unread = 0;
-        if (ioctl(lines_->read.get(), FIONREAD, &unread) != 0 || unread > 0) {
+        if (!has_read_lines()) {
             trouble("the program did not read \"standby\" from QUORATE_FD in time: stopping it");
             return false;
         }
@@ -158,15 +160,25 @@ private:
         return !program_->status;
     }
 
+    bool has_read_lines() const {
+        int unread = 0;
+        return ioctl(lines_->read.get(), FIONREAD, &unread) == 0 && unread == 0;
+    }
+
     /// Starts the --on-standby command, if any. Reports `released` to the member when the command
-    /// has finished, or after grace() at the latest. Then waits until the command finishes or times
-    /// out.
+    /// has finished. Unless the stop is planned and the lease is still renewed, reports it after
+    /// `stop_within` at the latest, and then waits until the command finishes or times out.
     void stand_by(bool failed) {
         if (!plan_.warm || program_) report(Report::standby);
         if (plan_.on_standby.empty()) return report(Report::released, failed ? 1 : 0);
         const Duration limit = start_hook(plan_.on_standby);
-        const Duration briefly = boot_time() + grace();
-        while (!hook_->status && boot_time() < briefly) wait(briefly);
+        const Duration briefly = std::min(boot_time() + plan_.stop_within, limit);
+        const auto release_at = [&] {
+            return is_planned() && !failed && !revoked_ ? limit : briefly;
+        };
+        while (!hook_->status && boot_time() < release_at()) wait(release_at());
+        // The successor must not overlap with a command that has timed out.
+        if (!hook_->status && boot_time() >= limit) hook_->signal(SIGKILL);
         report(Report::released, failed ? 1 : 0);
         await_on_standby(limit, false);
     }
@@ -175,7 +187,7 @@ private:
         while (!hook_->status && boot_time() < limit) wait(limit);
         if (hook_->status == 0) return;
         if (!may_fail || !hook_->status)
-            trouble("the --on-standby command failed or ran for over 10 s");
+            trouble(hook_problem("--on-standby", hook_->status, plan_.hook_timeout));
         hook_.reset();
     }
 
@@ -191,10 +203,12 @@ private:
     bool lease_is_lost() const {
         return in_charge_ && !hands_over_ && (revoked_ || boot_time() >= stop_at());
     }
-    bool may_act() const { return !revoked_ && !exits_ && boot_time() < stop_at(); }
+    bool lease_is_renewed() const { return !revoked_ && boot_time() < stop_at(); }
+    bool is_planned() const { return exits_ || stops_; }
+    bool may_act() const { return lease_is_renewed() && !is_planned(); }
     Duration stop_at() const { return until_ - plan_.stop_within; }
     Duration kill_at() const { return in_charge_ ? until_ - plan_.kill_within : no_deadline; }
-    Duration grace() const { return exits_ ? plan_.exit_within : plan_.stop_within; }
+    Duration grace() const { return is_planned() ? plan_.shutdown_within : plan_.stop_within; }
 
     /// Records whether the program or --on-active may act, and sets the kill timers accordingly.
     /// While they may act, `self_kill_timer_` is set to kill the guard, and with it the program,
@@ -216,9 +230,7 @@ private:
     // ---- processes ----
 
     Job::Variables variables(bool with_token) const {
-        Job::Variables all{{"QUORATE_GROUP", plan_.group},
-                           {"QUORATE_MEMBER", plan_.member},
-                           {"QUORATE_ENDPOINT", plan_.endpoint}};
+        Job::Variables all = member_variables(plan_);
         if (with_token) {
             all["QUORATE_EPOCH"] = std::to_string(activation_.epoch);
             all["QUORATE_TERM"] = std::to_string(activation_.term);
@@ -230,8 +242,8 @@ private:
     /// it must finish. Kills any process that the previous hook left running.
     Duration start_hook(const std::string& command) {
         hook_.emplace(std::vector<std::string>{"/bin/sh", "-c", command}, variables(in_charge_),
-                      plan_.inheritance, kill_timer_);
-        return boot_time() + longest_hook;
+                      plan_.inheritance, &kill_timer_);
+        return boot_time() + plan_.hook_timeout;
     }
 
     void start_program() {
@@ -240,14 +252,30 @@ private:
             all.merge(watchdog_.emplace(plan_.start_within, plan_.alive_within).variables());
         }
         if (plan_.warm) lines_.emplace();
-        program_.emplace(plan_.command, all, plan_.inheritance, kill_timer_,
+        program_.emplace(plan_.command, all, plan_.inheritance, &kill_timer_,
                          lines_ ? lines_->read.get() : -1);
-        hung_ = false;
-        restart_at_ = boot_time() + between_starts;
+        hung_ = terminated_ = wants_program_ = false;
+        readiness_ = Readiness::loading;
+        started_at_ = boot_time();
         report(Report::started, program_->pid());
         if (in_charge_) return;
         send_to_program("standby");
         report(Report::standby);
+    }
+
+    /// Reports a change of the running program's Readiness.
+    void check_readiness() {
+        if (!program_ || program_->status || hung_ || readiness_ == Readiness::confirmed) return;
+        if (watchdog_ && !watchdog_->is_alive()) return;
+        if (!plan_.warm || (watchdog_ && watchdog_->has_sent_ready()) || has_read_lines()) {
+            readiness_ = Readiness::confirmed;
+        } else if (readiness_ == Readiness::loading &&
+                   boot_time() >= started_at_ + longest_unread) {
+            readiness_ = Readiness::assumed;
+        } else {
+            return;
+        }
+        report(Report::readiness, static_cast<int>(readiness_));
     }
 
     /// Writes a line to a --warm program, and does nothing for other programs. The pipe never
@@ -259,12 +287,17 @@ private:
 
     /// Sends SIGTERM to the program's process group, and waits until that group is empty, because a
     /// shell may exit before its children. Waits for at most grace(), which the program can extend
-    /// with EXTEND_TIMEOUT_USEC, and never beyond kill_at(). Does not wait for a hung program.
+    /// with EXTEND_TIMEOUT_USEC, and never beyond kill_at(). Does not wait for a hung program. With
+    /// --kill-mode main, signals and waits for only the main process.
     void stop_program() {
         if (watchdog_) watchdog_->begin_stop();
-        program_->signal(SIGTERM);
+        terminated_ = !program_->status;
+        const auto signal = [&](int number) {
+            return plan_.terminates_group ? program_->signal(number) : signal_main(number);
+        };
+        signal(SIGTERM);
         Duration timeout = boot_time() + grace();
-        while (!hung_ && program_->signal(0) && boot_time() < std::min(timeout, kill_at())) {
+        while (!hung_ && signal(0) && boot_time() < std::min(timeout, kill_at())) {
             // If the lease can still be lost (as when `quorate run` shuts down while active), wake
             // up at stop_at() to check it.
             const bool watches_lease = in_charge_ && !hands_over_ && !resets_connections_;
@@ -272,9 +305,30 @@ private:
             if (lease_is_lost()) reset_on_close();
             if (watchdog_) timeout = std::max(timeout, watchdog_->stop_extended_until());
         }
+        if (is_planned() && !program_->status && boot_time() >= timeout)
+            trouble("the program did not exit in time (--shutdown-within): killing it");
+    }
+
+    /// Sends a signal to the program's main process. Returns false if that is not running.
+    bool signal_main(int number) const {
+        return program_ && !program_->status && kill(program_->pid(), number) == 0;
+    }
+
+    /// Returns how the program ends. Call it before killing the program's descendants.
+    ProgramEnd program_end() const {
+        if (hung_) return ProgramEnd::hung;
+        if (terminated_ || !program_->status) return ProgramEnd::requested;
+        if (program_->status != 0 || boot_time() > started_at_ + longest_daemon_start)
+            return ProgramEnd::unrequested;
+        const auto is_of_program = [&](pid_t child) {
+            return !hook_ || getpgid(child) != hook_->pid();
+        };
+        return std::ranges::any_of(children_of(getpid()), is_of_program) ? ProgramEnd::daemonized
+                                                                         : ProgramEnd::unrequested;
     }
 
     void end_everything() {
+        const ProgramEnd end = program_ ? program_end() : ProgramEnd::requested;
         watchdog_.reset();
         hook_.reset();
         if (program_ && !program_->status) program_->signal(SIGKILL);
@@ -292,9 +346,8 @@ private:
                 "cannot kill a process of the program: it is stuck in the kernel or belongs to "
                 "another user");
         if (!program_) return;
-        report(Report::ended, program_->status.value_or(SIGKILL));
+        line_.send_message(GuardReport{Report::ended, program_->status.value_or(SIGKILL), end});
         program_.reset();
-        restart_at_ = std::max(restart_at_, boot_time() + before_warm_restart);
     }
 
     // ---- event handling ----
@@ -304,6 +357,8 @@ private:
     void wait(Duration deadline) {
         if (watchdog_) deadline = std::min(deadline, watchdog_->deadline());
         const Duration now = boot_time();
+        if (plan_.warm && program_ && readiness_ == Readiness::loading)
+            deadline = std::min(deadline, now + between_pipe_checks);
         deadline = std::min({deadline, kill_timer_.refresh_at(), now + longest_stall / 4});
         deadline = std::max(deadline, now);
         const itimerspec once{{}, to_timespec(deadline)};
@@ -322,13 +377,14 @@ private:
         set_kill_timers();
         reap();
         if (watchdog_ && !program_->status) watch();
+        check_readiness();
     }
 
     void take(const GuardOrder& order) {
         switch (order.kind) {
             case GuardOrder::Kind::begin:
                 next_activation_ = order;
-                revoked_ = hands_over_ = false;
+                revoked_ = hands_over_ = stops_ = false;
                 plan_.member = order.member.hex();
                 if (order.endpoint.front() != 0) plan_.endpoint = order.endpoint.data();
                 [[fallthrough]];
@@ -342,6 +398,15 @@ private:
                 [[fallthrough]];
             case GuardOrder::Kind::revoke:
                 revoked_ = true;
+                return;
+            case GuardOrder::Kind::stop:
+                stops_ = true;
+                return;
+            case GuardOrder::Kind::start:
+                wants_program_ = !program_;
+                return;
+            case GuardOrder::Kind::signal:
+                signal_main(order.signal);
                 return;
             case GuardOrder::Kind::exit:
                 exits_ = true;
@@ -380,9 +445,7 @@ private:
     /// Sends a message for the member to print. The guard does not print it, because a write to
     /// standard error may block.
     void trouble(std::string_view message) {
-        GuardReport report{Report::trouble};
-        message.copy(report.message.data(), report.message.size() - 1);
-        line_.send_message(report);
+        line_.send_message(report_with(Report::trouble, message));
     }
 
     GuardChannel line_;
@@ -405,7 +468,9 @@ private:
     Duration until_{};
     bool revoked_ = false;
     bool hands_over_ = false;
+    bool stops_ = false;
     bool exits_ = false;
+    bool wants_program_ = false;
 
     bool in_charge_ = false;
     bool resets_connections_ = false;  ///< reset_on_close() was called in this activation
@@ -415,68 +480,16 @@ private:
     std::optional<PipeEnds> lines_;
     std::optional<Watchdog> watchdog_;  ///< set while a program with --alive-within runs
     bool hung_ = false;                 ///< true if the watchdog expired and SIGKILL was sent
-    Duration restart_at_{};
+    bool terminated_ = false;           ///< true if the running program was sent SIGTERM
+    Readiness readiness_ = Readiness::loading;
+    Duration started_at_{};
 };
 
 }  // namespace
 
-StartedGuard start_guard(const ProgramPlan& plan, bool quiet) {
-    std::array<int, 2> ends{};
-    or_throw(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()),
-             "cannot create a socket pair for the guard process");
-    GuardChannel line{Descriptor(ends[0])};
-    const Descriptor theirs(ends[1]);
-    or_throw(line.send_plan(plan) ? 0 : -1,
-             "cannot send the program's arguments to the guard process");
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    // Duplicating the socket onto itself clears FD_CLOEXEC, so the guard inherits it.
-    posix_spawn_file_actions_adddup2(&actions, theirs.get(), theirs.get());
-    if (quiet) posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-    std::array<std::string, 4> words{guard_name, "run", guard_option, std::to_string(theirs.get())};
-    std::array<char*, 5> argv{words[0].data(), words[1].data(), words[2].data(), words[3].data()};
-    pid_t pid = 0;
-    const int error = posix_spawn(&pid, "/proc/self/exe", &actions, nullptr, argv.data(), environ);
-    posix_spawn_file_actions_destroy(&actions);
-    if (error != 0)
-        throw std::system_error(error, std::generic_category(), "cannot start the guard process");
-    return {pid, std::move(line)};
-}
-
-void clean_up(ProgramPlan plan) {
-    plan.command.clear();
-    plan.warm = false;
-    StartedGuard guard = start_guard(plan, false);
-    guard.line.send_message(GuardOrder{GuardOrder::Kind::exit});
-    while (guard.line.is_open()) {
-        pollfd line{guard.line.descriptor(), POLLIN, 0};
-        poll(&line, 1, -1);
-        const auto report = guard.line.receive<GuardReport>();
-        if (report && report->kind == GuardReport::Kind::trouble)
-            complain("run", report->message.data());
-    }
-    waitpid(guard.pid, nullptr, 0);
-}
-
-int guard_main(GuardChannel line) {
-    std::optional<ProgramPlan> plan = line.receive_plan();
-    if (!plan) return exit_usage;
-    fcntl(line.descriptor(), F_SETFD, FD_CLOEXEC);
-    prctl(PR_SET_NAME, guard_name);
-    setsid();  // detach from the terminal, so that signals such as Ctrl-Z do not reach the guard
+void run_guard(GuardChannel line, ProgramPlan plan) {
     const int priority = take_highest_priority();
-    // The program must not inherit the member's values of these variables. The guard sets its own
-    // values where they apply.
-    for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "QUORATE_FD",
-                             "QUORATE_EPOCH", "QUORATE_TERM"}) {
-        unsetenv(name);
-    }
-    Guard(std::move(line), std::move(*plan), priority).run();
-    // Drop the real-time priority before exiting: LeakSanitizer busy-waits at exit for a helper
-    // thread, which it could otherwise starve.
-    const sched_param ordinary{};
-    sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &ordinary);
-    return exit_ok;
+    Guard(std::move(line), std::move(plan), priority).run();
 }
 
 }  // namespace quorate::apps

@@ -7,23 +7,7 @@
 
 namespace quorate::apps {
 
-/// An internal option. `quorate run --guard DESCRIPTOR` runs the guard, where DESCRIPTOR is its
-/// socket to the member.
-inline constexpr const char* guard_option = "--guard";
-
-struct StartedGuard {
-    pid_t pid = 0;
-    GuardChannel line;
-};
-
-/// Starts a guard process and sends it `plan`. Called by the member. If `quiet` is true, the
-/// program's standard output is redirected to standard error. Throws std::system_error.
-StartedGuard start_guard(const ProgramPlan& plan, bool quiet);
-
-/// Runs only the plan's --on-standby, under a guard, and waits for it. Throws std::system_error.
-void clean_up(ProgramPlan plan);
-
-/// The main function of the guard process. Returns the exit status.
-int guard_main(GuardChannel line);
+/// Runs the guard until the member orders it to exit or closes `line`. Throws std::system_error.
+void run_guard(GuardChannel line, ProgramPlan plan);
 
 }  // namespace quorate::apps

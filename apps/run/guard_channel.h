@@ -5,7 +5,7 @@
 //
 // The processes communicate over a socket pair. The member sends a ProgramPlan and then
 // GuardOrders; the guard sends GuardReports. Invariant: the messages `ready`, `begin` and
-// `released` repeat in this order.
+// `released` repeat in this order. The monitor process (monitor.h) uses the same kind of channel.
 #pragma once
 
 #include <sys/socket.h>
@@ -50,9 +50,15 @@ struct ProgramPlan {
     Duration start_within{};  ///< the timeout for the program's first keep-alive
     Duration stop_within{};   ///< the time from SIGTERM to the lease's expiry
     Duration kill_within{};   ///< the time from SIGKILL to the lease's expiry
-    /// The time from SIGTERM to SIGKILL when `quorate run` shuts down. The program can extend it,
-    /// and an expiring lease cuts it short.
-    Duration exit_within{};
+    /// The time from SIGTERM to SIGKILL in a planned stop. The program can extend it, and an
+    /// expiring lease cuts it short.
+    Duration shutdown_within{};
+    Duration hook_timeout{};
+    bool terminates_group = true;  ///< if false, SIGTERM goes only to the program's main process
+    std::string health_check;
+    Duration health_interval{};
+    std::string on_redundancy_lost;
+    std::string on_redundancy_restored;
     Inheritance inheritance;
     // The member process fills in the following fields before it starts a guard:
     std::string group;
@@ -79,7 +85,10 @@ struct GuardOrder {
         renew,      ///< extend the activation to the new `until`
         revoke,     ///< end the activation: the lease is no longer renewed
         hand_over,  ///< like `revoke`, but planned: this member still leads a quorum
-        exit,       ///< stop the program and exit
+        stop,       ///< end the activation as planned; renewals continue until `released`
+        start,      ///< start a --warm program that is not running
+        signal,     ///< send `signal` to the program's main process
+        exit,       ///< like `stop`, and then stop the program and exit
     } kind = Kind::exit;
     Duration until{};  ///< a boot_time() before which no other member can hold the lease
     std::uint64_t epoch = 0;
@@ -92,11 +101,31 @@ struct GuardOrder {
     /// The member's current endpoint, sent with `begin` because the host's address can change.
     /// Empty if it does not fit (a long host name); the guard then keeps the previous endpoint.
     std::array<char, 64> endpoint = {};
+    int signal = 0;
+};
+
+/// Whether a running program can act.
+enum class Readiness : std::uint8_t {
+    loading,
+    /// A --warm program has not read its first line for a long time, and may never read it.
+    assumed,
+    /// The program has sent its first keep-alive (with --alive-within) and has read its first line
+    /// (with --warm), or it has sent READY=1.
+    confirmed,
+};
+
+enum class ProgramEnd : std::uint8_t {
+    requested,  ///< the guard stopped the program
+    unrequested,
+    hung,        ///< the watchdog killed the program
+    daemonized,  ///< the program exited with status 0, and left processes running
+    guard_died,
 };
 
 struct GuardReport {
     enum class Kind : std::uint8_t {
-        started,  ///< the program was started; `number` is its process id
+        started,    ///< the program was started; `number` is its process id
+        readiness,  ///< `number` is the program's new Readiness
         active,
         standby,
         ended,     ///< the program exited; `number` is its waitpid(2) status, or SIGKILL if unknown
@@ -104,10 +133,19 @@ struct GuardReport {
         released,  ///< the activation is over; `number` is 1 if it failed
         ready,     ///< the guard can begin an activation; any --on-standby command has finished
         trouble,   ///< `message` holds text for the member to print
+        health,    ///< `message` holds the health check's problem, or is empty if it passes
     } kind = Kind::trouble;
     int number = 0;
+    ProgramEnd end = ProgramEnd::requested;  ///< for `ended`
     std::array<char, 384> message = {};
 };
+
+/// Returns a report with `message`, which is truncated if it does not fit.
+inline GuardReport report_with(GuardReport::Kind kind, std::string_view message) {
+    GuardReport report{kind};
+    message.copy(report.message.data(), report.message.size() - 1);
+    return report;
+}
 
 /// One end of the socket pair between the member and the guard. Both run the same executable, so
 /// orders and reports are sent as raw structs.

@@ -2,10 +2,12 @@
 
 #include <fcntl.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -105,10 +107,10 @@ PipeEnds::PipeEnds() {
 }
 
 Job::Job(std::vector<std::string> command, const Variables& variables,
-         const Inheritance& inheritance, KillTimer& timer, int lines)
+         const Inheritance& inheritance, KillTimer* timer, int lines)
     : pid_(or_throw(fork(), "cannot start a process")) {
     setpgid(pid_, 0);  // called in both parent and child, because either may run first
-    timer.set_target(pid_ != 0 ? pid_ : getpid());
+    if (timer != nullptr) timer->set_target(pid_ != 0 ? pid_ : getpid());
     if (pid_ != 0) return;
     // Make the parent's death kill the child's process group. With O_ASYNC, closing one end of a
     // pipe signals the owner of the other end. After exec(2) only the parent holds the `tether_`
@@ -137,6 +139,26 @@ Job::Job(std::vector<std::string> command, const Variables& variables,
 
 bool Job::signal(int number) const {
     return kill(-pid_, number) == 0;
+}
+
+Job::Variables member_variables(const ProgramPlan& plan) {
+    return {{"QUORATE_GROUP", plan.group},
+            {"QUORATE_MEMBER", plan.member},
+            {"QUORATE_ENDPOINT", plan.endpoint}};
+}
+
+std::string describe_exit(int status) {
+    if (WIFEXITED(status)) return "exit status " + std::to_string(WEXITSTATUS(status));
+    const char* name = sigdescr_np(WTERMSIG(status));
+    return "signal " + std::to_string(WTERMSIG(status)) +
+           (name != nullptr ? std::string(" (") + name + ')' : "");
+}
+
+std::string hook_problem(const std::string& option, std::optional<int> status, Duration timeout) {
+    return "the " + option + " command failed" +
+           (status ? " with " + describe_exit(*status)
+                   : " to finish within " + std::to_string(timeout.count() / 1'000'000) +
+                         " ms (--hook-timeout)");
 }
 
 SelfKillTimer::SelfKillTimer() {

@@ -29,12 +29,12 @@ struct PipeEnds {
 class Job {
 public:
     using Variables = std::map<std::string, std::string>;
-    /// Starts `command` with `variables` added to its environment, and makes `timer` target the new
-    /// process group. `lines` is a descriptor for the child to inherit, or -1 for none. The child
-    /// finds its number in the variable QUORATE_FD. If the command cannot be executed, the child
-    /// exits with status 127.
+    /// Starts `command` with `variables` added to its environment, and makes `timer`, unless it is
+    /// null, target the new process group. `lines` is a descriptor for the child to inherit, or -1
+    /// for none. The child finds its number in the variable QUORATE_FD. If the command cannot be
+    /// executed, the child exits with status 127.
     Job(std::vector<std::string> command, const Variables& variables,
-        const Inheritance& inheritance, KillTimer& timer, int lines = -1);
+        const Inheritance& inheritance, KillTimer* timer, int lines = -1);
 
     pid_t pid() const { return pid_; }
     /// Sends a signal to the whole process group. Returns false if the group has no process left
@@ -48,6 +48,13 @@ private:
     PipeEnds tether_;
     pid_t pid_;
 };
+
+/// Returns the environment variables that the program and all commands get.
+Job::Variables member_variables(const ProgramPlan& plan);
+/// Returns a waitpid(2) status as text, such as "exit status 3" or "signal 9 (Killed)".
+std::string describe_exit(int status);
+/// Returns the message for a hook that has failed with `status`, or has timed out if that is unset.
+std::string hook_problem(const std::string& option, std::optional<int> status, Duration timeout);
 
 /// A kernel timer that sends SIGKILL to this process at a deadline, which also kills its Jobs. It
 /// fires even while the process is stopped.

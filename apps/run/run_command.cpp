@@ -1,5 +1,5 @@
-// The entry point of `quorate run`, for both of its processes: the member (run_session.h) and the
-// guard that supervises the program (guard.h).
+// The entry point of `quorate run`, for the member process (run_session.h) and for its child
+// processes (children.h).
 #include <signal.h>
 
 #include <charconv>
@@ -11,7 +11,7 @@
 #include "apps/common/manual.h"
 #include "apps/common/subcommand.h"
 #include "apps/member/session_runner.h"
-#include "apps/run/guard.h"
+#include "apps/run/children.h"
 #include "apps/run/run_session.h"
 
 namespace quorate::apps {
@@ -39,10 +39,11 @@ int run_program(RunCommandOptions options) {
 }  // namespace
 
 int run_command(const Arguments& arguments) try {
-    if (arguments.size() == 2 && arguments[0] == guard_option) {
+    if (arguments.size() == 2 && (arguments[0] == guard_option || arguments[0] == monitor_option)) {
         int line = -1;
         std::from_chars(arguments[1].data(), arguments[1].data() + arguments[1].size(), line);
-        return guard_main(GuardChannel(Descriptor(line)));
+        return child_main(arguments[0] == guard_option ? Child::guard : Child::monitor,
+                          GuardChannel(Descriptor(line)));
     }
     const auto parsed = parse_run_options(arguments);
     if (const auto* bad = std::get_if<BadUsage>(&parsed)) {

@@ -3,27 +3,28 @@
 #include <algorithm>
 
 #include "apps/common/manual.h"
+#include "apps/run/candidacy.h"
+#include "apps/run/run_option_list.h"
 
 namespace quorate::apps {
 
 namespace {
 
 OptionGroups run_options() {
-    namespace po = boost::program_options;
     OptionGroups all = member_manual().options;
-    const auto none = [] { return po::value<std::string>(); };
-    // clang-format off
-    all.add("The program").add_options()
-        ("warm", po::bool_switch(), "keep PROGRAM running on every member; it reads the lines \"active EPOCH TERM\" and \"standby\" from descriptor $QUORATE_FD")
-        ("alive-within", none(), "kill PROGRAM unless it sends WATCHDOG=1 with sd_notify(3) at least this often, in ms, 1 ms to 1 year (default: no watchdog)")
-        ("start-within", none(), "time allowed for PROGRAM's first WATCHDOG=1 or READY=1, in ms, 1 ms to 1 year (default: --alive-within)")
-        ("stop-within", none(), "send SIGTERM (with --warm, the line \"standby\") to PROGRAM this many ms before an unrenewed lease expires; at least 1 and less than --election-min-ms; a value too long for the group's timing is shortened with a warning (default: 33 with --profile lan)")
-        ("on-active", none(), "shell command to run before PROGRAM becomes active; the member gives up the lease if it fails or runs for over 10 s")
-        ("on-standby", none(), "shell command to run at startup, and whenever PROGRAM stops being active; killed after 10 s")
-        ("clean-up", po::bool_switch(), "run only the --on-standby command and exit, without joining the group; PROGRAM is not needed");
-    // clang-format on
+    add_run_options(all);
     return all;
 }
+
+constexpr Duration default_shutdown = std::chrono::seconds(5);
+
+/// The options whose values are shell commands.
+constexpr std::pair<const char*, std::string ProgramPlan::*> command_options[] = {
+    {"on-active", &ProgramPlan::on_active},
+    {"on-standby", &ProgramPlan::on_standby},
+    {"on-redundancy-lost", &ProgramPlan::on_redundancy_lost},
+    {"on-redundancy-restored", &ProgramPlan::on_redundancy_restored},
+    {"health-check", &ProgramPlan::health_check}};
 
 /// Returns the shell command given to `option`, or std::nullopt if there is none, and replaces it
 /// by ":" in `arguments`. This hides the command from Boost.Program_options, which can loop forever
@@ -47,23 +48,34 @@ void take_stop_times(const Values& values, const Timing& timing, RunCommandOptio
     ProgramPlan& plan = options.program;
     plan.stop_within = times.stop_within;
     plan.kill_within = times.kill_within;
-    plan.exit_within = options.stop_within.value_or(std::chrono::seconds(1));
+    plan.shutdown_within =
+        values.has("shutdown-within")
+            ? milliseconds_in(values, "shutdown-within")
+            : std::max(default_shutdown, options.stop_within.value_or(Duration::zero()));
     if (options.stop_within) {
         const std::string advice = "the group's timing allows at most " +
                                    std::to_string(plan.stop_within.count() / 1'000'000) +
                                    " ms; increase --election-min-ms to allow more";
-        if (plan.exit_within >= timing.election_min)
+        if (*options.stop_within >= timing.election_min)
             refuse("stop-within",
                    values.text("stop-within") + " is at least as long as a lease: " + advice);
-        if (plan.stop_within < plan.exit_within)
+        if (plan.stop_within < *options.stop_within)
             options.warning = "--stop-within is shortened: " + advice;
     }
 }
 
 void take_program(const Values& values, ProgramPlan& plan) {
     plan.warm = values.map["warm"].as<bool>();
-    if (values.has("on-active")) plan.on_active = values.text("on-active");
-    if (values.has("on-standby")) plan.on_standby = values.text("on-standby");
+    for (const auto& [option, command] : command_options) {
+        if (values.has(option)) plan.*command = values.text(option);
+    }
+    plan.hook_timeout = milliseconds_in(values, "hook-timeout");
+    plan.terminates_group = choice_in(values, "kill-mode") == "group";
+    plan.health_interval = std::chrono::seconds(1);
+    if (values.has("health-interval")) {
+        if (!values.has("health-check")) refuse("health-interval", "requires --health-check");
+        plan.health_interval = milliseconds_in(values, "health-interval");
+    }
     if (values.has("alive-within"))
         plan.start_within = plan.alive_within = milliseconds_in(values, "alive-within");
     if (!values.has("start-within")) return;
@@ -80,7 +92,7 @@ void fit_member(const Values& values, GroupOptions& group) {
                "must be member: an observer or witness never holds the lease; start it with "
                "quorate member instead");
     }
-    member.keeps_lease = true;
+    member.keeps_lease = member.waits_for_resign = true;
     if (!values.has("priority")) member.priority = priority_of_run;
     // Enable the component timeout by default. If the event loop of `quorate run` hangs, the guard
     // stops the program. The timeout then makes this member give up leadership, so that another
@@ -115,8 +127,11 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
     }
     if (dashes != arguments.end()) options.program.command.assign(dashes + 1, arguments.end());
     Arguments own(arguments.begin(), dashes);
-    const auto on_active = take_command(own, "--on-active");
-    const auto on_standby = take_command(own, "--on-standby");
+    std::vector<std::pair<std::string ProgramPlan::*, std::string>> commands;
+    for (const auto& [option, command] : command_options) {
+        if (auto text = take_command(own, std::string("--") + option))
+            commands.emplace_back(command, std::move(*text));
+    }
     MemberUsage usage = parse_member_options(
         own, run_options().together(), [&](const Values& values, GroupOptions& group) {
             if (values.map["clean-up"].as<bool>() && !options.only_cleans_up)
@@ -126,6 +141,9 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
             fit_member(values, group);
             take_program(values, options.program);
             take_stop_times(values, group.spec.timing, options);
+            options.once = values.map["once"].as<bool>();
+            options.preempt_after =
+                std::chrono::milliseconds(number_in(values, "preempt-after", 0, 86'400'000));
         });
     if (const auto* bad = std::get_if<BadUsage>(&usage)) return *bad;
     if (std::holds_alternative<HelpWanted>(usage)) return HelpWanted{};
@@ -135,8 +153,7 @@ std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(
                         std::to_string(options.member.groups.size()) +
                         " groups: choose one with --group"};
     options.program.group = options.member.groups.front().name();
-    if (on_active) options.program.on_active = *on_active;
-    if (on_standby) options.program.on_standby = *on_standby;
+    for (const auto& [command, text] : commands) options.program.*command = text;
     return options;
 }
 
@@ -149,12 +166,14 @@ Manual run_manual() {
             "Joins a group and runs PROGRAM only while this member holds the leader's lease.\n"
             "PROGRAM is stopped before another member can get the lease; a warning is printed\n"
             "if this host cannot enforce that deadline. If PROGRAM exits, the member gives up\n"
-            "the lease at once, so that another member can take over.\n"
+            "the lease at once, so that another member can take over. PROGRAM must stay in\n"
+            "the foreground. If it keeps failing, it is started at most every 4 s.\n"
             "\n"
             "With --warm, PROGRAM runs on every member, and is notified when to act. It keeps\n"
             "running after losing the lease if it reads the line \"standby\" in time, so it\n"
             "must read these lines in the same thread that acts.\n"
             "\n"
+            "SIGUSR1 and SIGUSR2 are forwarded to PROGRAM's main process.\n"
             "SIGINT, SIGTERM and SIGHUP stop both PROGRAM and the member. Standard input goes\n"
             "to PROGRAM, so --component-timeout does not monitor input: it detects a hang of\n"
             "quorate run itself, and its default, 0, means the value of --election-max-ms.\n",
@@ -165,6 +184,9 @@ Manual run_manual() {
               "  QUORATE_ENDPOINT               this member's address, for --connect\n"
               "  QUORATE_EPOCH, QUORATE_TERM    the fencing token (not set with --warm)\n"
               "  QUORATE_FD                     the descriptor to read from (only with --warm)\n"},
+             {"The environment of the redundancy hooks",
+              "  QUORATE_REDUNDANCY             good, degraded, or down (no program is active)\n"
+              "  QUORATE_PROBLEM                a description, such as \"no standby is ready\"\n"},
              {"Examples",
               "  # Run a program in a group of one member. Ctrl-C stops it.\n"
               "  quorate run --group solo.A --size 1 -- sleep 3600\n"

@@ -6,10 +6,6 @@
 
 namespace quorate::apps {
 
-/// The default of --priority. It is higher than the default of `quorate member`, so that members
-/// with a program are preferred as leader.
-inline constexpr std::uint8_t priority_of_run = 1;
-
 /// The values of ProgramPlan::stop_within and ProgramPlan::kill_within that fit a group's timing.
 struct StopTimes {
     Duration stop_within{};
@@ -22,7 +18,9 @@ struct RunCommandOptions {
     ProgramPlan program;
     std::string warning;                  ///< printed at startup if an option was adjusted
     std::optional<Duration> stop_within;  ///< --stop-within as given, before any shortening
-    bool only_cleans_up = false;          ///< --clean-up was given; PROGRAM is optional
+    Duration preempt_after{};
+    bool once = false;
+    bool only_cleans_up = false;  ///< --clean-up was given; PROGRAM is optional
 };
 std::variant<RunCommandOptions, HelpWanted, BadUsage> parse_run_options(const Arguments& arguments);
 

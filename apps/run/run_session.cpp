@@ -7,20 +7,17 @@
 #include <algorithm>
 #include <csignal>
 
-#include "apps/run/guard.h"
+#include "apps/run/children.h"
+#include "apps/run/monitor.h"
 
 namespace quorate::apps {
 
 namespace {
 
-/// After its program fails, a member lowers its priority to at most `priority_of_run`, so that it
-/// does not take the lease back from a healthy member. The first such demotion lasts this long. The
-/// duration doubles with each consecutive failure, up to `longest_demotion`, because each attempt
-/// to lead again stops the healthy member's program.
-constexpr Duration shortest_demotion = std::chrono::seconds(10);
-constexpr Duration longest_demotion = std::chrono::hours(1);
-/// An activation that lasts this long resets the count of consecutive failures.
-constexpr Duration healthy_activation = std::chrono::minutes(1);
+/// The longest pause that Group::resign() accepts
+constexpr Duration longest_decline = std::chrono::hours(24);
+/// An upper bound on the time for leaving the group and flushing the output
+constexpr Duration longest_leave = std::chrono::seconds(10);
 constexpr Duration between_child_lists = std::chrono::milliseconds(100);
 
 }  // namespace
@@ -28,13 +25,26 @@ constexpr Duration between_child_lists = std::chrono::milliseconds(100);
 RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinator, int signals)
     : plan_(options.program),
       stop_within_(options.stop_within),
+      once_(options.once),
       timing_(options.member.groups.front().spec.timing),
       signals_(signals),
       output_(options.member.json ? Style::json : Style::readable,
               options.member.groups.front().name(), "run"),
-      groups_(options.member, coordinator, output_) {
+      groups_(options.member, coordinator, output_),
+      candidacy_({.warm = plan_.warm,
+                  .has_health_check = !plan_.health_check.empty(),
+                  .priority = options.member.groups.front().member.priority,
+                  .preempt_after = options.preempt_after}),
+      reporter_(groups_, manager_, boot_time()),
+      priority_(options.member.groups.front().member.priority) {
     if (!options.warning.empty()) output_.complain(options.warning);
     if (!manager_.problem().empty()) output_.complain(manager_.problem());
+}
+
+std::optional<Error> RunSession::join() {
+    if (auto problem = groups_.join_all()) return problem;
+    succession_.emplace(shared_.emplace(session().group()));
+    return std::nullopt;
 }
 
 int RunSession::run() {
@@ -48,26 +58,29 @@ int RunSession::run() {
         if (groups_.leaving()) exit();  // the group refused this member, or its disk failed
         reap_orphans();
         supervise_guard();
-        follow_lease();
+        follow_group();
+        supervise_monitor();
         if (exits_ && !guard_ && !plan_.owes_standby) groups_.stop();
         manager_.report(groups_.all(), exits_);
         output_.flush();
         output_.drop_backlog();
     }
     output_.finish();
-    return groups_.exit_code();
+    const int status = groups_.exit_code();
+    return status == exit_ok ? once_status_.value_or(status) : status;
 }
 
 void RunSession::wait() {
     enum { from_signals, from_watchdog };
-    std::array<pollfd, 7> all{{{signals_, POLLIN, 0},
+    std::array<pollfd, 8> all{{{signals_, POLLIN, 0},
                                {manager_.watchdog(), POLLIN, 0},
                                {session().group().descriptor(), POLLIN, 0},
                                {guard_ && !draining_ ? guard_->descriptor() : -1, POLLIN, 0},
+                               {monitor_.descriptor(), POLLIN, 0},
                                {output_.events().waits_for(), POLLOUT, 0},
                                {output_.errors().waits_for(), POLLOUT, 0},
                                {manager_.waits_for(), POLLOUT, 0}}};
-    // Lease renewals produce no event, so keep the timeout short, and let follow_lease() poll the
+    // Lease renewals produce no event, so keep the timeout short, and let follow_group() poll the
     // group's status.
     const GroupOptions& options = session().options();
     Duration pause =
@@ -79,15 +92,24 @@ void RunSession::wait() {
         pause =
             std::min(pause, std::max<Duration>(until_stopped / 3, std::chrono::milliseconds(1)));
     }
+    const Duration now = boot_time();
+    if (candidacy_.rests_until() > now) pause = std::min(pause, candidacy_.rests_until() - now);
+    pause = std::clamp<Duration>(reporter_.next_update_at() - now, {}, pause);
     if (draining_ || (guard_ && !guard_->is_open())) pause = std::chrono::milliseconds(1);
     const timespec timeout = to_timespec(pause);
     if (ppoll(all.data(), all.size(), &timeout, nullptr) <= 0) return;
     if (all[from_watchdog].revents != 0) manager_.report_alive(groups_.all());
     signalfd_siginfo info{};
     if (all[from_signals].revents == 0 || read(signals_, &info, sizeof info) != sizeof info) return;
-    info.ssi_signo == SIGUSR1
-        ? output_.complain("ignoring SIGUSR1: restart quorate run to change its options")
-        : exit();
+    take_signal(static_cast<int>(info.ssi_signo));
+}
+
+void RunSession::take_signal(int number) {
+    if (number != SIGUSR1 && number != SIGUSR2) return exit();
+    if (guard_ && program_ != 0)
+        return guard_->send_message(GuardOrder{.kind = GuardOrder::Kind::signal, .signal = number});
+    output_.complain(std::string("ignoring SIG") + sigabbrev_np(number) +
+                     ": the program is not running on this member");
 }
 
 void RunSession::take_events() {
@@ -96,7 +118,7 @@ void RunSession::take_events() {
     const Duration limit = boot_time() + plan_.kill_within;
     while (const std::optional<Event> event = session().next_event()) {
         manager_.notice(session().group(), *event);
-        session().report(*event);
+        if (!shared_->notice(*event)) session().report(*event);
         if (boot_time() >= limit) return;
     }
 }
@@ -105,6 +127,10 @@ void RunSession::exit() {
     if (std::exchange(exits_, true)) return;
     if (guard_) guard_->send_message(GuardOrder{GuardOrder::Kind::exit});
     if (!may_act()) decline();
+    if (state_ == LeaseState::granted && !planned_)
+        planned_ = {standby::Cause::planned, "quorate run was stopped"};
+    // A --warm program may use --shutdown-within twice: to read its line, and to exit.
+    manager_.extend_timeout(2 * plan_.shutdown_within + plan_.hook_timeout + longest_leave);
 }
 
 void RunSession::supervise_guard() {
@@ -122,7 +148,7 @@ void RunSession::supervise_guard() {
     const GroupStatus status = session().group().status();
     plan_.member = status.id.hex();
     plan_.endpoint = status.endpoint;
-    StartedGuard started = start_guard(plan_, output_.style() == Style::json);
+    StartedChild started = start_child(Child::guard, plan_, output_.style() == Style::json);
     guard_ = std::move(started.line);
     guard_pid_ = started.pid;
     next_guard_at_ = boot_time() + between_starts;
@@ -144,11 +170,37 @@ bool RunSession::clear_up_after_guard() {
         output_.complain(
             "the guard process, which supervises the program, died or stalled: starting a new "
             "guard");
-    if (program_ != 0) take({GuardReport::Kind::ended, SIGKILL});
+    if (program_ != 0) take_end({GuardReport::Kind::ended, SIGKILL, ProgramEnd::guard_died});
+    if (may_act()) {
+        shared_->announce({granted_.epoch, granted_.term},
+                          {standby::Cause::crash, "the guard process died or stalled"});
+    }
+    is_active_ = is_activating_ = start_ordered_ = false;
     plan_.owes_standby = may_act() || state_ == LeaseState::released;
     state_ = LeaseState::no_guard;
     decline();
     return true;
+}
+
+/// Exchanges messages with the monitor, and starts one if there is none. The cleanup after a dead
+/// guard also kills the monitor, so a new monitor waits for the new guard.
+void RunSession::supervise_monitor() {
+    while (monitor_.is_open()) {
+        const auto report = monitor_.receive<GuardReport>();
+        if (!report) break;
+        take(*report);
+    }
+    if (!monitor_.is_open()) {
+        const bool wanted = needs_monitor(plan_) && !exits_ && guard_ && guard_->is_open();
+        if (!wanted || boot_time() < next_monitor_at_) return;
+        monitor_ = start_child(Child::monitor, plan_, output_.style() == Style::json).line;
+        next_monitor_at_ = boot_time() + between_starts;
+    }
+    if (!alert_) return;
+    MonitorOrder order{alert_->redundancy};
+    alert_->problem.copy(order.problem.data(), order.problem.size() - 1);
+    monitor_.send_message(order);
+    alert_.reset();
 }
 
 /// Reaps all children that have exited. If this process is PID 1, they include the orphans of
@@ -174,7 +226,7 @@ void RunSession::reap_orphans() {
 /// the data, and finish_draining() decides whether to discard it. After any other stop, the data is
 /// discarded at once.
 void RunSession::begin_draining() {
-    if (hands_over_ || exits_ || program_succeeded_) {
+    if (hands_over_ || planned_ || exits_ || program_succeeded_) {
         draining_ = granted_.until;
     } else {
         connections_.reset();
@@ -200,31 +252,71 @@ void RunSession::take(const GuardReport& report) {
     switch (report.kind) {
         case GuardReport::Kind::started:
             program_ = report.number;
+            start_ordered_ = false;
+            candidacy_.program_started(boot_time());
             return print_program_event("started");
+        case GuardReport::Kind::readiness:
+            return candidacy_.set_readiness(static_cast<Readiness>(report.number));
         case GuardReport::Kind::active:
+            is_active_ = true;
+            is_activating_ = false;
+            shared_->record_activation(boot_time(), {granted_.epoch, granted_.term});
             return print_program_event("active",
                                        {{"epoch", granted_.epoch}, {"term", granted_.term}});
         case GuardReport::Kind::standby:
             return print_program_event("standby");
         case GuardReport::Kind::ended:
-            print_program_event("ended", WIFEXITED(report.number)
-                                             ? Json{{"status", WEXITSTATUS(report.number)}}
-                                             : Json{{"signal", WTERMSIG(report.number)}});
-            program_ = 0;
-            program_succeeded_ = report.number == 0;
-            return;
+            return take_end(report);
         case GuardReport::Kind::stopped:
+            is_active_ = is_activating_ = false;
             return begin_draining();
         case GuardReport::Kind::released:
-            if (report.number != 0) note_failure();
-            state_ = LeaseState::released;
-            return decline();
+            return take_release(report.number != 0);
         case GuardReport::Kind::ready:
             plan_.cleans_up = false;
-            return apply_for_lease();
+            state_ = LeaseState::ineligible;
+            return;
         case GuardReport::Kind::trouble:
             return output_.complain(report.message.data());
+        case GuardReport::Kind::health:
+            if (report.message.front() != 0) {
+                output_.complain(std::string(report.message.data()) +
+                                 ": this member is not eligible until the check passes");
+            }
+            return candidacy_.set_health(report.message.data());
     }
+}
+
+void RunSession::take_end(const GuardReport& report) {
+    const int status = report.number;
+    print_program_event("ended", WIFEXITED(status) ? Json{{"status", WEXITSTATUS(status)}}
+                                                   : Json{{"signal", WTERMSIG(status)}});
+    program_ = 0;
+    program_succeeded_ = status == 0;
+    candidacy_.program_ended(boot_time(), report.end, status);
+    if (report.end == ProgramEnd::daemonized) {
+        output_.complain(
+            "the program exited and left processes running, which were killed: it must stay in "
+            "the foreground, so turn off its daemon mode");
+    }
+    if (!once_) return;
+    constexpr int killed_by_signal = 128;  // as in a shell
+    once_status_ = WIFEXITED(status) ? WEXITSTATUS(status) : killed_by_signal + WTERMSIG(status);
+    exit();
+}
+
+/// Gives up the lease after an activation. `failed` is true if the program or --on-active ended it.
+void RunSession::take_release(bool failed) {
+    Ending ending{standby::Cause::partition, "the member lost its lease"};
+    if (failed) {
+        ending = candidacy_.activation_failed(boot_time(), timing_.heartbeat);
+    } else if (planned_ || hands_over_) {
+        ending = planned_.value_or(Ending{standby::Cause::planned, "leadership transfer"});
+    }
+    shared_->announce({granted_.epoch, granted_.term}, ending);
+    is_activating_ = false;
+    state_ = LeaseState::released;
+    decline();
 }
 
 void RunSession::print_program_event(const char* state, const Json& more) {
@@ -234,47 +326,113 @@ void RunSession::print_program_event(const char* state, const Json& more) {
     output_.write(plan_.group, line);
 }
 
-void RunSession::follow_lease() {
-    if (!guard_) return;
-    Group& group = session().group();
+void RunSession::follow_group() {
     // Read boot_time() before steady_clock, so that a suspend or other delay between the two reads
     // can only make the computed lease expiry earlier.
     const Duration now = boot_time();
-    const GroupStatus status = group.status();
+    const GroupStatus status = session().group().status();
     const Duration left = status.lease_until - std::chrono::steady_clock::now();
-    if (status.timing && *status.timing != timing_) follow_timing(*status.timing, left);
-    granted_.stop_within = plan_.stop_within;
-    granted_.kill_within = plan_.kill_within;
-    if (state_ == LeaseState::granted) {
-        const bool same_term = status.epoch == granted_.epoch && status.term == granted_.term;
-        const bool goes_on = status.lease && same_term;
-        hands_over_ = !goes_on && same_term && status.quorum && status.leader == status.id &&
-                      now < granted_.until - granted_.stop_within;
-        granted_.kind = goes_on       ? GuardOrder::Kind::renew
-                        : hands_over_ ? GuardOrder::Kind::hand_over
-                                      : GuardOrder::Kind::revoke;
-        // Never move the deadline back. After a change to a faster timing, the status may show an
-        // earlier expiry, but the member still keeps the lease until the expiry that it reported
-        // before.
-        if (goes_on) granted_.until = std::max(granted_.until, now + left);
-        guard_->send_message(granted_);
-        if (!goes_on) state_ = LeaseState::revoked;
-    } else if (state_ == LeaseState::ready && !exits_ && status.lease && left > plan_.stop_within) {
-        granted_ = {GuardOrder::Kind::begin, now + left,       status.epoch, status.term, status.id,
-                    plan_.stop_within,       plan_.kill_within};
-        if (status.endpoint.size() < granted_.endpoint.size()) {
-            status.endpoint.copy(granted_.endpoint.data(), status.endpoint.size());
+    // The registry is as old as the last event. Before an activation, it must be as recent as the
+    // lease, or an order for maintenance could be missed.
+    if (state_ == LeaseState::ready && status.lease) take_events();
+    follow_orders(now, status);
+    if (guard_) {
+        if (status.timing && *status.timing != timing_) follow_timing(*status.timing, left);
+        granted_.stop_within = plan_.stop_within;
+        granted_.kill_within = plan_.kill_within;
+        follow_eligibility(now);
+        if (state_ == LeaseState::granted) {
+            renew_activation(now, status, left);
+        } else if (state_ == LeaseState::ready && !exits_ && status.lease &&
+                   left > plan_.stop_within) {
+            begin_activation(now, status, left);
         }
-        guard_->send_message(granted_);
-        connections_.start(guard_pid_);
-        hands_over_ = program_succeeded_ = false;
-        granted_at_ = now;
-        state_ = LeaseState::granted;
     }
-    if (preferred_again_at_ && (now >= *preferred_again_at_ || state_ == LeaseState::granted)) {
-        preferred_again_at_.reset();
-        (void)group.set_priority(session().options().member.priority);
+    report_status(now, status);
+}
+
+void RunSession::follow_orders(Duration now, const GroupStatus& status) {
+    shared_->update(now, status);
+    candidacy_.set_maintenance(shared_->control().maintenance.contains(shared_->name()));
+    const std::uint8_t priority = succession_->priority(candidacy_.priority(now));
+    if (priority != priority_ && session().group().set_priority(priority)) priority_ = priority;
+}
+
+void RunSession::follow_eligibility(Duration now) {
+    if (exits_ || state_ == LeaseState::no_guard) return;
+    if (plan_.warm && program_ == 0 && !may_act() && now >= candidacy_.rests_until() &&
+        !std::exchange(start_ordered_, true))
+        guard_->send_message(GuardOrder{GuardOrder::Kind::start});
+    if (may_act()) return;
+    const bool declines = state_ == LeaseState::ineligible || state_ == LeaseState::released;
+    if (state_ == LeaseState::ineligible && candidacy_.is_eligible(now)) {
+        apply_for_lease();
+    } else if (declines && now >= declined_at_ + longest_decline / 2) {
+        decline();
+    } else if (!declines && !candidacy_.is_eligible(now)) {
+        state_ = LeaseState::ineligible;
+        decline();
     }
+}
+
+void RunSession::begin_activation(Duration now, const GroupStatus& status, Duration left) {
+    granted_ = {GuardOrder::Kind::begin, now + left,       status.epoch, status.term, status.id,
+                plan_.stop_within,       plan_.kill_within};
+    if (status.endpoint.size() < granted_.endpoint.size()) {
+        status.endpoint.copy(granted_.endpoint.data(), status.endpoint.size());
+    }
+    guard_->send_message(granted_);
+    connections_.start(guard_pid_);
+    hands_over_ = program_succeeded_ = false;
+    is_activating_ = true;
+    planned_.reset();
+    candidacy_.activation_began(now);
+    succession_->activation_began();
+    state_ = LeaseState::granted;
+}
+
+/// Forwards the lease to the guard, and begins a planned stop if there is a reason for one. The
+/// renewals continue during that stop.
+void RunSession::renew_activation(Duration now, const GroupStatus& status, Duration left) {
+    const bool same_term = status.epoch == granted_.epoch && status.term == granted_.term;
+    const bool goes_on = status.lease && same_term;
+    hands_over_ = !goes_on && same_term && status.quorum && status.leader == status.id &&
+                  now < granted_.until - granted_.stop_within;
+    granted_.kind = goes_on       ? GuardOrder::Kind::renew
+                    : hands_over_ ? GuardOrder::Kind::hand_over
+                                  : GuardOrder::Kind::revoke;
+    // Never move the deadline back. After a change to a faster timing, the status may show an
+    // earlier expiry, but the member still keeps the lease until the expiry that it reported
+    // before.
+    if (goes_on) granted_.until = std::max(granted_.until, now + left);
+    guard_->send_message(granted_);
+    if (!goes_on) state_ = LeaseState::revoked;
+    if (!goes_on || planned_ || !(is_active_ || is_activating_)) return;
+    planned_ = candidacy_.reason_to_stop();
+    if (!planned_) planned_ = succession_->reason_to_hand_over(now, status);
+    if (!planned_) return;
+    guard_->send_message(GuardOrder{GuardOrder::Kind::stop});
+    output_.write(plan_.group, {{"event", "hand_over"},
+                                {"cause", to_string(planned_->cause)},
+                                {"detail", planned_->detail}});
+}
+
+void RunSession::report_status(Duration now, const GroupStatus& status) {
+    using Phase = Candidacy::Phase;
+    const bool cleans_up =
+        may_act() || state_ == LeaseState::released || state_ == LeaseState::no_guard || exits_;
+    const bool has_joined = std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
+    const Phase phase = is_active_                    ? Phase::active
+                        : is_activating_              ? Phase::activating
+                        : cleans_up                   ? Phase::cleaning_up
+                        : status.quorum && has_joined ? Phase::idle
+                                                      : Phase::no_quorum;
+    auto changed = reporter_.update(now, candidacy_.status(now, phase), status);
+    if (!changed || exits_) return;
+    Json line{{"event", "redundancy"}, {"state", to_string(changed->redundancy)}};
+    if (!changed->problem.empty()) line["problem"] = changed->problem;
+    output_.write(plan_.group, line);
+    alert_ = std::move(changed);
 }
 
 /// Adapts the stop times to a new group timing. The guard stops an active program `stop_within`
@@ -298,29 +456,17 @@ void RunSession::follow_timing(const Timing& timing, Duration lease_left) {
 /// Gives up the lease and declines it until apply_for_lease(). Ignores the result of resign(),
 /// which is rejected only if the member has left the group or has too many outstanding requests.
 void RunSession::decline() {
-    (void)session().group().resign(std::chrono::hours(24));
+    declined_at_ = boot_time();
+    (void)session().group().resign(longest_decline);
 }
 
 void RunSession::apply_for_lease() {
     state_ = LeaseState::applying;
-    if (exits_) return;
-    // This call to resign() replaces the 24 h pause that decline() set. Until the request
-    // completes, the status may still show a lease that was given up, so the state becomes `ready`
-    // only then.
-    const Duration pause = std::max(rests_until_ - boot_time(), Duration::zero());
-    (void)session().group().resign(pause, [this, number = ++applications_](const RequestDone&) {
+    // This call to resign() replaces the pause that decline() set. Until the request completes, the
+    // status may still show a lease that was given up, so the state becomes `ready` only then.
+    (void)session().group().resign({}, [this, number = ++applications_](const RequestDone&) {
         if (state_ == LeaseState::applying && number == applications_) state_ = LeaseState::ready;
     });
-}
-
-void RunSession::note_failure() {
-    const GroupOptions& options = session().options();
-    const Duration now = boot_time();
-    rests_until_ = std::max(now + timing_.heartbeat, granted_at_ + between_starts);
-    if (now - granted_at_ >= healthy_activation) not_preferred_for_ = {};
-    not_preferred_for_ = std::clamp(2 * not_preferred_for_, shortest_demotion, longest_demotion);
-    preferred_again_at_ = now + not_preferred_for_;
-    (void)session().group().set_priority(std::min(options.member.priority, priority_of_run));
 }
 
 }  // namespace quorate::apps

@@ -9,31 +9,35 @@
 #include "apps/member/service_manager.h"
 #include "apps/run/connection_tracker.h"
 #include "apps/run/processes.h"
+#include "apps/run/reporter.h"
 #include "apps/run/run_options.h"
+#include "apps/run/succession.h"
 
 namespace quorate::apps {
 
 class RunSession {
 public:
-    /// `signals` is a signalfd. Every signal on it except SIGUSR1 ends the session.
+    /// `signals` is a signalfd. SIGUSR1 and SIGUSR2 on it are forwarded to the program, and every
+    /// other signal ends the session.
     RunSession(const RunCommandOptions& options, Coordinator& coordinator, int signals);
 
     /// Kills the program before the Coordinator gives up the lease, in case run() threw.
     ~RunSession() { descendants_.kill_all(); }
 
     /// Joins the group. Returns the error on failure, or std::nullopt.
-    std::optional<Error> join() { return groups_.join_all(); }
+    std::optional<Error> join();
     /// Runs until a signal, a refusal by the group or a disk failure ends the session. Then stops
     /// the program and the member, and returns the exit status. Throws std::system_error.
     int run();
 
 private:
-    /// The states cycle from `applying` to `released` in the order listed, and then back to
-    /// `applying`. `revoked` is skipped if the guard ends the activation itself. Any state changes
-    /// to `no_guard` if the guard dies.
+    /// The states cycle from `ineligible` to `released` in the order listed. `revoked` is skipped
+    /// if the guard ends the activation while the lease is renewed. `applying` and `ready` fall
+    /// back to `ineligible`, and any state changes to `no_guard` if the guard dies.
     enum class LeaseState : std::uint8_t {
-        no_guard,  ///< no guard is ready yet, so the member declines to lead
-        /// The guard is ready, but the group's status may still show a lease that was given up
+        no_guard,    ///< no guard is ready yet, so the member declines to lead
+        ineligible,  ///< the guard is ready, but the member declines to lead (candidacy.h)
+        /// The member is eligible, but the group's status may still show a lease that was given up
         applying,
         ready,     ///< the next lease starts an activation
         granted,   ///< the program may act, and each renewal is sent to the guard
@@ -44,24 +48,33 @@ private:
 
     GroupSession& session() { return *groups_.all().front(); }
     void wait();
+    void take_signal(int number);
     void take_events();
     void take(const GuardReport& report);
+    void take_end(const GuardReport& report);
+    void take_release(bool failed);
     void print_program_event(const char* state, const Json& more = Json::object());
     void supervise_guard();
     bool clear_up_after_guard();
+    void supervise_monitor();
     void reap_orphans();
     void begin_draining();
     bool finish_draining();
-    void follow_lease();
+    void follow_group();
+    void follow_orders(Duration now, const GroupStatus& status);
+    void renew_activation(Duration now, const GroupStatus& status, Duration left);
+    void begin_activation(Duration now, const GroupStatus& status, Duration left);
+    void follow_eligibility(Duration now);
+    void report_status(Duration now, const GroupStatus& status);
     void follow_timing(const Timing& timing, Duration lease_left);
     void decline();
     void apply_for_lease();
-    void note_failure();
     void exit();
 
     ProgramPlan plan_;
     const std::optional<Duration> stop_within_;  ///< --stop-within as given by the user
-    Timing timing_;                              ///< the timing that `plan_` was computed for
+    const bool once_;
+    Timing timing_;  ///< the timing that `plan_` was computed for
     const int signals_;
     /// Declared before `groups_`, so that it is constructed before the member opens any socket.
     ConnectionTracker connections_;
@@ -69,6 +82,14 @@ private:
     MemberGroups groups_;
     ServiceManager manager_;
     Descendants descendants_;
+    Candidacy candidacy_;
+    Reporter reporter_;
+    std::optional<SharedState> shared_;     ///< set by join()
+    std::optional<Succession> succession_;  ///< set by join()
+
+    GuardChannel monitor_;  ///< closed while there is no monitor process
+    Duration next_monitor_at_{};
+    std::optional<standby::Assessment> alert_;  ///< a change of redundancy for the monitor's hooks
 
     /// The connection to the guard, or nullopt if there is no guard. A closed connection means that
     /// the guard has exited and its remaining descendants are being killed.
@@ -81,10 +102,13 @@ private:
     LeaseState state_ = LeaseState::no_guard;
     std::uint64_t applications_ = 0;
     GuardOrder granted_;
-    Duration granted_at_{};
-    std::optional<Duration> preferred_again_at_;  ///< when to restore the member's priority
-    Duration not_preferred_for_{};
-    Duration rests_until_{};  ///< after a failure, the member declines the lease until this time
+    Duration declined_at_{};
+    std::uint8_t priority_;          ///< the priority that the group was last given
+    bool start_ordered_ = false;     ///< the guard has been ordered to start a --warm program
+    bool is_active_ = false;         ///< the program has been activated, and has not stopped
+    bool is_activating_ = false;     ///< the activation has begun, but not the program's part in it
+    std::optional<Ending> planned_;  ///< set once a planned stop of this activation has begun
+    std::optional<int> once_status_;  ///< with --once, the exit status after the program has ended
     bool exits_ = false;
     bool hands_over_ = false;         ///< this activation ends by a planned leadership transfer
     bool program_succeeded_ = false;  ///< the program exited with status 0 in this activation

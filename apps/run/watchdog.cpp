@@ -174,7 +174,11 @@ void Watchdog::take(const std::string& message) {
     }
     const bool yields = main_process && std::cmp_not_equal(*main_process, sender_.process);
     if (has("WATCHDOG=1") && !yields) note_keep_alive(is_member);
-    if (has("WATCHDOG=1") || has("READY=1")) restart();
+    has_sent_ready_ |= has("READY=1");
+    if (has("WATCHDOG=1") || has("READY=1")) {
+        is_alive_ = true;
+        restart();
+    }
     if (const auto extension = microseconds_in(lines, "EXTEND_TIMEOUT_USEC=")) {
         extended_until_ = boot_time() + *extension;
         deadline_ = std::max(deadline_, extended_until_);

@@ -27,6 +27,10 @@ public:
     /// Duration::max() if it has disabled the watchdog.
     Duration deadline() const;
 
+    /// Returns true once the program has sent WATCHDOG=1 or READY=1, or has disabled the watchdog.
+    bool is_alive() const { return is_alive_ || alive_within_ == Duration::zero(); }
+    bool has_sent_ready() const { return has_sent_ready_; }
+
     /// Ends the supervision, because the program is being stopped.
     void begin_stop();
     /// Returns the boot_time() until which the program has asked to keep running, by sending
@@ -56,6 +60,8 @@ private:
     Duration deadline_;
     Duration extended_until_{};
     Duration empty_at_{};  ///< when listen() last found the socket empty
+    bool is_alive_ = false;
+    bool has_sent_ready_ = false;
     bool triggered_ = false;
     bool stopping_ = false;
 

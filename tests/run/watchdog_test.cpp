@@ -10,7 +10,9 @@ public:
     explicit Watched(const std::string& script, const std::string& prefix = "")
         : run(shell(
               "export member=\"$quorate member --group other.A --size 1 --beacon off\"; exec " +
-              prefix + "$quorate run $alone --alive-within 400 --start-within 10000 -- bash -c '" +
+              prefix +
+              "$quorate run $alone --alive-within 400 --start-within 10000 "
+              "--shutdown-within 1000 -- bash -c '" +
               script + "'")) {
         EXPECT_FALSE(program_event(run, "active").is_null());
     }

@@ -1,0 +1,96 @@
+// Decides whether a member of `quorate run` may take over, from the state of its program and its
+// health check. It also computes the member's priority, the back-off after failures, and the status
+// that the member publishes. This class does no I/O; every time is a boot_time() value.
+//
+// The published state is more cautious than eligibility. After repeated failures a member stays
+// `failed` for a while, so it displaces no other member, but it still takes over if none is active.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "apps/run/guard_channel.h"
+#include "apps/standby/switchovers.h"
+
+namespace quorate::apps {
+
+/// The default of --priority. It is higher than the default of `quorate member`, so that members
+/// with a program are preferred as leader.
+inline constexpr std::uint8_t priority_of_run = 1;
+
+/// Why an activation ended.
+struct Ending {
+    standby::Cause cause = standby::Cause::unknown;
+    std::string detail = {};
+};
+
+class Candidacy {
+public:
+    struct Options {
+        bool warm = false;
+        bool has_health_check = false;
+        std::uint8_t priority = priority_of_run;
+        Duration preempt_after{};
+    };
+    explicit Candidacy(const Options& options);
+
+    // ---- events ----
+
+    void program_started(Duration now);
+    void set_readiness(Readiness readiness) { readiness_ = readiness; }
+    /// Records the end of the program. `status` is its waitpid(2) status.
+    void program_ended(Duration now, ProgramEnd end, int status);
+    void activation_began(Duration now);
+    /// Records that the activation ended while the program was still allowed to act, and returns
+    /// the cause. The member then rests for at least `heartbeat`, so that another can take over.
+    Ending activation_failed(Duration now, Duration heartbeat);
+    /// Records the health check's result: an empty string if it passed, or how it failed.
+    void set_health(std::string problem) { health_problem_ = std::move(problem); }
+    void set_maintenance(bool on) { in_maintenance_ = on; }
+
+    // ---- decisions ----
+
+    bool is_eligible(Duration now) const;
+    /// Returns why an active program must stop although the lease is valid, or nullopt.
+    std::optional<Ending> reason_to_stop() const;
+    std::uint8_t priority(Duration now) const;
+    /// Returns the earliest time at which the program may start again.
+    Duration rests_until() const { return rests_until_; }
+
+    /// What the member is doing, apart from the state of its program.
+    enum class Phase : std::uint8_t {
+        no_quorum,
+        idle,
+        activating,  ///< the --on-active command runs
+        active,
+        cleaning_up,  ///< the guard is starting, or the --on-standby command runs
+    };
+    standby::ProgramStatus status(Duration now, Phase phase) const;
+
+private:
+    void back_off(Duration now, Duration began_at, bool counts);
+    bool is_on_probation(Duration now) const;
+    bool is_healthy() const { return health_problem_ && health_problem_->empty(); }
+
+    const Options options_;
+    std::optional<Duration> started_at_;  ///< set while the program runs
+    Readiness readiness_ = Readiness::loading;
+    std::optional<std::string> health_problem_;  ///< nullopt until the first check has finished
+    bool in_maintenance_ = false;
+
+    std::uint64_t restarts_ = 0;
+    std::string last_exit_;
+    Duration activated_at_{};
+    /// The program's failure in the current activation, if any.
+    std::optional<Ending> failure_;
+
+    int failures_ = 0;  ///< the number of consecutive failures that count for the back-off
+    Duration failed_at_{};
+    Duration last_run_{};       ///< how long the program or hook ran before the latest failure
+    bool hook_failed_ = false;  ///< the latest failure was that of --on-active
+    Duration rests_until_{};
+    Duration demoted_for_{};
+    Duration demoted_until_{};
+};
+
+}  // namespace quorate::apps

@@ -1,0 +1,28 @@
+// The monitor process of `quorate run`. It runs --health-check periodically, and the redundancy
+// hooks on request. These commands get their own process, because starting them from the member or
+// the guard could delay a lease renewal or a deadline.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "apps/run/guard_channel.h"
+#include "apps/standby/program_status.h"
+
+namespace quorate::apps {
+
+/// Orders the monitor to run --on-redundancy-restored if `redundancy` is good, and otherwise
+/// --on-redundancy-lost.
+struct MonitorOrder {
+    standby::Redundancy redundancy = standby::Redundancy::good;
+    std::array<char, 128> problem = {};
+};
+
+/// Returns true if `plan` has a command for the monitor.
+bool needs_monitor(const ProgramPlan& plan);
+
+/// Runs the monitor until the member closes `line`. Sends the GuardReports `health` and `trouble`.
+/// Throws std::system_error.
+void run_monitor(GuardChannel line, const ProgramPlan& plan);
+
+}  // namespace quorate::apps

@@ -1,0 +1,85 @@
+#include "apps/run/reporter.h"
+
+#include <algorithm>
+
+namespace quorate::apps {
+
+namespace {
+
+using namespace std::chrono_literals;
+using standby::Redundancy;
+
+/// A new status is published once it has lasted this long. Publishing appends a log entry, which
+/// would delay a leadership transfer that the change has just started.
+constexpr Duration settling_time = 20ms;
+/// A status that keeps changing is published after this time at the latest.
+constexpr Duration longest_settling = 250ms;
+constexpr Duration between_assessments = 100ms;
+/// A change of the redundancy must last this long, so that a normal switch-over raises no alert.
+constexpr Duration before_alert = 2s;
+/// After its start, a member allows the other machines this long to boot.
+constexpr Duration boot_allowance = 30s;
+
+}  // namespace
+
+std::optional<standby::Assessment> Reporter::update(Duration now,
+                                                    const standby::ProgramStatus& program,
+                                                    const GroupStatus& status) {
+    Group& group = groups_.all().front()->group();
+    if (program != program_) changed_at_ = now;
+    program_ = program;
+    if (published_ == program_) {
+        unpublished_since_.reset();
+    } else if (!unpublished_since_) {
+        unpublished_since_ = now;
+    } else if (now >= next_update_at()) {
+        unpublished_since_.reset();
+        if (group.set_property(standby::program_property, encode(program_))) published_ = program_;
+        show_metrics(group.name());
+    }
+
+    if (now < assessed_at_ + between_assessments) return std::nullopt;
+    assessed_at_ = now;
+    assessment_ = standby::assess(status).value_or(
+        standby::Assessment{.problem = "no program is active: this member has not joined the group",
+                            .active = {},
+                            .ready = {}});
+    manager_.set_detail("program " + std::string(to_string(program_.state)) + details_of(program_) +
+                        (assessment_.problem.empty() ? "" : "; " + assessment_.problem));
+    return redundancy_has_changed(now) ? std::optional(assessment_) : std::nullopt;
+}
+
+Duration Reporter::next_update_at() const {
+    if (!unpublished_since_) return Duration::max();
+    return std::min(changed_at_ + settling_time, *unpublished_since_ + longest_settling);
+}
+
+bool Reporter::redundancy_has_changed(Duration now) {
+    was_good_ |= assessment_.redundancy == Redundancy::good;
+    if (assessment_.redundancy == alerted_) differs_since_ = now;
+    if (now < differs_since_ + before_alert) return false;
+    if (!was_good_ && now < started_at_ + boot_allowance) return false;
+    alerted_ = assessment_.redundancy;
+    differs_since_ = now;
+    return true;
+}
+
+void Reporter::show_metrics(const std::string& group) const {
+    std::vector<ServerMetric> metrics;
+    metrics.reserve(standby::program_states.size() + 1);
+    for (const standby::ProgramState state : standby::program_states) {
+        metrics.push_back(
+            {.name = "quorate_program_state",
+             .meaning = "1 for the current state of this member's program, 0 for the others.",
+             .value = state == program_.state ? 1.0 : 0.0,
+             .labels = {{"group", group}, {"state", std::string(to_string(state))}}});
+    }
+    metrics.push_back({.name = "quorate_program_restarts_total",
+                       .meaning = "How often this member's program has crashed, hung or exited.",
+                       .kind = ServerMetric::Kind::counter,
+                       .value = static_cast<double>(program_.restarts),
+                       .labels = {{"group", group}}});
+    groups_.show(std::move(metrics));
+}
+
+}  // namespace quorate::apps

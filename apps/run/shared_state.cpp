@@ -1,0 +1,144 @@
+#include "apps/run/shared_state.h"
+
+namespace quorate::apps {
+
+namespace {
+
+using namespace std::chrono_literals;
+using standby::Cause;
+using standby::field_or;
+
+constexpr const char* ending_topic = "quorate.run.ended";
+/// The history is written this long after an activation, so that the write does not compete with
+/// the program's start.
+constexpr Duration before_recording = 20ms;
+constexpr Duration before_retry = 200ms;
+constexpr std::size_t kept_endings = 256;
+
+/// Infers why a leadership ended, for a leader that could not announce the reason.
+Ending ending_by(ElectionTrigger trigger) {
+    switch (trigger) {
+        case ElectionTrigger::timeout:
+            return {Cause::partition, "the member stopped responding"};
+        case ElectionTrigger::leader_dead:
+            return {Cause::crash, "quorate run died"};
+        case ElectionTrigger::founding:
+            return {Cause::partition, "the group lost its quorum"};
+        default:
+            return {};
+    }
+}
+
+}  // namespace
+
+SharedState::SharedState(Group& group) : group_(group) {
+    (void)group_.subscribe(ending_topic);
+}
+
+bool SharedState::notice(const Event& event) {
+    if (const auto* started = std::get_if<Started>(&event)) name_ = started->name;
+    if (const auto* elected = std::get_if<LeaderElected>(&event)) {
+        const FencingToken token{elected->epoch, elected->term};
+        if (leadership_ && *leadership_ != token)
+            remember(*leadership_, ending_by(elected->trigger), false);
+        leadership_ = token;
+    }
+    if (const auto* changed = std::get_if<MemberChanged>(&event)) {
+        return std::ranges::count(changed->properties, standby::program_property, &Property::name) >
+               0;
+    }
+    const auto* news = std::get_if<News>(&event);
+    if (news == nullptr || news->topic != ending_topic) return false;
+    const Json json = standby::parse_object(news->data.view());
+    constexpr std::size_t longest_detail = 200;
+    remember({field_or<std::uint64_t>(json, "epoch", 0), field_or<std::uint64_t>(json, "term", 0)},
+             {standby::cause_named(field_or<std::string>(json, "cause", "")),
+              field_or<std::string>(json, "detail", "").substr(0, longest_detail)},
+             true);
+    return true;
+}
+
+void SharedState::remember(FencingToken token, const Ending& ending, bool overwrites) {
+    if (overwrites || !endings_.contains(token)) endings_[token] = ending;
+    if (endings_.size() > kept_endings) endings_.erase(endings_.begin());
+}
+
+void SharedState::announce(FencingToken token, const Ending& ending) {
+    remember(token, ending, true);
+    (void)group_.publish(std::string(ending_topic),
+                         standby::serialize({{"epoch", token.epoch},
+                                             {"term", token.term},
+                                             {"cause", to_string(ending.cause)},
+                                             {"detail", ending.detail}}));
+}
+
+void SharedState::record_activation(Duration now, FencingToken token) {
+    if (unrecorded_.size() >= standby::kept_switchovers) return;
+    const auto time = std::chrono::system_clock::now().time_since_epoch();
+    unrecorded_.push_back(
+        {{.time_ms = time / 1ms, .to = name_, .token = token}, now + before_recording});
+}
+
+/// Returns true if the node's data is new.
+bool SharedState::read(KnownNode& node) {
+    const Node found = group_.registry().find(node.path);
+    node.version = found ? std::optional(found.version()) : std::nullopt;
+    if (!found || found.changed_at() == node.changed_at) return false;
+    node.changed_at = found.changed_at();
+    node.data = found.data();
+    return true;
+}
+
+void SharedState::update(Duration now, const GroupStatus& status) {
+    if (read(control_node_)) control_ = standby::decode_control(control_node_.data);
+    read(history_node_);
+    if (is_writing_ || now < next_write_at_ || !status.quorum || !status.leader) return;
+    if (!control_node_.version && control_ != standby::Control{}) {
+        write(control_node_, control_node_.data);
+    } else if (withdrawn_revision_ == control_revision() && !control_.chosen.empty()) {
+        write(control_node_, standby::encode(standby::Control{control_.maintenance}));
+    } else if (!history_node_.version && !history_node_.data.empty()) {
+        write(history_node_, history_node_.data);
+    } else if (!unrecorded_.empty() && now >= unrecorded_.front().due) {
+        write_activation();
+    }
+}
+
+void SharedState::write_activation() {
+    standby::Switchovers history = standby::decode_switchovers(history_node_.data);
+    standby::Switchover entry = unrecorded_.front().entry;
+    entry.cause = Cause::start;
+    if (!history.empty()) {
+        const standby::Switchover& last = history.back();
+        // An earlier write with an unknown outcome may have succeeded, and a member that was
+        // partitioned may have been overtaken by its successor. Epochs need not be comparable with
+        // those of an imported history, so only the terms of one epoch are compared.
+        const bool is_recorded = last.token == entry.token && last.time_ms == entry.time_ms;
+        if (is_recorded ||
+            (last.token.epoch == entry.token.epoch && last.token.term > entry.token.term))
+            return unrecorded_.pop_front();
+        const auto known = endings_.find(last.token);
+        const Ending ending = known != endings_.end() ? known->second : Ending{};
+        entry.from = last.to;
+        entry.cause = ending.cause;
+        entry.detail = ending.detail;
+    }
+    standby::append(history, std::move(entry));
+    write(history_node_, standby::encode(history), [this] { unrecorded_.pop_front(); });
+}
+
+void SharedState::write(const KnownNode& node, std::string data, std::function<void()> on_success) {
+    const auto on_done = [this, on_success = std::move(on_success)](const RequestDone& done) {
+        is_writing_ = false;
+        if (!done.ok()) return;
+        next_write_at_ = {};
+        if (on_success) on_success();
+    };
+    next_write_at_ = boot_time() + before_retry;
+    is_writing_ =
+        group_.registry()
+            .commit(standby::compare_and_set(node.path, std::move(data), node.version), on_done)
+            .ok();
+}
+
+}  // namespace quorate::apps

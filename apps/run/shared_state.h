@@ -1,0 +1,72 @@
+// A `quorate run` member's access to its standby group's registry nodes: the operator's orders
+// (standby/control.h) and the history of switch-overs (standby/switchovers.h). No method blocks.
+//
+// The member remembers both nodes, and creates them again if they disappear. A volatile group thus
+// keeps them through a reset, provided that one `quorate run` keeps running.
+#pragma once
+
+#include <deque>
+#include <map>
+
+#include "apps/run/candidacy.h"
+#include "apps/standby/control.h"
+
+namespace quorate::apps {
+
+class SharedState {
+public:
+    /// Subscribes to the other members' announce() calls. `group` must outlive this object, and
+    /// must deliver no events after this object's destruction.
+    explicit SharedState(Group& group);
+
+    /// Takes note of `event`. Returns true if it is internal to `quorate run` and is not printed.
+    bool notice(const Event& event);
+    /// Reads the nodes as of the group's last event, and sends a write if one is due.
+    void update(Duration now, const GroupStatus& status);
+
+    /// Returns this member's name, or an empty string before the event Started.
+    const std::string& name() const { return name_; }
+    const standby::Control& control() const { return control_; }
+    /// Returns a number that identifies the last write of control(); 0 if there was none.
+    std::uint64_t control_revision() const { return control_node_.changed_at; }
+    /// Clears Control::chosen with the next update(), unless the node has changed by then.
+    void withdraw_choice() { withdrawn_revision_ = control_revision(); }
+
+    /// Sends the other members the reason why the activation with `token` has ended. Call it before
+    /// giving up the lease. The message bypasses the log, so it does not delay the successor.
+    void announce(FencingToken token, const Ending& ending);
+    /// Adds this member's new activation to the history.
+    void record_activation(Duration now, FencingToken token);
+
+private:
+    struct KnownNode {
+        const char* path;
+        std::string data = {};  ///< kept if the node disappears
+        std::uint64_t changed_at = 0;
+        std::optional<std::uint32_t> version = {};  ///< nullopt if the node is missing
+    };
+    struct Activation {
+        standby::Switchover entry;
+        Duration due{};
+    };
+
+    bool read(KnownNode& node);
+    void write(const KnownNode& node, std::string data, std::function<void()> on_success = {});
+    void write_activation();
+    void remember(FencingToken token, const Ending& ending, bool overwrites);
+
+    Group& group_;
+    std::string name_;
+    KnownNode control_node_{standby::control_path};
+    KnownNode history_node_{standby::switchovers_path};
+    standby::Control control_;
+    std::optional<std::uint64_t> withdrawn_revision_;
+
+    std::optional<FencingToken> leadership_;  ///< the token of the latest known leader
+    std::map<FencingToken, Ending> endings_;  ///< why recent activations or leaderships ended
+    std::deque<Activation> unrecorded_;
+    bool is_writing_ = false;
+    Duration next_write_at_{};
+};
+
+}  // namespace quorate::apps

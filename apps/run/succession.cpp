@@ -1,0 +1,71 @@
+#include "apps/run/succession.h"
+
+#include <algorithm>
+
+namespace quorate::apps {
+
+namespace {
+
+constexpr std::uint8_t priority_of_chosen = 255;
+/// A successor that publishes no program may be a `quorate run` that has only just joined. It must
+/// wait this long, so that its status can arrive.
+constexpr Duration before_yielding_to_unknown = std::chrono::seconds(1);
+
+bool is_ready(const MemberInfo& member, const GroupStatus& status) {
+    const auto program = standby::program_of(member, status);
+    return program && program->state == standby::ProgramState::ready;
+}
+
+}  // namespace
+
+bool Succession::is_chosen() const {
+    return !shared_.name().empty() && shared_.control().chosen == shared_.name();
+}
+
+std::uint8_t Succession::priority(std::uint8_t usual) const {
+    if (shared_.control().chosen.empty()) return usual;
+    if (is_chosen() && shared_.control_revision() != served_revision_) return priority_of_chosen;
+    return std::min<std::uint8_t>(usual, priority_of_chosen - 1);
+}
+
+void Succession::activation_began() {
+    revision_at_begin_ = served_revision_ = shared_.control_revision();
+    successor_ = {};
+}
+
+/// Withdraws the choice of another member if that member has lost or missed its activation, or is
+/// no longer ready. Otherwise it would take over later, when no operator expects it.
+bool Succession::withdraws_choice(const GroupStatus& status) {
+    const std::string& chosen = shared_.control().chosen;
+    if (chosen.empty()) return false;
+    const bool is_pending = shared_.control_revision() != revision_at_begin_ &&
+                            std::ranges::any_of(status.members, [&](const MemberInfo& member) {
+                                return member.name == chosen && is_ready(member, status);
+                            });
+    if (!is_pending) shared_.withdraw_choice();
+    return !is_pending;
+}
+
+std::optional<Ending> Succession::reason_to_hand_over(Duration now, const GroupStatus& status) {
+    served_revision_ = shared_.control_revision();
+    if (std::exchange(successor_, status.successor) != status.successor) successor_since_ = now;
+    if (is_chosen() || withdraws_choice(status)) return std::nullopt;
+    const auto next = std::ranges::find(status.members, successor_, &MemberInfo::id);
+    const standby::Control& control = shared_.control();
+    if (next == status.members.end() || control.maintenance.contains(next->name))
+        return std::nullopt;
+    const auto program = standby::program_of(*next, status);
+    if (program && program->state != standby::ProgramState::ready) {
+        successor_since_ = now;
+        return std::nullopt;
+    }
+    if (!control.chosen.empty()) {
+        if (next->name != control.chosen) return std::nullopt;
+        return Ending{standby::Cause::planned, "quorate switchover"};
+    }
+    const Duration delay = program ? program->preempt_after : before_yielding_to_unknown;
+    if (now < successor_since_ + delay) return std::nullopt;
+    return Ending{standby::Cause::preempted, next->name + " has a higher priority"};
+}
+
+}  // namespace quorate::apps

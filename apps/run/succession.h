@@ -1,0 +1,42 @@
+// Decides when the active member of `quorate run` hands over to another member, and applies the
+// choice of `quorate switchover`. This class does no I/O.
+//
+// Raft names the eligible member of highest priority as GroupStatus::successor, but transfers
+// leadership only once the active member resigns (MemberOptions::waits_for_resign). The active
+// member thus enforces --preempt-after itself, which a successor with a flapping link could not do.
+#pragma once
+
+#include <optional>
+
+#include "apps/run/candidacy.h"
+#include "apps/run/shared_state.h"
+
+namespace quorate::apps {
+
+class Succession {
+public:
+    explicit Succession(SharedState& shared) : shared_(shared) {}
+
+    /// Returns the priority to give to Raft in place of `usual`. A chosen member outranks all
+    /// others until its activation begins; from then on it keeps the lease by not resigning.
+    std::uint8_t priority(std::uint8_t usual) const;
+
+    void activation_began();
+    /// Returns the reason for a planned hand-over, or nullopt if the program should stay active.
+    /// Call it regularly during an activation. Withdraws a choice that has become obsolete.
+    std::optional<Ending> reason_to_hand_over(Duration now, const GroupStatus& status);
+
+private:
+    bool is_chosen() const;
+    bool withdraws_choice(const GroupStatus& status);
+
+    SharedState& shared_;
+    /// The orders' revision when the current activation began
+    std::uint64_t revision_at_begin_ = 0;
+    /// The latest revision that this member has seen while it was active
+    std::uint64_t served_revision_ = 0;
+    MemberId successor_;
+    Duration successor_since_{};
+};
+
+}  // namespace quorate::apps
