@@ -6,6 +6,7 @@ namespace {
 
 constexpr std::string_view running_heading = "Run a member";
 constexpr std::string_view querying_heading = "Query a running group";
+constexpr std::string_view steering_heading = "Operate a standby";
 constexpr std::string_view preparing_heading = "Set up and evaluate";
 constexpr std::string_view maintaining_heading = "Maintain a data directory";
 
@@ -28,6 +29,12 @@ constexpr Subcommand subcommand_table[] = {
     {querying_heading, "page", "serve a live web page for a group", page_command, page_manual},
     {querying_heading, "registry", "read and change a group's replicated tree of nodes",
      registry_command, registry_manual},
+    {steering_heading, "switchover", "move the active program to a standby", switchover_command,
+     switchover_manual},
+    {steering_heading, "maintenance", "keep a member from becoming active, or allow it again",
+     maintenance_command, maintenance_manual},
+    {steering_heading, "history", "list the switch-overs and their causes", history_command,
+     history_manual},
     {preparing_heading, "demo", "demonstrate elections, votes and failover on this machine",
      demo_command, demo_manual},
     {preparing_heading, "doctor", "check whether this machine and its network can run a member",

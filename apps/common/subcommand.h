@@ -31,8 +31,8 @@ struct ExitStatus {
 inline constexpr ExitStatus exit_statuses[] = {
     {exit_ok, "success; for a member: it left its group or was stopped"},
     {exit_not_seen,
-     "a demo step, a doctor check or a registry request failed, or a "
-     "registry copy is incomplete"},
+     "a demo step, a doctor check or a registry request failed, a registry copy is incomplete, "
+     "or a switch-over or maintenance order was refused"},
     {exit_usage, "invalid usage or configuration, or a system limit or permission is insufficient"},
     {exit_no_answer,
      "cannot listen on an address, or the queried member or server was not found or did not "
@@ -64,6 +64,9 @@ int status_command(const Arguments& arguments);
 int members_command(const Arguments& arguments);
 int watch_command(const Arguments& arguments);
 int elections_command(const Arguments& arguments);
+int history_command(const Arguments& arguments);
+int switchover_command(const Arguments& arguments);
+int maintenance_command(const Arguments& arguments);
 int page_command(const Arguments& arguments);
 int registry_command(const Arguments& arguments);
 int serve_command(const Arguments& arguments);
@@ -84,6 +87,9 @@ Manual status_manual();
 Manual members_manual();
 Manual watch_manual();
 Manual elections_manual();
+Manual history_manual();
+Manual switchover_manual();
+Manual maintenance_manual();
 Manual page_manual();
 Manual registry_manual();
 Manual serve_manual();

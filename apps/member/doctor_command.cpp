@@ -10,6 +10,7 @@
 #include "apps/member/member_options.h"
 #include "apps/query/query_output.h"
 #include "apps/run/guard_checks.h"
+#include "apps/run/run_options.h"
 
 namespace quorate::apps {
 
@@ -57,6 +58,22 @@ private:
     std::vector<std::pair<MemberOptions, std::vector<Finding>>> done_;
 };
 
+/// Returns the error that `quorate run` would report for a standby's configuration file, or
+/// nullopt.
+std::optional<std::string> find_problem_for_run(Arguments arguments,
+                                                const DoctorCommandOptions& options) {
+    if (!options.is_of_standby || options.groups.size() > 1 || options.groups.front().group.empty())
+        return std::nullopt;
+    const auto expect = std::find_if(arguments.begin(), arguments.end(),
+                                     [](const auto& word) { return word.starts_with("--expect"); });
+    if (expect != arguments.end())
+        arguments.erase(expect, expect + (*expect == "--expect" ? 2 : 1));
+    arguments.insert(arguments.end(), {"--", "true"});
+    const auto parsed = parse_run_options(arguments);
+    const auto* bad = std::get_if<BadUsage>(&parsed);
+    return bad != nullptr ? std::optional(bad->sentence) : std::nullopt;
+}
+
 }  // namespace
 
 int doctor_command(const Arguments& arguments) {
@@ -69,6 +86,10 @@ int doctor_command(const Arguments& arguments) {
     if (options == nullptr) {
         std::cout << help_text(doctor_manual());
         return exit_ok;
+    }
+    if (const auto problem = find_problem_for_run(arguments, *options)) {
+        complain("doctor", *problem);
+        return exit_usage;
     }
     bool well = true;
     Examinations examinations;

@@ -7,6 +7,7 @@
 #include "apps/common/option_values.h"
 #include "apps/common/security_options.h"
 #include "apps/member/member_commands.h"
+#include "apps/run/run_option_list.h"
 
 namespace quorate::apps {
 
@@ -58,7 +59,7 @@ OptionGroups member_options() {
         ("lock-memory", po::bool_switch(), "lock the whole process into RAM");
     all.add("Input and output").add_options()
         ("help,h", "print this help and exit")
-        ("config", none(), "file with options (except --config and --help) as name = value lines; the command line overrides it")
+        ("config", none(), "file with options (except --config and --help) as name = value lines; the command line overrides it; other commands than quorate run ignore that command's options")
         ("vote", text("ask"), "yes or no: cast this vote in every poll; ask: wait for a vote command")
         ("json", po::bool_switch(), "print one JSON object per line")
         ("hold", po::bool_switch(), "keep running when standard input closes")
@@ -224,20 +225,6 @@ void take_process(const Values& values, MemberCommandOptions& options) {
     options.hold = values.map["hold"].as<bool>();
 }
 
-/// What holds for each group that is wanted: --group chooses one of several.
-std::vector<ConfigFile> parts_of(const ConfigFile& file, const Values& line) {
-    const std::vector<std::string> groups = file.groups();
-    if (groups.empty()) return {file};
-    std::vector<ConfigFile> parts;
-    for (const std::string& group : groups) {
-        if (!line.has("group") || line.text("group") == group)
-            parts.push_back(file.part_for(group));
-    }
-    if (parts.empty())
-        refuse("group", quoted(line.text("group")) + " has no section in the configuration file");
-    return parts;
-}
-
 /// Reads the command line and the file that it names, and lets `take` add to the options what they
 /// say: once for each group that the file has a section for, else once.
 template <class Options, class Take>
@@ -250,11 +237,12 @@ std::variant<Options, HelpWanted, BadUsage> parse(const Arguments& arguments,
             take(options, Values{line}, std::nullopt);
             return options;
         }
-        const ConfigFile file(line["config"].as<std::string>(), described);
+        const po::options_description in_file = with_run_options(described);
+        const ConfigFile file(line["config"].as<std::string>(), in_file);
         for (ConfigFile& part : parts_of(file, Values{line})) {
             po::variables_map both = line;
             try {
-                part.store(both, described);
+                part.store(both, in_file);
                 take(options, Values{both}, part);
             } catch (const Unusable& unusable) {
                 throw Unusable{part.locate(unusable.sentence)};
@@ -275,6 +263,26 @@ OptionGroups doctor_options() {
 }
 
 }  // namespace
+
+std::vector<ConfigFile> parts_of(const ConfigFile& file, const Values& line) {
+    const std::vector<std::string> groups = file.groups();
+    if (groups.empty()) return {file};
+    std::vector<ConfigFile> parts;
+    for (const std::string& group : groups) {
+        if (!line.has("group") || line.text("group") == group)
+            parts.push_back(file.part_for(group));
+    }
+    if (parts.empty())
+        refuse("group", quoted(line.text("group")) + " has no section in the configuration file");
+    return parts;
+}
+
+po::options_description with_run_options(po::options_description described) {
+    OptionGroups of_run;
+    add_run_options(of_run);
+    if (described.find_nothrow("on-active", false) == nullptr) described.add(of_run.together());
+    return described;
+}
 
 MemberUsage parse_member_options(const Arguments& arguments) {
     return parse_member_options(arguments, member_options().together(), [](auto&&...) {});
@@ -306,6 +314,13 @@ std::variant<DoctorCommandOptions, HelpWanted, BadUsage> parse_doctor_options(
                 {.group = named ? group.name() : "",
                  .options = {.member = group.member, .expect_others = expected}});
             options.json = values.map["json"].as<bool>();
+            OptionGroups of_run;
+            add_run_options(of_run);
+            const po::options_description described = of_run.together();
+            for (const auto& option : described.options()) {
+                const po::variable_value& value = values.map[option->long_name()];
+                options.is_of_standby |= !value.empty() && !value.defaulted();
+            }
         });
 }
 
@@ -314,7 +329,8 @@ Manual doctor_manual() {
             .about =
                 "Checks whether this machine and its network can run a member with the given\n"
                 "options, and suggests fixes for any problems. It accepts the options of quorate\n"
-                "member, but does not require --group. Exits with 1 if a check fails.\n",
+                "member, but does not require --group. With --config, it also checks the file's\n"
+                "options for quorate run. Exits with 1 if a check fails.\n",
             .options = doctor_options(),
             .chapters = {{"Examples",
                           "  # Check the default options:\n"

@@ -60,6 +60,13 @@ MemberUsage parse_member_options(
     const Arguments& arguments, const boost::program_options::options_description& described,
     const std::function<void(const Values&, GroupOptions&)>& take_more);
 
+/// Returns `described` plus the options of `quorate run`, which any configuration file may contain.
+boost::program_options::options_description with_run_options(
+    boost::program_options::options_description described);
+/// Returns the file's options for each of its groups, or only for the group that `line` names with
+/// --group. Throws Unusable if the file has no section for that group.
+std::vector<ConfigFile> parts_of(const ConfigFile& file, const Values& line);
+
 /// `quorate doctor` takes what `quorate member` takes, --group not required, and what it has to
 /// hear.
 struct DoctorCommandOptions {
@@ -69,6 +76,7 @@ struct DoctorCommandOptions {
     };
     std::vector<Examined> groups;  ///< one at least
     bool json = false;
+    bool is_of_standby = false;  ///< the configuration file has options of `quorate run`
 };
 std::variant<DoctorCommandOptions, HelpWanted, BadUsage> parse_doctor_options(
     const Arguments& arguments);

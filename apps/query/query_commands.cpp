@@ -1,4 +1,4 @@
-// quorate status, members, watch, elections, groups: what running members know, asked
+// quorate status, members, watch, elections, history, groups: what running members know, asked
 // from outside.
 #include <unistd.h>
 
@@ -113,6 +113,21 @@ int elections_command(const Arguments& arguments) {
                            print(describe_elections(*answer));
                        } else {
                            std::cout << readable_elections(*answer);
+                       }
+                       return Done{};
+                   });
+}
+
+int history_command(const Arguments& arguments) {
+    return inspect("history", history_manual, arguments,
+                   [](Inspector& inspector, const auto& options) -> Result<> {
+                       const auto read = inspector.registry(standby::switchovers_path);
+                       if (!read) return read.error();
+                       const standby::Switchovers history = standby::decode_switchovers(
+                           read->nodes.empty() ? "" : read->nodes.front().data);
+                       if (!options.json) std::cout << readable_history(history);
+                       for (const standby::Switchover& entry : history) {
+                           if (options.json) std::cout << json_line(describe(entry));
                        }
                        return Done{};
                    });

@@ -10,6 +10,7 @@
 #include "apps/common/manual.h"
 #include "apps/common/option_values.h"
 #include "apps/common/security_options.h"
+#include "apps/query/member_config.h"
 #include "apps/registry/registry_tool.h"
 
 namespace quorate::apps {
@@ -33,6 +34,7 @@ OptionGroups inspect_options(const std::string& name) {
         ("connect", po::value<std::string>(), of_all ? "same as --seed" : "address of the member to query, as tcp://HOST:PORT")
         ("group", po::value<std::string>(), of_all ? "list only this group, given as TYPE.INSTANCE (default: all groups)" :
             "group to query, as TYPE.INSTANCE; without --connect, one of its members is discovered\n(default: the oldest group at the --connect address)")
+        ("config", po::value<std::string>(), "a member's configuration file, which supplies the group, addresses and keys; the command line overrides it")
         ("timeout-ms", text("2000"), "time to wait for a response, in ms, 1 to 600000");
     if (name == "page") {
         page::add_page_options(all.add("Web server"));
@@ -40,6 +42,18 @@ OptionGroups inspect_options(const std::string& name) {
         options.add_options()
             ("listen", po::value<std::string>(), "address to receive responses on, as tcp://HOST:PORT; the member must be able to reach it\n(default: the local address that routes to the member)")
             ("json", po::bool_switch(), "print one JSON object per line");
+    }
+    if (name == "switchover") {
+        options.add_options()
+            ("to", po::value<std::string>(), "name of the member to make active (default: a ready standby)");
+    }
+    if (name == "maintenance") {
+        options.add_options()
+            ("absent", po::bool_switch(), "on: accept a NAME that is not in the group now, such as a machine that is switched off");
+    }
+    if (name == "switchover" || name == "maintenance") {
+        options.add_options()
+            ("wait-ms", text("120000"), "time to wait for the order to take effect, in ms, 1 to 600000");
     }
     // clang-format on
     if (name == "watch" || name == "registry") {
@@ -206,7 +220,8 @@ void check_whom_to_ask(const po::variables_map& map) {
         if (map.count("group") > 0) return;
         throw Unusable{
             "--connect or --group is required: give a running member's address (tcp://HOST:PORT) "
-            "or a group's name (TYPE.INSTANCE); `quorate groups` lists both"};
+            "or a group's name (TYPE.INSTANCE), which `quorate groups` lists, or a member's "
+            "configuration file with --config"};
     }
     for (const std::string option : {"beacon", "beacon-interface", "seed", "search-ms"}) {
         if (map[option].empty() || map[option].defaulted()) continue;
@@ -225,13 +240,39 @@ InspectCommandOptions check_any(const po::variables_map& map) {
     if (map.count("interval-ms") > 0) options.interval = milliseconds_in(map, "interval-ms", 50);
     options.json = map.count("json") > 0 && map["json"].as<bool>();
     if (map.count("output") > 0) check_registry(map, options);
+    if (map.count("wait-ms") > 0) options.wait = milliseconds_in(map, "wait-ms", 1);
+    options.absent = map.count("absent") > 0 && map["absent"].as<bool>();
+    if (map.count("to") > 0) {
+        options.to = map["to"].as<std::string>();
+        if (options.to.empty()) throw Unusable{"--to must not be empty: expected a member's name"};
+    }
     if (auto problem = load_security(map, options.inspector.security)) throw Unusable{*problem};
     return options;
 }
 
-InspectCommandOptions check(const po::variables_map& map) {
+InspectCommandOptions check(po::variables_map map) {
+    const std::string own_endpoint = map.count("config") > 0 ? add_member_config(map) : "";
     check_whom_to_ask(map);
+    InspectCommandOptions options = check_any(map);
+    options.own_endpoint = own_endpoint;
+    return options;
+}
+
+InspectCommandOptions check_groups(po::variables_map map) {
+    if (map.count("config") > 0) add_member_config(map);
     return check_any(map);
+}
+
+InspectCommandOptions check_maintenance(const po::variables_map& map,
+                                        const std::vector<std::string>& words) {
+    if (words.size() != 2 || (words[0] != "on" && words[0] != "off") || words[1].empty())
+        throw Unusable{"expected on or off, and a member's name: quorate maintenance on|off NAME"};
+    constexpr std::size_t longest_name = 256;  // 64 characters of UTF-8
+    if (!is_utf8(words[1]) || words[1].size() > longest_name)
+        throw Unusable{"NAME is not a member's name: expected 1 to 64 characters in UTF-8"};
+    InspectCommandOptions options = check(map);
+    options.words = words;
+    return options;
 }
 
 /// Its --listen is for browsers. It asks many members, and hears each at a port of its own.
@@ -248,14 +289,15 @@ std::variant<InspectCommandOptions, HelpWanted, BadUsage> parse_inspect_options(
     const std::string& name, const Arguments& arguments) {
     const po::options_description described = inspect_options(name).together();
     if (name == "groups")
-        return parse_options<InspectCommandOptions>(arguments, described, check_any);
+        return parse_options<InspectCommandOptions>(arguments, described, check_groups);
     if (name == "page")
         return parse_options<InspectCommandOptions>(arguments, described, check_page);
-    if (name != "registry")
+    if (name != "registry" && name != "maintenance")
         return parse_options<InspectCommandOptions>(arguments, described, check);
     Arguments options = arguments;
     const std::vector<std::string> words = take_words(options, described);
-    const auto check_all = [&words](const po::variables_map& map) {
+    const auto check_all = [&](const po::variables_map& map) {
+        if (name == "maintenance") return check_maintenance(map, words);
         if (!words.empty() && words.front() == "copy") return check_copy(map, words);
         InspectCommandOptions checked = check(map);
         if (const auto problem = find_problem_in(words)) throw Unusable{*problem};
@@ -275,12 +317,13 @@ constexpr const char* start_example_member =
 
 Manual query_manual(const std::string& name, const std::string& about,
                     const std::string& examples) {
-    return {.usage = {name + " --connect tcp://HOST:PORT [OPTION...]",
-                      name + " --group TYPE.INSTANCE [OPTION...]"},
-            .about = about,
-            .options = inspect_options(name),
-            .chapters = {{"Examples", start_example_member + examples}},
-            .ends_with = {exit_ok, exit_usage, exit_no_answer, exit_output}};
+    return {
+        .usage = {name + " --connect tcp://HOST:PORT [OPTION...]",
+                  name + " --group TYPE.INSTANCE [OPTION...]", name + " --config FILE [OPTION...]"},
+        .about = about,
+        .options = inspect_options(name),
+        .chapters = {{"Examples", start_example_member + examples}},
+        .ends_with = {exit_ok, exit_usage, exit_no_answer, exit_output}};
 }
 
 }  // namespace
@@ -289,7 +332,9 @@ Manual status_manual() {
     return query_manual(
         "status",
         "Prints a running member's view of its group: the member's Raft state, the\n"
-        "leader, the term, the commit index, and whether the group has a quorum.\n",
+        "leader, the term, the commit index, whether the group has a quorum, and how many\n"
+        "members may fail. For members under quorate run, it also prints the state of\n"
+        "each program. With --config, it prefers the member that the file configures.\n",
         "  # Discover a member of the group, and print its status:\n"
         "  quorate status --group plant.A\n");
 }
@@ -298,7 +343,8 @@ Manual members_manual() {
         "members",
         "Lists the members of a group as one running member sees them. Each line has a\n"
         "member's id, name, role and address, and marks voters, the leader, and members\n"
-        "that have gone silent.\n",
+        "that have gone silent. For a member under quorate run, it adds the program's\n"
+        "state, restart count and last exit.\n",
         "  # List the members of the group:\n"
         "  quorate members --group plant.A\n");
 }
@@ -319,6 +365,65 @@ Manual elections_manual() {
         "the cause, the winner, the duration and the votes of each.\n",
         "  # List the elections that this member has seen:\n"
         "  quorate elections --group plant.A\n");
+}
+
+namespace {
+
+constexpr const char* start_example_pair =
+    "  # Start a pair in the background (stop it later with kill %1 %2):\n"
+    "  quorate run --group pump.A --size 2 --name anna -- sleep 3600 >/dev/null &\n"
+    "  quorate run --group pump.A --size 2 --name bert -- sleep 3600 >/dev/null &\n"
+    "  sleep 3\n";
+
+Manual standby_manual(const std::string& name, const std::string& words, const std::string& about,
+                      const std::string& examples) {
+    return {.usage = {name + words + " --connect tcp://HOST:PORT [OPTION...]",
+                      name + words + " --group TYPE.INSTANCE [OPTION...]",
+                      name + words + " --config FILE [OPTION...]"},
+            .about = about,
+            .options = inspect_options(name),
+            .chapters = {{"Examples", start_example_pair + examples}},
+            .ends_with = {exit_ok, exit_not_seen, exit_usage, exit_no_answer, exit_output}};
+}
+
+}  // namespace
+
+Manual history_manual() {
+    return standby_manual(
+        "history", "",
+        "Lists the switch-overs between the members under quorate run, oldest first, with\n"
+        "the cause of each: start, crash, hang, exit, unhealthy, planned, preempted,\n"
+        "partition or unknown. The group keeps 64 entries, and merges a crash loop.\n",
+        "  # List the switch-overs:\n"
+        "  quorate history --group pump.A\n");
+}
+
+Manual switchover_manual() {
+    return standby_manual(
+        "switchover", " [--to NAME]",
+        "Moves the active program of a group under quorate run to a ready standby. The\n"
+        "active member stops its program as planned, and stays in the group as a standby.\n"
+        "No member preempts the new active member, whatever its priority.\n"
+        "\n"
+        "Exits with 0 once the program is active there, or with 1 if the standby is not\n"
+        "ready or does not become active.\n",
+        "  # Make bert active:\n"
+        "  quorate switchover --to bert --group pump.A\n");
+}
+
+Manual maintenance_manual() {
+    Manual manual = standby_manual(
+        "maintenance", " on|off NAME",
+        "While maintenance is on, the member NAME under quorate run never becomes active,\n"
+        "but still votes. If it is active, it first hands over as planned. The group\n"
+        "stores the order under the member's --name, so it survives that member's restart.\n"
+        "\n"
+        "Exits with 0 once the order is in effect, or with 1 if it is refused.\n",
+        "  # Take anna out of service, and put it back:\n"
+        "  quorate maintenance on anna --group pump.A\n"
+        "  quorate maintenance off anna --group pump.A\n");
+    manual.words = {"on", "off"};
+    return manual;
 }
 
 Manual groups_manual() {

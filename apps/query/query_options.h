@@ -1,5 +1,5 @@
-// The options of `quorate status`, `members`, `watch`, `elections`, `page`, `registry` and
-// `groups`.
+// The options of `quorate status`, `members`, `watch`, `elections`, `history`, `page`, `registry`,
+// `groups`, `switchover` and `maintenance`.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,12 @@ struct InspectCommandOptions {
     Duration interval{};  ///< watch: between two looks
     bool json = false;
     page::PageOptions page = {};
-    // registry
+    /// With --config: the address of the member that the file configures, if it is known.
+    std::string own_endpoint = {};
+    Duration wait{};      ///< switchover, maintenance: how long to wait for the order's effect
+    std::string to = {};  ///< switchover: the target's name; empty for any ready standby
+    bool absent = false;  ///< maintenance: the member need not be in the group
+    // registry; `words` also for maintenance
     std::vector<std::string> words = {};  ///< what to do, the path, and the data
     std::int64_t version = any_version;
     bool sequential = false;

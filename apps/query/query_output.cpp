@@ -5,6 +5,8 @@
 #include <ctime>
 #include <sstream>
 
+#include "apps/common/encoding.h"
+
 namespace quorate::apps {
 
 namespace {
@@ -101,6 +103,34 @@ std::string how_it_is(const FoundGroup& group) {
     return "led by " + (name.empty() ? short_id(group.leader) : name);
 }
 
+/// Returns the state and its details, such as "failed (the program has ended), 1 restart".
+std::string readable_program(const standby::ProgramStatus& program, const Screen& screen) {
+    using standby::ProgramState;
+    const bool is_well =
+        program.state == ProgramState::active || program.state == ProgramState::ready;
+    const Colour colour = is_well                                 ? Colour::green
+                          : program.state == ProgramState::failed ? Colour::red
+                                                                  : Colour::yellow;
+    return screen.paint(colour, to_string(program.state)) + without_controls(details_of(program));
+}
+
+/// Returns the lines of `quorate status` about the programs, or nothing if there are none.
+std::string readable_standby(const GroupStatus& status, const Screen& screen) {
+    const auto assessed = standby::assess(status);
+    if (!assessed) return "";
+    const Colour colour = assessed->redundancy == standby::Redundancy::good   ? Colour::green
+                          : assessed->redundancy == standby::Redundancy::down ? Colour::red
+                                                                              : Colour::yellow;
+    std::string text = "redundancy   " + screen.paint(colour, to_string(assessed->redundancy)) +
+                       (assessed->problem.empty() ? "" : ": " + assessed->problem) + '\n';
+    for (const MemberInfo& member : status.members) {
+        if (const auto program = standby::program_of(member, status))
+            text +=
+                "program      " + member.name + ": " + readable_program(*program, screen) + '\n';
+    }
+    return text;
+}
+
 }  // namespace
 
 std::vector<Json> describe_groups(const std::vector<FoundGroup>& groups) {
@@ -159,6 +189,18 @@ Json describe_status(const InspectedStatus& inspected) {
     if (!inspected.status.beacon_problem.empty()) {
         json["beacon_problem"] = inspected.status.beacon_problem;
     }
+    const GroupStatus& status = inspected.status;
+    for (std::size_t i = 0; i < status.members.size(); ++i) {
+        if (const auto program = standby::program_of(status.members[i], status))
+            add_program(json["members"][i], *program);
+    }
+    if (const auto assessed = standby::assess(status)) {
+        json["standby"] = {
+            {"redundancy", to_string(assessed->redundancy)},
+            {"problem", assessed->problem.empty() ? Json() : Json(assessed->problem)},
+            {"active", assessed->active.empty() ? Json() : Json(assessed->active)},
+            {"ready", assessed->ready}};
+    }
     return json;
 }
 
@@ -182,8 +224,10 @@ std::string readable_status(const InspectedStatus& inspected, const Screen& scre
          << "incarnation  " << (status.incarnation ? status.incarnation.hex() : "none") << '\n'
          << "committed    up to index " << status.commit_index << '\n'
          << "quorum       " << judged(status.quorum, status.quorum ? "yes" : "no") << '\n'
+         << "may_fail     " << status.may_fail << '\n'
          << "size         " << status.size << '\n'
-         << "members      " << status.members.size() << '\n';
+         << "members      " << status.members.size() << '\n'
+         << readable_standby(status, screen);
     if (!status.beacon_problem.empty()) text << "beacon       " << status.beacon_problem << '\n';
     if (status.disk_full) text << "disk         full: this member takes no part in decisions\n";
     return text.str();
@@ -200,6 +244,8 @@ std::vector<Json> describe_members(const InspectedStatus& inspected) {
                        {"alive", member.alive},
                        {"leader", member.id == inspected.status.leader},
                        {"endpoint", endpoint_or_null(member)}});
+        if (const auto program = standby::program_of(member, inspected.status))
+            add_program(all.back(), *program);
     }
     return all;
 }
@@ -214,7 +260,10 @@ std::string readable_members(const InspectedStatus& inspected, const Screen& scr
              << (member.id == inspected.status.leader ? ", " + screen.paint(Colour::green, "leader")
                                                       : "")
              << (member.alive ? "" : ", " + screen.paint(Colour::red, "silent"))
-             << (member.endpoint.empty() ? "" : "  " + member.endpoint) << '\n';
+             << (member.endpoint.empty() ? "" : "  " + member.endpoint);
+        if (const auto program = standby::program_of(member, inspected.status))
+            text << "  program " << readable_program(*program, screen);
+        text << '\n';
     }
     return text.str();
 }
@@ -268,6 +317,23 @@ std::string readable_elections(const InspectedElections& inspected) {
         }
     }
     return text.str();
+}
+
+std::string readable_history(const standby::Switchovers& history) {
+    if (history.empty()) return "no switch-overs are recorded\n";
+    std::string text;
+    for (const standby::Switchover& entry : history) {
+        text +=
+            without_controls(wall_time(entry.time_ms * 1'000'000) + "  " +
+                             (entry.from.empty() ? "" : entry.from + " -> ") + entry.to + "  " +
+                             std::string(to_string(entry.cause)) +
+                             (entry.detail.empty() ? "" : ": " + entry.detail) +
+                             (entry.count > 1 ? "  (the last of " + std::to_string(entry.count) +
+                                                    " in a crash loop)"
+                                              : "")) +
+            '\n';
+    }
+    return text;
 }
 
 Json describe_data(const InspectedNode& node) {

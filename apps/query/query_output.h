@@ -5,6 +5,7 @@
 
 #include "apps/common/event_output.h"
 #include "apps/common/screen.h"
+#include "apps/standby/switchovers.h"
 #include "quorate/inspector.h"
 
 namespace quorate::apps {
@@ -24,6 +25,7 @@ std::string readable_members(const InspectedStatus& inspected, const Screen& scr
 /// `elections`: one object each, oldest first, and a paragraph each.
 std::vector<Json> describe_elections(const InspectedElections& inspected);
 std::string readable_elections(const InspectedElections& inspected);
+std::string readable_history(const standby::Switchovers& history);
 
 /// A node's data; null where they are withheld.
 Json describe_data(const InspectedNode& node);

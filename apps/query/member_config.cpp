@@ -1,0 +1,57 @@
+#include "apps/query/member_config.h"
+
+#include <vector>
+
+#include "apps/common/command_line.h"
+#include "apps/common/manual.h"
+#include "apps/member/member_options.h"
+
+namespace quorate::apps {
+
+namespace po = boost::program_options;
+
+namespace {
+
+/// Returns the address at which a client on the member's host reaches it, or an empty string.
+std::string own_address(const Values& file) {
+    const std::string listen = file.text("listen");
+    const std::size_t colon = listen.rfind(':');
+    if (colon == std::string::npos) return "";
+    const std::string host = listen.substr(0, colon);
+    const std::string port = listen.substr(colon);
+    if (port == ":0" || port == ":*") return "";
+    if (host == "tcp://*" || host == "tcp://0.0.0.0") return "tcp://127.0.0.1" + port;
+    return host == "tcp://[::]" ? "tcp://[::1]" + port : listen;
+}
+
+}  // namespace
+
+std::string add_member_config(po::variables_map& map) {
+    const Values line{map};
+    const po::options_description described = with_run_options(member_manual().options.together());
+    std::vector<ConfigFile> parts = parts_of(ConfigFile(line.text("config"), described), line);
+    if (parts.size() > 1) {
+        throw Unusable{"the configuration file defines " + std::to_string(parts.size()) +
+                       " groups: choose one with --group"};
+    }
+    po::variables_map file;
+    parts.front().store(file, described);
+    const auto copy = [&](const std::string& option) {
+        const bool is_given = line.has(option) && !map[option].defaulted();
+        if (!is_given && file.count(option) > 0 && !file[option].defaulted())
+            map.insert_or_assign(option, file[option]);
+    };
+    for (const char* option : {"group", "key", "authorized-keys", "token-file"}) copy(option);
+    if (line.has("connect")) return "";
+    const bool has_seeds = line.has("seed");
+    for (const char* option : {"seed", "beacon", "beacon-interface"}) copy(option);
+    const std::string own = has_seeds ? "" : own_address(Values{file});
+    if (own.empty()) return own;
+    std::vector<std::string> seeds;
+    if (line.has("seed")) seeds = map["seed"].as<std::vector<std::string>>();
+    seeds.insert(seeds.begin(), own);
+    map.insert_or_assign("seed", po::variable_value(seeds, false));
+    return own;
+}
+
+}  // namespace quorate::apps

@@ -1,0 +1,260 @@
+// quorate switchover and quorate maintenance. Each stores an order in the group's registry
+// (control.h), and then waits until the members' published states show its effect.
+#include <algorithm>
+#include <iostream>
+#include <thread>
+
+#include "apps/common/encoding.h"
+#include "apps/query/query_runner.h"
+#include "apps/standby/control.h"
+#include "apps/standby/program_status.h"
+
+namespace quorate::apps {
+
+namespace {
+
+using standby::Control;
+using standby::ProgramState;
+using standby::ProgramStatus;
+using Clock = std::chrono::steady_clock;
+
+constexpr Duration between_polls = std::chrono::milliseconds(25);
+constexpr int most_attempts = 20;
+
+/// Thrown if the group's state does not allow the command, or the command did not take effect.
+struct Refusal {
+    std::string message;
+};
+
+template <class Value>
+Value or_raise(Result<Value> result) {
+    if (!result) throw Error(result.error());
+    return std::move(*result);
+}
+
+/// Queries a group through a member that holds the registry. Its methods throw Error.
+class Steering {
+public:
+    explicit Steering(const InspectCommandOptions& options)
+        : options_(options), inspector_(or_raise(Inspector::open(options.inspector))) {
+        const InspectedStatus first = or_raise(inspector_->status());
+        status_ = first.status;
+        group_ = first.group;
+        if (!status_.quorum) {
+            throw Refusal{"member " + first.name + " has no quorum, so " + group_ +
+                          " cannot accept an order: start or reconnect the other members"};
+        }
+        // A witness has no registry. A search that starts from it finds a member that has one.
+        if (options.inspector.endpoint.empty() || status_.state != State::witness) return;
+        InspectorOptions others = options.inspector;
+        others.seeds = {std::exchange(others.endpoint, "")};
+        others.beacon.clear();
+        others.group = group_;
+        inspector_ = or_raise(Inspector::open(others));
+    }
+
+    void switch_over();
+    void set_maintenance(const std::string& name, bool on);
+
+private:
+    struct Stored {
+        Control control;
+        std::optional<std::uint32_t> version;
+    };
+    Stored read_control() {
+        const InspectedRegistry read = or_raise(inspector_->registry(standby::control_path));
+        if (read.nodes.empty()) return {};
+        return {standby::decode_control(read.nodes.front().data), read.nodes.front().version};
+    }
+    void change_control(const std::function<void(Control&)>& change);
+    bool await(const std::function<bool()>& condition);
+
+    /// Returns the newest member called `name`, or null. After a restart, the roster may still hold
+    /// the previous one.
+    const MemberInfo* find(const std::string& name) const {
+        const auto& all = status_.members;
+        const auto found = std::ranges::find(all.rbegin(), all.rend(), name, &MemberInfo::name);
+        return found == all.rend() ? nullptr : &*found;
+    }
+    std::optional<ProgramStatus> program_of(const std::string& name) const {
+        const MemberInfo* member = find(name);
+        return member != nullptr ? standby::program_of(*member, status_) : std::nullopt;
+    }
+    bool is(const std::string& name, ProgramState state) const {
+        const auto program = program_of(name);
+        return program && program->state == state;
+    }
+    void require_program(const std::string& name) const;
+    std::string describe(const std::string& name) const;
+    std::string describe_all() const;
+    std::string choose_target(const Control& control) const;
+    void print(const std::string& name, const std::string& text) const;
+
+    const InspectCommandOptions& options_;
+    std::unique_ptr<Inspector> inspector_;
+    std::string group_;
+    GroupStatus status_;
+};
+
+/// Applies `change` by compare-and-set. `change` must be idempotent, because a write with an
+/// unknown outcome is repeated.
+void Steering::change_control(const std::function<void(Control&)>& change) {
+    const auto deadline = Clock::now() + options_.wait;
+    for (int attempt = 1;; ++attempt) {
+        Stored stored = read_control();
+        change(stored.control);
+        const RequestDone done = or_raise(inspector_->change(standby::compare_and_set(
+            standby::control_path, encode(stored.control), stored.version)));
+        if (done.ok()) return;
+        if (attempt == most_attempts || Clock::now() >= deadline)
+            throw Refusal{group_ + " did not accept the order: " + done.error->message};
+        std::this_thread::sleep_for(between_polls);
+    }
+}
+
+/// Polls the group until `condition` is true. Returns false after --wait-ms. Tolerates a member
+/// that does not respond, because a switch-over may be part of a restart.
+bool Steering::await(const std::function<bool()>& condition) {
+    const auto deadline = Clock::now() + options_.wait;
+    do {
+        try {
+            status_ = or_raise(inspector_->status()).status;
+            if (condition()) return true;
+        } catch (const Error&) {
+            if (Clock::now() >= deadline) throw;
+        }
+        std::this_thread::sleep_for(between_polls);
+    } while (Clock::now() < deadline);
+    return false;
+}
+
+std::string Steering::describe(const std::string& name) const {
+    const auto program = program_of(name);
+    if (!program) return name + " is not in the group";
+    const bool in_maintenance = program->state == ProgramState::maintenance;
+    return name + " is " + (in_maintenance ? "in " : "") + std::string(to_string(program->state)) +
+           details_of(*program);
+}
+
+std::string Steering::describe_all() const {
+    std::string text;
+    for (const MemberInfo& member : status_.members) {
+        if (standby::published_program(member))
+            text += (text.empty() ? "" : "; ") + describe(member.name);
+    }
+    return text.empty() ? "no member runs under quorate run" : text;
+}
+
+void Steering::require_program(const std::string& name) const {
+    if (find(name) == nullptr)
+        throw Refusal{group_ + " has no member named " + quoted(name) + ": " + describe_all()};
+    if (std::ranges::count(status_.members, name, &MemberInfo::name) > 1) {
+        throw Refusal{"several members are named " + quoted(name) +
+                      ": give each its own --name, or retry if one has just restarted"};
+    }
+    if (!program_of(name)) throw Refusal{name + " runs no program: " + describe_all()};
+}
+
+std::string Steering::choose_target(const Control& control) const {
+    if (options_.to.empty()) {
+        for (const MemberInfo& member : status_.members) {
+            if (is(member.name, ProgramState::ready) && !control.maintenance.contains(member.name))
+                return member.name;
+        }
+        throw Refusal{"no standby is ready: " + describe_all()};
+    }
+    const std::string& name = options_.to;
+    require_program(name);
+    if (control.maintenance.contains(name))
+        throw Refusal{name + " is in maintenance: run quorate maintenance off first"};
+    if (!is(name, ProgramState::ready) && !is(name, ProgramState::active))
+        throw Refusal{"the standby is not ready: " + describe(name)};
+    return name;
+}
+
+void Steering::switch_over() {
+    const std::string target = choose_target(read_control().control);
+    change_control([&](Control& control) { control.chosen = target; });
+    bool is_withdrawn = false;
+    const bool ended = await([&] {
+        if (is(target, ProgramState::active)) return true;
+        is_withdrawn = read_control().control.chosen != target;
+        return is_withdrawn || !program_of(target) || is(target, ProgramState::failed) ||
+               is(target, ProgramState::maintenance);
+    });
+    if (is(target, ProgramState::active)) return print(target, target + " is active");
+    if (!is_withdrawn) {
+        change_control([&](Control& control) {
+            if (control.chosen == target) control.chosen.clear();
+        });
+    }
+    throw Refusal{target +
+                  (ended ? " did not become active: " : " is not active after --wait-ms: ") +
+                  describe_all()};
+}
+
+void Steering::set_maintenance(const std::string& name, bool on) {
+    const bool is_absent = find(name) == nullptr;
+    const bool is_known = read_control().control.maintenance.contains(name);
+    if (is_absent && on && !is_known && !options_.absent) {
+        throw Refusal{group_ + " has no member named " + quoted(name) +
+                      " (add --absent if it is switched off): " + describe_all()};
+    }
+    if (!is_known && !(is_absent && on)) require_program(name);
+    change_control([&](Control& control) {
+        on ? void(control.maintenance.insert(name)) : void(control.maintenance.erase(name));
+    });
+    // A member that is absent applies the order when it returns.
+    const bool applied = await([&] {
+        return status_.quorum && (!program_of(name) || is(name, ProgramState::maintenance) == on);
+    });
+    if (!applied)
+        throw Refusal{"the order is stored, but is not in effect after --wait-ms: " +
+                      describe(name)};
+    print(name, name + (on ? " is in maintenance" : " is no longer in maintenance"));
+    const bool has_other = std::ranges::any_of(status_.members, [&](const MemberInfo& member) {
+        const auto program = standby::published_program(member);
+        return program && program->state != ProgramState::maintenance &&
+               program->state != ProgramState::failed;
+    });
+    if (on && !has_other)
+        complain("maintenance", "warning: no member can run the program: " + describe_all());
+}
+
+void Steering::print(const std::string& name, const std::string& text) const {
+    Json json{{"group", group_}, {"name", name}};
+    if (const auto program = program_of(name)) add_program(json, *program);
+    std::cout << (options_.json ? standby::serialize(json) : without_controls(text)) << '\n';
+}
+
+int steer(const std::string& name, Manual (*manual)(), const Arguments& arguments,
+          const std::function<void(Steering&, const InspectCommandOptions&)>& command) {
+    return with_inspect_options(name, manual, arguments, [&](const InspectCommandOptions& options) {
+        try {
+            Steering steering(options);
+            command(steering, options);
+            return int{exit_ok};
+        } catch (const Refusal& refusal) {
+            complain(name, without_controls(refusal.message));
+            return int{exit_not_seen};
+        } catch (const Error& error) {
+            return end_with(name, error);
+        }
+    });
+}
+
+}  // namespace
+
+int switchover_command(const Arguments& arguments) {
+    return steer("switchover", switchover_manual, arguments,
+                 [](Steering& steering, const auto&) { steering.switch_over(); });
+}
+
+int maintenance_command(const Arguments& arguments) {
+    return steer("maintenance", maintenance_manual, arguments,
+                 [](Steering& steering, const InspectCommandOptions& options) {
+                     steering.set_maintenance(options.words.at(1), options.words.at(0) == "on");
+                 });
+}
+
+}  // namespace quorate::apps
