@@ -161,12 +161,14 @@ TEST(Reference, has_every_option_and_its_default) {
     Options asking = options_of("watch");
     EXPECT_EQ(documented_options("quorate status, members, watch, elections"), asking);
     asking.erase("--interval-ms");
-    for (const char* name : {"status", "members", "elections", "groups"})
+    for (const char* name : {"status", "members", "elections", "history", "groups"})
         EXPECT_EQ(options_of(name), asking);
-    Options page = asking;
-    page.erase("--json");
-    page["--listen"] = documented_options("quorate page").at("--listen");
-    EXPECT_EQ(options_of("page"), page);
+    for (const std::string name : {"page", "switchover", "maintenance"}) {
+        Options all = documented_options("quorate " + name);
+        all.insert(asking.begin(), asking.end());
+        if (name == "page") all.erase("--json");
+        EXPECT_EQ(options_of(name), all);
+    }
     Options registry = options_of("registry");
     registry.erase("--interval-ms");
     for (const auto& [option, value] : asking) EXPECT_EQ(registry.erase(option), 1u) << option;

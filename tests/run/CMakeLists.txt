@@ -10,9 +10,11 @@ target_compile_definitions(test_run INTERFACE RUN_SUBJECT="$<TARGET_FILE:run_sub
 
 quorate_test(run_program SOURCES inheritance_test.cpp kill_timer_test.cpp lifecycle_test.cpp watchdog_test.cpp
              LINK test_run own_network LABELS blackbox)
+quorate_test(run_operation SOURCES planned_stop_test.cpp status_test.cpp steering_test.cpp
+             LINK test_run own_network LABELS blackbox)
 # These occupy a core at a real-time priority.
 quorate_test(run_deadline SOURCES deadline_test.cpp LINK test_run LABELS blackbox SERIAL)
 quorate_test(run_connections SOURCES connections_test.cpp LINK test_run quorate_hosts LABELS netns.slow)
-foreach(test run_program run_deadline run_connections)
+foreach(test run_program run_operation run_deadline run_connections)
   add_dependencies(${test} quorate_cli run_subject)
 endforeach()

@@ -3,6 +3,7 @@
 //
 // QUORATE_FAULTS says how many faults each test has, QUORATE_SEED which. Each prints its gaps.
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <sys/mount.h>
 
 #include <csignal>
@@ -106,7 +107,7 @@ private:
             for (const pid_t each : all) kill(each, signal);
             await_successor();
         };
-        switch (random_() % (durable_ ? 14 : 12)) {
+        switch (random_() % (durable_ ? 18 : 16)) {
             case 0:
                 hit({turn.program}, SIGKILL);
                 return "program killed";
@@ -154,6 +155,33 @@ private:
                 start(standby);
                 return "standby killed";
             case 12:
+                if (!order(standby, "switchover --to " + name_of(standby))) return "";
+                await_successor();
+                return "switchover";
+            case 13:
+                if (!order(standby, "maintenance on " + name_of(turn.host))) return "";
+                await_successor();
+                start(turn.host);
+                Plant::await("the end of maintenance", [&] {
+                    return order(standby, "maintenance off " + name_of(turn.host));
+                });
+                return "maintenance with restart";
+            case 14: {
+                const Process command = begin_order(standby, "switchover");
+                poll(nullptr, 0, static_cast<int>(random_() % 60));
+                plant_.cut_off(turn.host);
+                await_successor();
+                plant_.network().heal();
+                return "cut off during switchover";
+            }
+            case 15: {
+                const Process command =
+                    begin_order(turn.host, "switchover --to " + name_of(standby));
+                poll(nullptr, 0, static_cast<int>(random_() % 60));
+                start(standby);
+                return "switchover's target killed";
+            }
+            case 16:
                 if (++disks_filled_ > 4)
                     return "";  // each time all three logs grow by a file or two
                 fill_disk(turn.host);
@@ -163,6 +191,16 @@ private:
                 await_successor();
                 return "all members killed";
         }
+    }
+
+    static std::string name_of(std::size_t host) { return "host-" + std::to_string(host); }
+    Process begin_order(std::size_t host, const std::string& command) const {
+        return plant_.run(host, "'" QUORATE_EXECUTABLE "' " + command + " --json --connect " +
+                                    plant_.endpoint(host) + " 2>&1");
+    }
+    /// Runs an operator's command on `host`. Returns false if it is refused.
+    bool order(std::size_t host, const std::string& command) const {
+        return begin_order(host, command).next_line(30s).starts_with('{');
     }
 
     /// The fault lasts until another controller has acted for a while.

@@ -1,0 +1,116 @@
+// A standby group on the loopback interface: `third`, which runs no program, and any members under
+// `quorate run` that a test starts. The test observes it as an operator would.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <sstream>
+
+#include "shell.h"
+
+namespace quorate::blackbox {
+
+class StandbyPair : public testing::Test {
+protected:
+    /// A program that appends "NAME up" and "NAME down" to $dir/log. It exits with 3 at once while
+    /// the file $dir/NAME.broken exists.
+    static constexpr const char* controller =
+        R"([ -e $dir/$name.broken ] && exit 3
+           trap 'echo "$name down" >>$dir/log; exit' TERM
+           echo "$name up" >>$dir/log; tail -f /dev/null & wait)";
+    /// The same for --warm. It loads for as long as the file $dir/NAME.loading exists.
+    static constexpr const char* warm_controller =
+        R"([ -e $dir/$name.broken ] && exit 3
+           while [ -e $dir/$name.loading ]; do sleep 0.02; done
+           while read -r word rest <&$QUORATE_FD; do echo "$name $word" >>$dir/log; done)";
+
+    void start_third(const std::string& options = "") {
+        launch("third", "member --hold " + options);
+        third_ = member("third").await_event("started").value("endpoint", "");
+    }
+    /// Starts a member under `quorate run`. Its program and hooks can use $name and $dir.
+    Process& start(const std::string& name, const std::string& options = "",
+                   const std::string& program = controller) {
+        if (third_.empty()) start_third();
+        std::ofstream(file(name + ".run")) << program << '\n';
+        return launch(name,
+                      "run --seed " + third_ + ' ' + options + " -- sh " + file(name + ".run"));
+    }
+    /// Starts anna and bert, and waits until anna is active and bert is ready.
+    void start_pair(const std::string& anna = "", const std::string& bert = "",
+                    const std::string& program = controller) {
+        start("anna", anna, program);
+        ASSERT_TRUE(becomes("anna", "active"));
+        start("bert", bert, program);
+        ASSERT_TRUE(eventually([&] { return redundancy() == "good"; }));
+    }
+    Process& member(const std::string& name) { return *members_.at(name); }
+
+    /// Runs a subcommand against the third member.
+    Ended command(Arguments arguments) const {
+        arguments.insert(arguments.end(), {"--connect", third_});
+        arguments.insert(arguments.end(), security.begin(), security.end());
+        return run(arguments);
+    }
+    std::vector<Json> lines_of(const std::string& subcommand) const {
+        std::vector<Json> all;
+        std::istringstream output(command({subcommand, "--json"}).output);
+        for (std::string line; std::getline(output, line);) all.push_back(Json::parse(line));
+        return all;
+    }
+    /// Returns the member's line of `quorate members`, or an empty object.
+    Json listed(const std::string& name) const {
+        for (const Json& line : lines_of("members")) {
+            if (line["name"] == name && line["alive"] == true) return line;
+        }
+        return Json::object();
+    }
+    bool becomes(const std::string& name, const std::string& state) const {
+        return eventually([&] { return listed(name).value("program", "") == state; });
+    }
+    std::string redundancy() const {
+        const std::vector<Json> status = lines_of("status");
+        return status.empty() ? "" : status[0].value("/standby/redundancy"_json_pointer, "");
+    }
+    /// Waits for the history's entry number `count`, and returns it as "FROM>TO CAUSE".
+    std::string switchover(std::size_t count) const {
+        std::vector<Json> all;
+        if (!eventually([&] { return (all = lines_of("history")).size() >= count; })) return "";
+        const Json& entry = all[count - 1];
+        return (entry["from"].is_null() ? "" : entry.value("from", "")) + '>' +
+               entry.value("to", "") + ' ' + entry.value("cause", "");
+    }
+
+    std::string file(const std::string& name) const { return scratch_.path + '/' + name; }
+    void touch(const std::string& name) const { std::ofstream(file(name)).close(); }
+    void remove(const std::string& name) const { std::filesystem::remove(file(name)); }
+    /// Returns the log once it ends with `line`.
+    std::string log_until(const std::string& line) const {
+        eventually([&] { return contents_of(file("log")).ends_with(line + '\n'); });
+        return contents_of(file("log"));
+    }
+    const std::string& third() const { return third_; }
+
+    Arguments security;  ///< the key options of every member and command
+
+private:
+    Process& launch(const std::string& name, const std::string& command) {
+        std::string options =
+            " --group test.A --size 3 --beacon off --json --election-min-ms 600 --election-max-ms "
+            "700 --peer-timeout-ms 3000 --name " +
+            name;
+        for (const std::string& word : security) options += ' ' + word;
+        std::string line = command;
+        line.insert(line.find(' '), options);
+        members_[name].reset();
+        members_[name] = std::make_unique<Process>(
+            shell("export name=" + name + " dir=" + scratch_.path + "; exec $quorate " + line));
+        return *members_[name];
+    }
+
+    const Scratch scratch_;
+    std::string third_;
+    std::map<std::string, std::unique_ptr<Process>> members_;
+};
+
+}  // namespace quorate::blackbox

@@ -1,0 +1,183 @@
+// Which member of a standby group becomes active: readiness, health checks, preemption,
+// `quorate switchover` and `quorate maintenance`.
+#include "keys.h"
+#include "pair.h"
+
+namespace quorate::blackbox {
+namespace {
+
+using testing::IsSubstring;
+
+class StandbySteering : public StandbyPair {
+protected:
+    /// Returns true if the active member begins no hand-over for a second.
+    bool stays_active(const std::string& name) {
+        return member(name).await_event("hand_over", Duration(1000)).is_null() &&
+               listed(name)["program"] == "active";
+    }
+    void expect_refused(const Arguments& arguments, const std::string& message) const {
+        const Ended ended = command(arguments);
+        EXPECT_EQ(ended.status, 1);
+        EXPECT_PRED_FORMAT2(IsSubstring, message, ended.errors);
+    }
+};
+
+TEST_F(StandbySteering, PreferredMemberWaitsUntilItsProgramHasLoaded) {
+    start("anna", "--warm", warm_controller);
+    ASSERT_TRUE(becomes("anna", "active"));
+    touch("bert.loading");
+    start("bert", "--warm --priority 2", warm_controller);
+    ASSERT_TRUE(becomes("bert", "starting"));
+    EXPECT_TRUE(stays_active("anna"));
+    expect_refused({"switchover"}, "bert is starting (the program is loading)");
+    remove("bert.loading");
+    EXPECT_EQ(log_until("bert active"),
+              "anna standby\nanna active\nbert standby\nanna standby\nbert active\n");
+}
+
+TEST_F(StandbySteering, WarmProgramThatNeverReadsStillTakesOverButDoesNotPreempt) {
+    start("anna");
+    ASSERT_TRUE(becomes("anna", "active"));
+    start("bert", "--warm --priority 2");
+    ASSERT_TRUE(eventually(
+        [&] { return listed("bert")["program_reason"] == "the program has not read QUORATE_FD"; }));
+    EXPECT_TRUE(stays_active("anna"));
+    member("anna").send_signal(SIGTERM);
+    EXPECT_TRUE(becomes("bert", "active"));
+}
+
+TEST_F(StandbySteering, MemberIsNotEligibleWhileItsHealthCheckFails) {
+    const std::string checked = "--health-check '[ ! -e $dir/$name.sick ]' --health-interval 20";
+    start_pair(checked, checked);
+    touch("bert.sick");
+    ASSERT_TRUE(becomes("bert", "failed"));
+    EXPECT_EQ(listed("bert")["program_reason"], "the health check failed with exit status 1");
+    touch("anna.sick");
+    ASSERT_TRUE(becomes("anna", "failed"));
+    EXPECT_TRUE(eventually([&] { return listed("third")["leader"] == true; }));
+    EXPECT_EQ(redundancy(), "down");
+    remove("bert.sick");
+    EXPECT_EQ(log_until("bert up"), "anna up\nanna down\nbert up\n");
+    EXPECT_EQ(switchover(2), "anna>bert unhealthy");
+}
+
+TEST_F(StandbySteering, HealthCheckThatHangsFails) {
+    start("anna", "--health-check 'sleep 60'");
+    EXPECT_TRUE(member("anna").await_error("the health check timed out"));
+    EXPECT_FALSE(std::filesystem::exists(file("log")));
+}
+
+TEST_F(StandbySteering, FlappingMemberDoesNotPreemptUntilItIsStable) {
+    start_pair("--priority 2 --preempt-after 2500");
+    member("anna").send_signal(SIGSTOP);
+    ASSERT_TRUE(becomes("bert", "active"));
+    for (int flap = 0; flap < 3; ++flap) {
+        member("anna").send_signal(SIGCONT);
+        ASSERT_TRUE(stays_active("bert"));
+        member("anna").send_signal(SIGSTOP);
+        ASSERT_TRUE(stays_active("bert"));
+    }
+    member("anna").send_signal(SIGCONT);
+    EXPECT_EQ(switchover(3), "bert>anna preempted");
+}
+
+TEST_F(StandbySteering, SwitchoverSticksAgainstHigherPriority) {
+    start_pair("--priority 255");
+    const Ended moved = command({"switchover"});
+    EXPECT_EQ(moved.status, 0) << moved.errors;
+    EXPECT_EQ(moved.output, "bert is active\n");
+    EXPECT_TRUE(stays_active("bert"));
+    member("anna").send_signal(SIGTERM);
+    ASSERT_EQ(member("anna").await_exit(), 0);
+    start("anna", "--priority 255");
+    ASSERT_TRUE(becomes("anna", "ready"));
+    EXPECT_TRUE(stays_active("bert"));
+    EXPECT_EQ(command({"switchover", "--to", "bert"}).status, 0);
+    EXPECT_EQ(command({"switchover", "--to", "anna"}).status, 0);
+    EXPECT_EQ(log_until("anna up"), "anna up\nanna down\nbert up\nbert down\nanna up\n");
+}
+
+TEST_F(StandbySteering, ChosenMemberDoesNotReturnAfterItHasFailed) {
+    start_pair();
+    ASSERT_EQ(command({"switchover", "--to", "bert"}).status, 0);
+    member("bert").send_signal(SIGSTOP);
+    ASSERT_TRUE(becomes("anna", "active"));
+    member("anna").await_event("hand_over");
+    member("bert").send_signal(SIGCONT);
+    ASSERT_TRUE(becomes("bert", "ready"));
+    EXPECT_TRUE(stays_active("anna"));
+}
+
+TEST_F(StandbySteering, SwitchoverFailsAndReturnsIfTargetsProgramFails) {
+    start_pair();
+    expect_refused({"switchover", "--to", "carl"}, "no member named \"carl\"");
+    expect_refused({"switchover", "--to", "third"}, "third runs no program");
+    touch("bert.broken");
+    expect_refused({"switchover"}, "bert did not become active");
+    member("anna").await_event("hand_over");
+    ASSERT_TRUE(becomes("anna", "active"));
+    EXPECT_TRUE(stays_active("anna"));
+}
+
+TEST_F(StandbySteering, MaintenanceMovesProgramAndSurvivesRestart) {
+    start_pair("--priority 2");
+    ASSERT_EQ(command({"maintenance", "on", "anna"}).status, 0);
+    EXPECT_PRED_FORMAT2(IsSubstring, "anna down", contents_of(file("log")));
+    ASSERT_TRUE(becomes("bert", "active"));
+    expect_refused({"switchover", "--to", "anna"}, "anna is in maintenance");
+    start("anna", "--priority 2");
+    ASSERT_FALSE(member("anna").await_event("joined").is_null());
+    ASSERT_TRUE(eventually([&] {
+        return listed("anna")["program"] == "maintenance" && lines_of("status")[0]["may_fail"] == 1;
+    }));
+    EXPECT_TRUE(stays_active("bert"));
+    // Anna still votes, so the group keeps its quorum without bert, but runs no program.
+    member("bert").send_signal(SIGTERM);
+    ASSERT_EQ(member("bert").await_exit(), 0);
+    ASSERT_TRUE(eventually([&] { return listed("third")["leader"] == true; }));
+    EXPECT_EQ(contents_of(file("log")), "anna up\nanna down\nbert up\nbert down\n");
+    ASSERT_EQ(command({"maintenance", "off", "anna"}).status, 0);
+    EXPECT_TRUE(becomes("anna", "active"));
+}
+
+TEST_F(StandbySteering, MaintenanceAndHistorySurviveGroupReset) {
+    const std::string resets = "--refound-after-ms 1000";
+    start_third(resets);
+    start_pair(resets, resets);
+    expect_refused({"maintenance", "on", "carl"}, "--absent");
+    ASSERT_EQ(command({"maintenance", "on", "bert"}).status, 0);
+    ASSERT_EQ(switchover(1), ">anna start");
+    const std::string anna = listed("anna")["endpoint"];
+    member("bert").kill();
+    member("third").kill();
+    ASSERT_FALSE(member("anna").await_event("group_reset").is_null());
+    start_third(resets + " --seed " + anna);
+    EXPECT_EQ(switchover(2), "anna>anna partition");
+    start("bert", resets + " --priority 2");
+    EXPECT_TRUE(becomes("bert", "maintenance"));
+}
+
+TEST_F(StandbySteering, CommandsWorkThroughWitness) {
+    start_third("--role witness");
+    start_pair();
+    EXPECT_EQ(command({"switchover"}).output, "bert is active\n");
+    EXPECT_EQ(command({"maintenance", "on", "anna"}).output, "anna is in maintenance\n");
+}
+
+TEST_F(StandbySteering, CommandsNeedAuthorizedKey) {
+    const Keys keys;
+    security = keys.of("shared");
+    start_pair();
+    keys.make("stranger");
+    for (const Arguments& unauthorized : {Arguments{}, keys.of("stranger")}) {
+        security = unauthorized;
+        EXPECT_EQ(command({"switchover", "--timeout-ms", "300"}).status, 69);
+        EXPECT_EQ(command({"maintenance", "on", "anna", "--timeout-ms", "300"}).status, 69);
+    }
+    security = keys.of("shared");
+    EXPECT_EQ(listed("anna")["program"], "active");
+    EXPECT_EQ(command({"switchover"}).status, 0);
+}
+
+}  // namespace
+}  // namespace quorate::blackbox
