@@ -83,8 +83,10 @@ if(QUORATE_BUILD_EXECUTABLE)
   add_dependencies(quorate_to_install quorate_cli)
   install(TARGETS quorate_cli RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT command)
   install(FILES ${PROJECT_SOURCE_DIR}/packaging/quorate@.service ${PROJECT_SOURCE_DIR}/packaging/quorate-run@.service
+                ${PROJECT_SOURCE_DIR}/packaging/quorate-page@.service
                 ${PROJECT_SOURCE_DIR}/packaging/quorate-serve@.service
           DESTINATION lib/systemd/system COMPONENT command)
+  install(FILES ${PROJECT_SOURCE_DIR}/packaging/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/quorate COMPONENT command)
   if(quorate_pages)
     install(DIRECTORY ${quorate_pages}/man1 DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT command)
     install(FILES ${quorate_pages}/quorate DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions

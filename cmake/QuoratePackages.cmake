@@ -2,7 +2,7 @@
 # first builds exactly the files that the packages contain.
 #   libquorate0      libquorate.so.0 and libquorate_observe.so.0
 #   libquorate-dev   the headers, and the package files for CMake and pkg-config
-#   quorate          the executable with its systemd units, tab completion and manual pages
+#   quorate          the executable with its systemd units, alert rules, tab completion and manual pages
 #   python3-quorate  the Python package, if it is built; it contains its own copy of the library
 #   quorate-doc      the manual and the examples
 # If Apache's ZooKeeper C library is installed, there are two more packages. They are separate so that the other
@@ -91,6 +91,12 @@ quorate_package(development libquorate-dev libdevel "Raft-based coordination for
                 "This package contains the development files.")
 quorate_package(command quorate net "Raft-based coordination for real-time components (command)"
                 "This package contains the quorate command, which runs a group member from a\nshell or as a service, and inspects running groups.")
+# A source installation must stay below its prefix, so only the package contains these.
+install(DIRECTORY DESTINATION /etc/quorate/keys COMPONENT command EXCLUDE_FROM_ALL)
+install(FILES ${PROJECT_SOURCE_DIR}/packaging/command/needrestart.conf DESTINATION /etc/needrestart/conf.d
+        RENAME quorate.conf COMPONENT command EXCLUDE_FROM_ALL)
+set(CPACK_DEBIAN_COMMAND_PACKAGE_CONTROL_EXTRA conffiles postinst prerm postrm)
+list(TRANSFORM CPACK_DEBIAN_COMMAND_PACKAGE_CONTROL_EXTRA PREPEND ${PROJECT_SOURCE_DIR}/packaging/command/)
 set(same_version "(= ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "${library_package} ${same_version}, libcapnp-dev")
 if(ensemble)

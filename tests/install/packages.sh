@@ -52,7 +52,7 @@ gzip -dc "$root/usr/share/man/man1/quorate-member.1.gz" | grep -q 'data\\-dir'
 bash -n "$root/usr/share/bash-completion/completions/quorate"
 # What systemd says of the unit, with the command where it is here.
 if command -v systemd-analyze >/dev/null; then
-    for unit in quorate quorate-run quorate-serve; do
+    for unit in quorate quorate-run quorate-page quorate-serve; do
         sed "s|^ExecStart=quorate|ExecStart=$root/usr/bin/quorate|" "$root/usr/lib/systemd/system/$unit@.service" \
             >"$room/$unit@relay-7.service"
         systemd-analyze verify --man=no "$room/$unit@relay-7.service" 2>"$room/verified" || true
@@ -63,6 +63,24 @@ fi
 if command -v lintian >/dev/null; then
     lintian --allow-root --suppress-tags initial-upload-closes-no-bugs --fail-on error,warning "$room"/packed/*.deb
 fi
+
+cmp "$here/../../packaging/alerts.yml" "$root/usr/share/quorate/alerts.yml"
+
+# The maintainer scripts work without a running systemd. An upgrade or a removal leaves the instances enabled. A purge
+# disables them, and keeps the operator's key and other packages' services.
+wants=$root/etc/systemd/system/multi-user.target.wants
+mkdir -p "$wants"
+for unit in quorate quorate-run quorate-page quorate-serve other; do
+    ln -s "/usr/lib/systemd/system/$unit@.service" "$wants/$unit@pump.service"
+done
+[ -d "$root/etc/quorate/keys" ]
+"$root/usr/bin/quorate" keygen "$root/etc/quorate/pump.key"
+in_root --install "$room"/packed/quorate_*.deb
+in_root --remove quorate
+[ -L "$wants/quorate-run@pump.service" ]
+in_root --purge quorate >"$room/purge.log"
+grep 'keeping your files in /etc/quorate' "$room/purge.log"
+rm "$root/etc/quorate/pump.key" "$root/etc/quorate/pump.key.pub" "$wants/other@pump.service"
 
 # shellcheck disable=SC2046  # several names
 in_root --purge $(dpkg-query --admindir="$root/var/lib/dpkg" --show --showformat='${Package} ')

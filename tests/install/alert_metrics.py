@@ -1,0 +1,49 @@
+#!/usr/bin/env python3
+"""Checks that `quorate run` exports every series that the alert rules select, and that the manual lists each metric and
+each alert.
+
+Usage: alert_metrics.py EXECUTABLE REPOSITORY"""
+
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import time
+import urllib.request
+
+SELECTOR = re.compile(r'\b(quorate_\w+)(?:\{(\w+="\w+")\})?')
+
+
+def missing_series(selectors, url):
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=20) as response:
+        lines = [line for line in response.read().decode().splitlines() if 'group="test.alerts"' in line]
+    return [(name, label) for name, label in selectors
+            if not any(line.startswith(name + "{") and label in line for line in lines)]
+
+
+def main(executable, root):
+    rules = (root / "packaging/alerts.yml").read_text()
+    selectors = sorted(set(SELECTOR.findall(rules)))
+    alerts = re.findall(r"- alert: (\w+)", rules)
+    assert selectors and alerts
+    manual = (root / "docs/how-to/observability.md").read_text()
+    for name in [name for name, _ in selectors] + alerts:
+        assert f"`{name}`" in manual, f"observability.md does not list {name}"
+
+    command = [executable, "run", "--group", "test.alerts", "--size", "1", "--beacon", "off", "--json",
+               "--listen", "tcp://127.0.0.1:0", "--metrics", "127.0.0.1:0", "--", "sleep", "600"]
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as member:
+        try:
+            url = next(event["url"] for event in map(json.loads, member.stdout) if event["event"] == "metrics")
+            deadline = time.monotonic() + 20
+            while missing := missing_series(selectors, url):
+                assert time.monotonic() < deadline, f"quorate run does not export {missing}"
+                time.sleep(0.05)
+        finally:
+            member.terminate()
+            member.communicate()
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], pathlib.Path(sys.argv[2]))

@@ -1,0 +1,141 @@
+# Unit tests for `promtool test rules`. `AxN` repeats the value A for N further intervals, and `_xN` omits N values.
+rule_files: [../../packaging/alerts.yml]
+evaluation_interval: 15s
+
+tests:
+  - name: A healthy pair raises no alert across a switch-over, and neither does a leaderless group
+    interval: 15s
+    input_series:
+      - {series: 'quorate_program_state{group="A", instance="anna", state="active"}', values: 1x8 0 0x30}
+      - {series: 'quorate_program_state{group="A", instance="anna", state="ready"}', values: 0x8 0 1x30}
+      - {series: 'quorate_program_state{group="A", instance="bert", state="active"}', values: 0x8 0 1x30}
+      - {series: 'quorate_program_state{group="A", instance="bert", state="ready"}', values: 1x8 0 0x30}
+      - {series: 'quorate_program_state{group="A", instance="bert", state="failed"}', values: 0x40}
+      - {series: 'quorate_program_state{group="A", instance="bert", state="maintenance"}', values: 0x40}
+      - {series: 'quorate_program_restarts_total{group="A", instance="anna"}', values: 7x8 8x31}
+      - {series: 'quorate_leader_changes_total{group="A", instance="anna", trigger="transfer"}', values: 0+1x40}
+      - {series: 'quorate_leader_changes_total{group="A", instance="anna", trigger="timeout"}', values: 0x8 1x31}
+      - {series: 'quorate_may_fail{group="A", instance="anna"}', values: 1x40}
+      - {series: 'quorate_may_fail{group="A", instance="bert"}', values: 0x40}
+      - {series: 'quorate_has_leader{group="A", instance="anna"}', values: 1x40}
+      - {series: 'quorate_has_leader{group="A", instance="bert"}', values: 1x40}
+      - {series: 'quorate_has_quorum{group="A", instance="anna"}', values: 1x40}
+      - {series: 'quorate_term{group="A", instance="anna"}', values: 3x40}
+      - {series: 'quorate_members{group="A", instance="anna", job="quorate"}', values: 3x40}
+      - {series: 'up{instance="anna", job="quorate"}', values: 1x40}
+      - {series: 'up{instance="printer", job="office"}', values: 0x40}
+      - {series: 'quorate_may_fail{group="leaderless", instance="anna"}', values: 0x40}
+      - {series: 'quorate_has_leader{group="leaderless", instance="anna"}', values: 0x40}
+      - {series: 'quorate_has_quorum{group="leaderless", instance="anna"}', values: 0x40}
+      - {series: 'quorate_term{group="leaderless", instance="anna"}', values: 0x40}
+    promql_expr_test:
+      - {expr: 'max_over_time(ALERTS{alertstate="firing"}[10m])', eval_time: 10m, exp_samples: []}
+
+  - name: No program is active if it failed, if its machine is down, or if it is in a crash loop
+    interval: 15s
+    input_series:
+      - {series: 'quorate_program_state{group="failed", instance="anna", state="active"}', values: 1 0x80}
+      - {series: 'quorate_program_state{group="down", instance="anna", state="active"}', values: 1 stale}
+      - {series: 'quorate_program_state{group="loop", instance="anna", state="active"}', values: 1x80}
+      - {series: 'quorate_program_restarts_total{group="loop", instance="anna"}', values: 0+3x80}
+      - {series: 'quorate_program_state{group="repaired", instance="anna", state="active"}', values: 1x80}
+      - {series: 'quorate_program_restarts_total{group="repaired", instance="anna"}', values: 0+3x10 30x70}
+    alert_rule_test:
+      - alertname: QuorateNoActiveProgram
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, group: failed}
+            exp_annotations: {summary: No program stays active in failed.}
+          - exp_labels: {severity: critical, group: down}
+            exp_annotations: {summary: No program stays active in down.}
+          - exp_labels: {severity: critical, group: loop}
+            exp_annotations: {summary: No program stays active in loop.}
+
+  - name: A standby in a crash loop is reported, even if another group has a ready standby
+    interval: 15s
+    input_series:
+      - {series: 'quorate_program_state{group="A", instance="anna", state="active"}', values: 1x10}
+      - {series: 'quorate_program_state{group="A", instance="bert", state="ready"}', values: 0x10}
+      - {series: 'quorate_program_state{group="A", instance="bert", state="failed"}', values: 1x10}
+      - {series: 'quorate_program_restarts_total{group="A", instance="bert"}', values: 0+3x10}
+      - {series: 'quorate_program_state{group="B", instance="anna", state="active"}', values: 1x10}
+      - {series: 'quorate_program_state{group="B", instance="bert", state="ready"}', values: 1x10}
+    alert_rule_test:
+      - alertname: QuorateNoReadyStandby
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A}
+            exp_annotations: {summary: No standby is ready in A.}
+      - alertname: QuorateProgramCrashLoop
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A, instance: bert}
+            exp_annotations: {summary: The program of A keeps failing on bert.}
+      - alertname: QuorateProgramFailed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A, instance: bert, state: failed}
+            exp_annotations: {summary: The program or the health check of A fails on bert.}
+
+  - name: Two active programs are reported
+    interval: 15s
+    input_series:
+      - {series: 'quorate_program_state{group="A", instance="anna", state="active"}', values: 1x10}
+      - {series: 'quorate_program_state{group="A", instance="bert", state="active"}', values: 1x10}
+    alert_rule_test:
+      - alertname: QuorateSeveralActivePrograms
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, group: A}
+            exp_annotations: {summary: "2 programs are active in A: look for a second group of that name."}
+
+  - name: Maintenance is reported after four hours despite a reboot, until it is turned off
+    interval: 5m
+    input_series:
+      - {series: 'quorate_program_state{group="A", instance="anna", state="maintenance"}', values: 1x20 stale _x3 1x30 0x5}
+    alert_rule_test:
+      - {alertname: QuorateMaintenanceLeftOn, eval_time: 3h55m, exp_alerts: []}
+      - alertname: QuorateMaintenanceLeftOn
+        eval_time: 4h5m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A, instance: anna, state: maintenance}
+            exp_annotations: {summary: anna has been in maintenance in A for 4 hours.}
+      - {alertname: QuorateMaintenanceLeftOn, eval_time: 4h45m, exp_alerts: []}
+
+  - name: A lost member uses up the failure tolerance, and a second one costs the quorum
+    interval: 1m
+    input_series:
+      - {series: 'quorate_members{group="A", instance="bert", job="quorate"}', values: 3 stale}
+      - {series: 'up{instance="bert", job="quorate"}', values: 1 0x20}
+      - {series: 'quorate_may_fail{group="A", instance="anna"}', values: 1 0x20}
+      - {series: 'quorate_has_leader{group="A", instance="anna"}', values: 1x10 0x10}
+      - {series: 'quorate_has_quorum{group="A", instance="anna"}', values: 1x10 0x10}
+      - {series: 'quorate_term{group="A", instance="anna"}', values: 3x10 0x10}
+    alert_rule_test:
+      - alertname: QuorateMemberDown
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A, instance: bert, job: quorate}
+            exp_annotations: {summary: The member bert of A does not respond.}
+      - alertname: QuorateNoFailureTolerance
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A}
+            exp_annotations: {summary: A loses its quorum if one more voter fails.}
+      - {alertname: QuorateNoQuorum, eval_time: 10m, exp_alerts: []}
+      - alertname: QuorateNoQuorum
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, group: A, instance: anna}
+            exp_annotations: {summary: anna has no quorum in A.}
+
+  - name: Repeated timeouts of the leader are reported
+    interval: 1m
+    input_series:
+      - {series: 'quorate_leader_changes_total{group="A", instance="anna", trigger="timeout"}', values: 0 1 1 2 2 3}
+    alert_rule_test:
+      - alertname: QuorateFrequentElections
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, group: A}
+            exp_annotations: {summary: "The leader of A keeps timing out: check the network and the machines' load."}
