@@ -405,8 +405,8 @@ Manual switchover_manual() {
         "active member stops its program as planned, and stays in the group as a standby.\n"
         "No member preempts the new active member, whatever its priority.\n"
         "\n"
-        "Exits with 0 once the program is active there, or with 1 if the standby is not\n"
-        "ready or does not become active.\n",
+        "Exits with 0 once the program has been active there for a second, or with 1 if\n"
+        "the standby is not ready or its program fails.\n",
         "  # Make bert active:\n"
         "  quorate switchover --to bert --group pump.A\n");
 }

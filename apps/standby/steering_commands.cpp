@@ -20,6 +20,9 @@ using Clock = std::chrono::steady_clock;
 
 constexpr Duration between_polls = std::chrono::milliseconds(25);
 constexpr int most_attempts = 20;
+/// A program that fails at its start is `active` for a moment, so a switch-over succeeds only after
+/// the program has stayed active this long.
+constexpr Duration confirmation_time = std::chrono::seconds(1);
 
 /// Thrown if the group's state does not allow the command, or the command did not take effect.
 struct Refusal {
@@ -174,15 +177,28 @@ std::string Steering::choose_target(const Control& control) const {
 
 void Steering::switch_over() {
     const std::string target = choose_target(read_control().control);
+    const std::uint64_t restarts = program_of(target)->restarts;
     change_control([&](Control& control) { control.chosen = target; });
     bool is_withdrawn = false;
+    std::optional<Clock::time_point> active_since;
+    const auto has_failed = [&] {
+        const auto program = program_of(target);
+        return !program || program->restarts != restarts ||
+               program->state == ProgramState::failed ||
+               program->state == ProgramState::maintenance;
+    };
     const bool ended = await([&] {
-        if (is(target, ProgramState::active)) return true;
+        if (has_failed()) return true;
+        if (is(target, ProgramState::active)) {
+            if (!active_since) active_since = Clock::now();
+            return Clock::now() >= *active_since + confirmation_time;
+        }
+        active_since.reset();
         is_withdrawn = read_control().control.chosen != target;
-        return is_withdrawn || !program_of(target) || is(target, ProgramState::failed) ||
-               is(target, ProgramState::maintenance);
+        return is_withdrawn;
     });
-    if (is(target, ProgramState::active)) return print(target, target + " is active");
+    if (!has_failed() && is(target, ProgramState::active))
+        return print(target, target + " is active");
     if (!is_withdrawn) {
         change_control([&](Control& control) {
             if (control.chosen == target) control.chosen.clear();

@@ -68,14 +68,16 @@ TEST_F(StandbySteering, HealthCheckThatHangsFails) {
 }
 
 TEST_F(StandbySteering, FlappingMemberDoesNotPreemptUntilItIsStable) {
-    start_pair("--priority 2 --preempt-after 2500");
+    start_pair("--priority 2 --preempt-after 4000");
     member("anna").send_signal(SIGSTOP);
     ASSERT_TRUE(becomes("bert", "active"));
+    // The flaps together outlast --preempt-after. No command runs between them, because on a slow
+    // machine it would keep anna connected for that long.
     for (int flap = 0; flap < 3; ++flap) {
         member("anna").send_signal(SIGCONT);
-        ASSERT_TRUE(stays_active("bert"));
+        ASSERT_TRUE(member("bert").await_event("hand_over", Duration(1000)).is_null());
         member("anna").send_signal(SIGSTOP);
-        ASSERT_TRUE(stays_active("bert"));
+        ASSERT_TRUE(member("bert").await_event("hand_over", Duration(1500)).is_null());
     }
     member("anna").send_signal(SIGCONT);
     EXPECT_EQ(switchover(3), "bert>anna preempted");
