@@ -4,6 +4,7 @@
 #include <prometheus/collectable.h>
 #include <prometheus/exposer.h>
 #include <signal.h>
+#include <strings.h>
 #include <sys/socket.h>
 
 #include <chrono>
@@ -151,10 +152,15 @@ private:
 };
 
 /// What prometheus-cpp throws says nothing of the reason: the same is tried again.
-Error find_why_not(const base::HostPort& where) {
+Error find_why_not(const base::HostPort& where, bool is_ipv6 = false) {
     const net::ConfiguredAddress given{where.text(), "MetricsServer::start"};
     const auto listening = net::listen_on(where, given);
     if (!listening) return listening.error();
+    if (is_ipv6) {
+        return net::cannot_bind(given,
+                                "this is an IPv6 address, and the installed HTTP server library "
+                                "(civetweb) supports only IPv4, such as 127.0.0.1 or 0.0.0.0");
+    }
     return net::cannot_bind(
         given,
         "the host is not an IP address or a resolvable name, or the HTTP server failed to start");
@@ -197,13 +203,20 @@ private:
 
 Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& address,
                                                             std::vector<const Group*> groups) {
-    const auto where = base::parse_host_port(address);
+    auto where = base::parse_host_port(address);
     if (!where) {
         return Error{
             ErrorCode::bad_argument,
             "invalid address \"" + address + "\" for MetricsServer::start: expected HOST:PORT"};
     }
-    const auto addresses = net::resolve_all_blocking(*where);
+    auto addresses = net::resolve_all_blocking(*where);
+    // Debian builds civetweb without IPv6. IPv4 addresses come first, but a hosts file may list
+    // only ::1 for localhost. The URL must then contain the address that is bound.
+    if (strcasecmp(where->host.c_str(), "localhost") == 0 &&
+        (addresses.empty() || addresses.front().family() != AF_INET)) {
+        where->host = "127.0.0.1";
+        addresses = net::resolve_all_blocking(*where);
+    }
     if (addresses.empty()) return find_why_not(*where);
     const io::ForkDelay until_the_port_is_registered;
     const HostsSignals stay_as_they_are;
@@ -215,7 +228,7 @@ Result<std::unique_ptr<MetricsServer>> MetricsServer::start(const std::string& a
         auto impl = std::make_unique<Impl>(*where, addresses.front(), std::move(groups));
         return std::unique_ptr<MetricsServer>(new MetricsServer(std::move(impl)));
     } catch (const std::exception&) {
-        return find_why_not(*where);
+        return find_why_not(*where, addresses.front().family() == AF_INET6);
     }
 }
 
