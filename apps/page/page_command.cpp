@@ -29,7 +29,7 @@ Result<> serve_page(const InspectCommandOptions& options) {
         return opened.error();
     }
     page::Board board;
-    const auto server = page::Server::start(options.page.address, board);
+    const auto server = page::Server::start(options.page.address, board, options.page.access);
     if (!server) return server.error();
     const page::Watch watch(options.inspector, board);
     // If the URL cannot be printed, return success here: main() reports the write error.

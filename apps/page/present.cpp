@@ -4,6 +4,8 @@
 #include <set>
 #include <tuple>
 
+#include "apps/page/findings.h"
+#include "apps/page/programs.h"
 #include "apps/page/text.h"
 
 namespace quorate::apps::page {
@@ -14,35 +16,6 @@ namespace {
 /// lease is short, so an older response does not show whether the leader still holds it.
 constexpr Duration lease_is_known = std::chrono::milliseconds(500);
 constexpr std::size_t max_message_length = 400;
-
-/// Collects the group's problems, most severe first. The first problem sets the health and the
-/// headline.
-class Findings {
-public:
-    /// Adds a problem that prevents the group from working.
-    void critical(const char* headline, const std::string& message) {
-        add("critical", headline, message);
-    }
-    /// Adds a warning. Must be called after all critical problems have been added.
-    void warning(const std::string& message) { add("warning", "Needs attention", message); }
-    void add(const char* severity, const char* headline, const std::string& message) {
-        if (all_.empty()) {
-            health_ = severity;
-            headline_ = headline;
-        }
-        all_.push_back({{"severity", severity}, {"text", message}});
-    }
-    void write(Json& now) const {
-        now["health"] = health_;
-        now["headline"] = headline_;
-        now["problems"] = all_;
-    }
-
-private:
-    const char* health_ = "good";
-    const char* headline_ = "All is well";
-    Json all_ = Json::array();
-};
 
 /// The status from the member with the most recent state, and the latest responses of all members.
 struct View {
@@ -182,14 +155,15 @@ void find_member_problems(const View& view, Findings& findings) {
     }
 }
 
-void find_risks(const View& view, Findings& findings) {
+/// `has_actor` is false in a standby group without an active program, whose leader never acts.
+void find_risks(const View& view, bool has_actor, Findings& findings) {
     const GroupStatus& status = view.status;
     if (!status.quorum || !status.leader) return;
     // A group of one or two members can never tolerate a failure, so a warning would be permanent.
     if (status.may_fail == 0 && status.size > 2) {
         findings.warning("One more failure can cost the group its quorum.");
     }
-    if (view.may_act() == false)
+    if (has_actor && view.may_act() == false)
         findings.warning("The leader does not hold the lease, so it must not act.");
 }
 
@@ -241,6 +215,15 @@ void Present::remember(const std::vector<MemberInfo>& members, std::size_t missi
     members_ = members;
 }
 
+/// Returns the assessment of a standby group, or nullopt for any other group.
+std::optional<standby::Assessment> Present::assess(const GroupStatus& status, bool is_complete) {
+    std::optional<standby::Assessment> assessment = standby::assess(status);
+    // The roster shows no program once every controller has left, which is an outage.
+    is_standby_ = assessment || has_switchovers_ || (is_standby_ && !is_complete);
+    if (!is_standby_ || assessment) return assessment;
+    return standby::Assessment{standby::Redundancy::down, "no program is active", "", {}};
+}
+
 Json Present::describe(const std::string& group, const std::vector<StatusSample>& samples,
                        const std::vector<std::string>& warnings, std::int64_t now_ms) {
     const StatusSample* best = best_of(samples);
@@ -249,7 +232,8 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
     Json now{{"updated_ms", now_ms / 1000 * 1000},
              {"group", as_text(group)},
              {"live", best != nullptr},
-             {"leader", nullptr}};
+             {"leader", nullptr},
+             {"standby", is_standby_ ? describe_standby(std::nullopt) : Json()}};
     Findings findings;
     Json members = Json::array();
     if (best == nullptr) {
@@ -278,6 +262,7 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
             const char* heard = view.why_no_answer(each).empty() ? "well" : "unreachable";
             const char* formed = each.alive ? heard : "silent";
             members.push_back(describe_member(each, view.is_formed() ? formed : "waiting", leads));
+            add_program_of(each, status, members.back());
             if (!leads) continue;
             now["leader"] = {
                 {"id", each.id.hex()}, {"name", as_text(each.name)}, {"may_act", view.may_act()}};
@@ -289,10 +274,15 @@ Json Present::describe(const std::string& group, const std::vector<StatusSample>
         for (const Gone& each : gone_) {
             members.push_back(describe_member(each.member, "gone", false));
             members.back()["gone_ms"] = each.since_ms;
+            add_program_of(each.member, status, members.back());
         }
-        find_outages(view, was_formed_, findings);
+        const auto programs = assess(status, view.is_formed() && missing == 0);
+        now["standby"] = programs ? describe_standby(programs) : Json();
+        if (programs) find_program_outage(*programs, findings);
+        find_outages(view, was_formed_ || programs, findings);
+        if (programs) find_program_warnings(*programs, status, findings);
         find_absent_members(view, gone_, missing, findings);
-        find_risks(view, findings);
+        find_risks(view, !programs || !programs->active.empty(), findings);
         find_member_problems(view, findings);
         for (const std::string& message : warnings) findings.warning(message);
         now.update({{"term", status.term},

@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "apps/common/event_output.h"
+#include "apps/standby/program_status.h"
 #include "quorate/inspector.h"
 
 namespace quorate::apps::page {
@@ -36,6 +38,9 @@ public:
     /// found, unless no member responds.
     Json describe(const std::string& group, const std::vector<StatusSample>& samples,
                   const std::vector<std::string>& warnings, std::int64_t now_ms);
+    /// Sets whether the registry holds a history of switch-overs. That marks a standby group even
+    /// if none of its members runs a program.
+    void set_has_switchovers(bool has) { has_switchovers_ = has; }
 
     struct Gone {
         MemberInfo member;
@@ -44,11 +49,14 @@ public:
 
 private:
     void remember(const std::vector<MemberInfo>& members, std::size_t missing, std::int64_t now_ms);
+    std::optional<standby::Assessment> assess(const GroupStatus& status, bool is_complete);
 
     std::vector<MemberInfo> members_;  ///< the group's members when a member last responded
     std::vector<Gone> gone_;           ///< departed members not yet replaced, oldest first
     bool coordinated_ = true;
     bool was_formed_ = false;
+    bool has_switchovers_ = false;
+    bool is_standby_ = false;
 };
 
 }  // namespace quorate::apps::page

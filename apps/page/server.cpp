@@ -1,30 +1,33 @@
 #include "apps/page/server.h"
 
-#include <arpa/inet.h>
-#include <civetweb.h>
-#include <netdb.h>
-#include <strings.h>
-#include <unistd.h>
+#include <algorithm>
+#include <cctype>
+#include <set>
 
-#include <cerrno>
-#include <charconv>
-#include <cstring>
-#include <system_error>
-
-#include "apps/common/encoding.h"
 #include "apps/page/files.h"
+#include "apps/page/http_server.h"
+#include "apps/page/listeners.h"
+#include "apps/page/text.h"
 #include "support/address_lookup.h"
 
 namespace quorate::apps::page {
 
 namespace {
 
-/// The Content-Security-Policy. The page may load only its own files and data, and scripts cannot
-/// turn a string into markup.
-constexpr const char* policy =
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
-    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-    "require-trusted-types-for 'script'";
+/// Returns the header lines of every response. The Content-Security-Policy lets the page load only
+/// its own files and data, and keeps scripts from turning a string into markup.
+std::string common_headers(const Access& access) {
+    std::string ancestors = access.embedders.empty() ? " 'none'" : "";
+    for (const std::string& each : access.embedders) ancestors += ' ' + each;
+    return "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "
+           "img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "
+           "frame-ancestors" +
+           ancestors +
+           "; require-trusted-types-for 'script'\r\n"
+           "X-Content-Type-Options: nosniff\r\n"
+           "Cross-Origin-Resource-Policy: same-origin\r\n"
+           "Cache-Control: no-store\r\n";
+}
 
 std::string type_of(std::string_view name) {
     if (name.ends_with(".html")) return "text/html; charset=utf-8";
@@ -32,134 +35,86 @@ std::string type_of(std::string_view name) {
     return name.ends_with(".svg") ? "image/svg+xml" : "text/javascript; charset=utf-8";
 }
 
-/// Sends an HTTP response. `headers` holds additional header lines, each ending in CRLF. Returns
-/// `status`, as civetweb expects from a handler.
-int respond(mg_connection* connection, int status, std::string_view body,
-            const std::string& type = "text/plain; charset=utf-8",
-            const std::string& headers = "") {
-    const std::string head =
-        "HTTP/1.1 " + std::to_string(status) + ' ' + mg_get_response_code_text(connection, status) +
-        "\r\nContent-Type: " + type + "\r\nContent-Length: " + std::to_string(body.size()) +
-        "\r\nContent-Security-Policy: " + policy +
-        "\r\nX-Content-Type-Options: nosniff\r\nCross-Origin-Resource-Policy: same-origin"
-        "\r\nCache-Control: no-store\r\nConnection: close\r\n" +
-        headers + "\r\n";
-    mg_write(connection, head.data(), head.size());
-    const bool is_head = std::strcmp(mg_get_request_info(connection)->request_method, "HEAD") == 0;
-    if (!is_head && status != 304) mg_write(connection, body.data(), body.size());
-    return status;
+/// Returns the value of a Host header in lower case, without its port or a trailing dot.
+std::string host_name_of(std::string name) {
+    if (!name.ends_with(']')) name = name.substr(0, name.rfind(':'));
+    if (name.size() > 1 && name.ends_with('.')) name.pop_back();
+    std::ranges::transform(name, name.begin(),
+                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    return name;
 }
 
-std::string without_brackets(const std::string& host) {
-    return host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
-}
+/// Prevents DNS rebinding, in which a malicious site resolves its own name to this server and reads
+/// the page through a visitor's browser. A server that is not on the loopback does not know all of
+/// its names, so it checks them only if --allow-host lists some.
+class HostFilter {
+public:
+    HostFilter(const Listeners& listeners, const Access& access)
+        : names_{"localhost", host_name_of(listeners.host)},
+          on_loopback_(listeners.on_loopback),
+          is_enabled_(on_loopback_ || !access.hosts.empty()) {
+        for (const std::string& each : access.hosts) names_.insert(host_name_of(each));
+    }
+    /// `name` is empty if the request has no Host header, which browsers always send.
+    bool allows(const std::string& name) const {
+        if (!is_enabled_ || name.empty() || names_.contains(name)) return true;
+        return on_loopback_ ? is_loopback(name) : support::is_numeric_host(without_brackets(name));
+    }
 
-/// Returns true if `host`, a numeric address, is a loopback address.
-bool is_loopback(const std::string& host) {
-    in_addr four{};
-    if (inet_pton(AF_INET, host.c_str(), &four) == 1) return ntohl(four.s_addr) >> 24 == 127;
-    return host == "::1";
-}
+private:
+    std::set<std::string> names_;
+    bool on_loopback_;
+    bool is_enabled_;
+};
 
-/// Returns the reason why binding to `where` fails. It repeats the bind, because civetweb does not
-/// report the error.
-std::string find_why_not(const addrinfo& where) {
-    const int fd = socket(where.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const int why = fd >= 0 && bind(fd, where.ai_addr, where.ai_addrlen) == 0 ? 0 : errno;
-    if (fd >= 0) close(fd);
-    return why != 0 ? std::generic_category().message(why) : "the server did not start";
+HttpResponse respond_to(const HttpRequest& request, const HostFilter& filter, Board& board) {
+    if (const std::string name = host_name_of(request.host); !filter.allows(name)) {
+        return {403, "The Host header \"" + as_text(name) +
+                         "\" is not allowed. If that is your name for this page or its reverse "
+                         "proxy, start quorate page with --allow-host " +
+                         as_text(name) + "\n"};
+    }
+    if (request.method != "GET" && request.method != "HEAD") {
+        return {.status = 405,
+                .body = "This page is read-only: use GET or HEAD.\n",
+                .headers = "Allow: GET, HEAD\r\n"};
+    }
+    if (request.path == "/data") {
+        const auto shown = board.read();
+        // A proxy that compresses the response prefixes the tag with W/.
+        const bool is_known = request.if_none_match.find(shown->tag) != std::string::npos;
+        return {is_known ? 304U : 200U, shown->text, "application/json",
+                "ETag: " + shown->tag + "\r\n"};
+    }
+    const std::string path = request.path == "/" ? "/index.html" : request.path;
+    for (const File& file : files()) {
+        if (path.starts_with('/') && path.substr(1) == file.name)
+            return {200, std::string(file.text), type_of(file.name)};
+    }
+    return {404, "Not found. The page is at /, and its JSON data is at /data.\n"};
 }
 
 }  // namespace
 
-Result<std::unique_ptr<Server>> Server::start(const std::string& address, Board& board) {
-    const std::size_t colon = address.rfind(':');
-    const std::string port = address.substr(colon + 1);
-    std::uint16_t number = 0;
-    const auto [end, problem] = std::from_chars(port.data(), port.data() + port.size(), number);
-    if (colon == std::string::npos || colon == 0 || address.find('/') != std::string::npos ||
-        problem != std::errc() || end != port.data() + port.size()) {
-        return Error{ErrorCode::bad_argument, "invalid --listen " + quoted(address) +
-                                                  ": expected HOST:PORT, such as " +
-                                                  default_address};
-    }
-    const auto cannot = [&address](const std::string& why) {
-        return Error{ErrorCode::cannot_bind, "cannot listen on " + address + " (--listen): " + why};
+Server::Server(std::string url, std::unique_ptr<HttpServer> http)
+    : url_(std::move(url)), http_(std::move(http)) {}
+
+Server::~Server() = default;
+
+Result<std::unique_ptr<Server>> Server::start(const std::string& address, Board& board,
+                                              const Access& access) {
+    auto listeners = listen_on(address);
+    if (!listeners) return listeners.error();
+    const auto handler = [&board, filter = HostFilter(*listeners, access),
+                          headers = common_headers(access)](const HttpRequest& request) {
+        HttpResponse response = respond_to(request, filter, board);
+        response.headers += headers;
+        return response;
     };
-    std::unique_ptr<Server> server(new Server(board));
-    server->host_ = address.starts_with("*:") ? "0.0.0.0" : address.substr(0, colon);
-
-    const support::AddressLookup lookup(without_brackets(server->host_).c_str(), port.c_str(),
-                                        AI_V4MAPPED | AI_ADDRCONFIG);
-    if (!lookup) return cannot(lookup.error());
-    const addrinfo* const found = &lookup.first();
-    char digits[NI_MAXHOST] = "";
-    getnameinfo(found->ai_addr, found->ai_addrlen, digits, sizeof digits, nullptr, 0,
-                NI_NUMERICHOST);
-    server->on_loopback_ = is_loopback(digits);
-
-    const bool six = found->ai_family == AF_INET6;
-    const std::string where = (six ? '[' + std::string(digits) + ']' : digits) + ':' + port;
-    // A connection occupies a thread until its single response is sent or the request times out.
-    const char* options[] = {
-        "listening_ports", where.c_str(), "num_threads", "16", "request_timeout_ms", "2000",
-        "tcp_nodelay",     "1",           nullptr};
-    mg_callbacks callbacks{};
-    callbacks.begin_request = [](mg_connection* connection) {
-        void* self = mg_get_request_info(connection)->user_data;
-        return static_cast<Server*>(self)->answer(connection);
-    };
-    server->context_ = mg_start(&callbacks, server.get(), options);
-    if (server->context_ == nullptr) return cannot(find_why_not(*found));
-    mg_server_port bound{};
-    mg_get_server_ports(server->context_, 1, &bound);
-    server->port_ = bound.port;
-    return server;
-}
-
-Server::~Server() {
-    if (context_ != nullptr) mg_stop(context_);
-}
-
-/// Returns true if a request with this Host header may be served. A server on loopback rejects any
-/// host other than localhost, a loopback address or `host_`. This prevents DNS rebinding, in which
-/// a malicious site resolves its own name to 127.0.0.1 and reads this page through a visitor's
-/// browser.
-bool Server::is_allowed_host(const char* host_header) const {
-    if (!on_loopback_ || host_header == nullptr) return true;
-    std::string host = host_header;
-    if (!host.ends_with(']')) host = host.substr(0, host.rfind(':'));
-    return is_loopback(without_brackets(host)) || strcasecmp(host.c_str(), "localhost") == 0 ||
-           strcasecmp(host.c_str(), host_.c_str()) == 0;
-}
-
-int Server::answer(mg_connection* connection) {
-    const mg_request_info& request = *mg_get_request_info(connection);
-    if (!is_allowed_host(mg_get_header(connection, "Host"))) {
-        return respond(connection, 403,
-                       "Invalid Host header: this server listens on loopback, so use localhost or "
-                       "a loopback address.\n");
-    }
-    if (const std::string_view method = request.request_method;
-        method != "GET" && method != "HEAD") {
-        return respond(connection, 405, "This page is read-only: use GET or HEAD.\n",
-                       "text/plain; charset=utf-8", "Allow: GET, HEAD\r\n");
-    }
-    std::string_view path = request.local_uri != nullptr ? request.local_uri : "";
-    if (path == "/data") {
-        const auto shown = board_.read();
-        const char* known = mg_get_header(connection, "If-None-Match");
-        return respond(connection, known != nullptr && known == shown->tag ? 304 : 200, shown->text,
-                       "application/json", "ETag: " + shown->tag + "\r\n");
-    }
-    if (path == "/") path = "/index.html";
-    for (const File& file : files()) {
-        if (path.starts_with('/') && path.substr(1) == file.name) {
-            return respond(connection, 200, file.text, type_of(file.name));
-        }
-    }
-    return respond(connection, 404,
-                   "Not found. The page is at /, and its JSON data is at /data.\n");
+    auto http = HttpServer::start(std::move(listeners->sockets), handler);
+    if (!http) return http.error();
+    std::string url = "http://" + listeners->host + ':' + std::to_string(listeners->port) + '/';
+    return std::unique_ptr<Server>(new Server(std::move(url), std::move(*http)));
 }
 
 }  // namespace quorate::apps::page

@@ -1,47 +1,47 @@
-// The page's read-only HTTP server. It serves the embedded files at /, and a Board's JSON at /data.
+// The page's read-only web server. It serves the embedded files at /, and a Board's JSON at /data.
 //
 //   auto server = page::Server::start("127.0.0.1:8800", board);
 //   if (server) std::cout << (*server)->url() << '\n';
 //
-// Requests are handled on civetweb's threads, which inherit the signal mask of the starting thread.
+// Requests are handled on one thread, which inherits the signal mask of the starting thread.
 #pragma once
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "apps/page/board.h"
 #include "quorate/result.h"
 
-struct mg_connection;
-struct mg_context;
-
 namespace quorate::apps::page {
+
+class HttpServer;
 
 inline constexpr const char* default_address = "127.0.0.1:8800";
 
+/// Exceptions to the server's default restrictions.
+struct Access {
+    std::vector<std::string> hosts = {};      ///< further names to accept in the Host header
+    std::vector<std::string> embedders = {};  ///< the sources for the CSP's frame-ancestors
+};
+
 class Server {
 public:
-    /// Starts a server on `address`, which is HOST:PORT. Port 0 picks a free port, and the host *
-    /// means all IPv4 addresses. `board` must outlive the server. Errors: bad_argument and
-    /// cannot_bind, whose messages name the option --listen.
-    static Result<std::unique_ptr<Server>> start(const std::string& address, Board& board);
-    /// Stops the server, which takes up to two seconds.
+    /// Starts a server on `address`; see listen_on() for its format and errors. `board` must
+    /// outlive the server.
+    static Result<std::unique_ptr<Server>> start(const std::string& address, Board& board,
+                                                 const Access& access = {});
     ~Server();
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
-    std::string url() const { return "http://" + host_ + ':' + std::to_string(port_) + '/'; }
+    const std::string& url() const { return url_; }
 
 private:
-    explicit Server(Board& board) : board_(board) {}
-    int answer(mg_connection* connection);
-    bool is_allowed_host(const char* host_header) const;
+    Server(std::string url, std::unique_ptr<HttpServer> http);
 
-    Board& board_;
-    std::string host_;  ///< the host part of the address, unresolved
-    int port_ = 0;
-    bool on_loopback_ = false;
-    mg_context* context_ = nullptr;
+    const std::string url_;
+    const std::unique_ptr<HttpServer> http_;
 };
 
 }  // namespace quorate::apps::page

@@ -8,6 +8,7 @@
 
 #include "apps/common/option_words.h"
 #include "apps/page/excerpt.h"
+#include "apps/page/programs.h"
 #include "apps/page/text.h"
 
 namespace quorate::apps::page {
@@ -54,6 +55,7 @@ Watch::Watch(InspectorOptions first, Board& board)
     {
         const Lock lock(mutex_);
         show_no_registry("Not loaded yet.");
+        show_switchovers("");
         add_poller(first_.endpoint);
     }
     compose();
@@ -189,6 +191,14 @@ void Watch::show_no_registry(const std::string& why) {
     board_.show("registry", {{"registry", {{"nodes", Json::array()}, {"problem", why}}}});
 }
 
+/// Shows the history that is encoded in `data`. It remains while the registry is unavailable,
+/// because operators need it most during an outage. The caller must hold mutex_.
+void Watch::show_switchovers(const std::string& data) {
+    const standby::Switchovers history = standby::decode_switchovers(data);
+    has_switchovers_ = !history.empty();
+    board_.show("switchovers", {{"switchovers", describe_switchovers(history)}});
+}
+
 void Watch::poll_registry(const std::stop_token& stop, Poller& poller) {
     std::unique_ptr<Inspector> inspector;
     bool has_failed = false;
@@ -244,12 +254,16 @@ Result<> Watch::read_registry(const std::stop_token& stop, const Poller& poller,
     lock.unlock();
     auto excerpt = read_excerpt(*inspector, [&stop] { return !stop.stop_requested(); });
     if (!excerpt) return excerpt.error();
+    // The excerpt truncates data, and may omit this node.
+    const auto history = inspector->registry(standby::switchovers_path);
+    if (!history) return history.error();
     lock.lock();
     // If another member was chosen to supply the registry during this read, discard the result,
     // because that member may already have supplied a newer version.
     if (!poller.is_source) return Done{};
     found.state.second = excerpt->changed_at;
     shown_registry_ = found;
+    show_switchovers(history->nodes.empty() ? "" : history->nodes.front().data);
     board_.show("registry",
                 {{"registry", {{"nodes", std::move(excerpt->nodes)}, {"problem", nullptr}}}});
     return Done{};
@@ -329,6 +343,7 @@ void Watch::compose() {
     assign_pollers(all);
     const std::string group = group_;
     const std::vector<std::string> warnings = history_.warnings(now_ms);
+    present_.set_has_switchovers(has_switchovers_);
     std::optional<History> changed;
     if (std::exchange(shown_history_, history_.version()) != history_.version()) changed = history_;
     lock.unlock();

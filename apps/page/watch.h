@@ -84,6 +84,7 @@ private:
     Result<> read_registry(const std::stop_token& stop, const Poller& poller,
                            const StatusSample& source, std::unique_ptr<Inspector>& inspector);
     void show_no_registry(const std::string& why);
+    void show_switchovers(const std::string& data);
     void compose();
     std::vector<StatusSample> samples() const;
     void assign_pollers(const std::vector<StatusSample>& all);
@@ -100,6 +101,7 @@ private:
     History history_;
     /// The registry version that the page shows, or nullopt while it shows a message instead.
     std::optional<ShownRegistry> shown_registry_;
+    bool has_switchovers_ = false;  ///< as of the last successful read of the registry
     /// One poller per endpoint. The first element polls the target of `first_`, and is never
     /// removed.
     std::list<Poller> pollers_;

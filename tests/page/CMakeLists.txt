@@ -1,10 +1,10 @@
 # What people look at: `quorate page` on real members, by HTTP and in Chromium; and the command on a terminal. What lacks
-# pytest, Selenium or Chromium is skipped.
+# pytest, nginx, Selenium or Chromium is skipped.
 find_program(QUORATE_SYSTEM_PYTHON python3 HINTS /usr/bin)
 if(NOT QUORATE_SYSTEM_PYTHON OR NOT QUORATE_BUILD_EXECUTABLE)
   return()
 endif()
-set(kinds data terminal)
+set(kinds data server standby terminal)
 if(NOT QUORATE_SANITIZE)
   list(APPEND kinds browser)  # to the server's memory, a browser is no different
 endif()

@@ -60,12 +60,11 @@ class Member:
         self.ask(f"vote {poll} {answer}")
 
 
-class Page:
-    def __init__(self, process: "subprocess.Popen[bytes]") -> None:
-        assert process.stdout
-        self.process = process
-        self.url = process.stdout.readline().decode().strip()
-        self.address = self.url.removeprefix("http://").removesuffix("/")
+class Site:
+    """An HTTP server at HOST:PORT."""
+
+    def __init__(self, address: str) -> None:
+        self.address = address
 
     def request(self, path: str, method: str = "GET", **headers: str) -> tuple[http.client.HTTPResponse, bytes]:
         connection = http.client.HTTPConnection(self.address, timeout=PATIENCE)
@@ -75,6 +74,14 @@ class Page:
             return response, response.read()
         finally:
             connection.close()
+
+
+class Page(Site):
+    def __init__(self, process: "subprocess.Popen[bytes]") -> None:
+        assert process.stdout
+        self.process = process
+        self.url = process.stdout.readline().decode().strip()
+        super().__init__(self.url.removeprefix("http://").removesuffix("/"))
 
     def shows(self, holds: Callable[[Json], object]) -> Json:
         return until(lambda: json.loads(self.request("/data")[1].decode()), holds)

@@ -5,10 +5,13 @@ import shutil
 import signal
 import time
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
-from plant import Plant, until
+from pair import Pair
+from plant import PATIENCE, Plant, until
+from proxy import Nginx, documented_location
 
 webdriver = pytest.importorskip("selenium.webdriver")
 CHROMIUM, DRIVER = shutil.which("chromium"), shutil.which("chromedriver")
@@ -24,12 +27,14 @@ class Browser:
         options.binary_location = CHROMIUM
         for option in ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
                        "--disable-background-networking", "--disable-component-update", f"--user-data-dir={profile}",
-                       "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--disable-dev-shm-usage"):
+                       "--host-resolver-rules=MAP *.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                       "--disable-dev-shm-usage"):
             options.add_argument(option)
         if os.geteuid() == 0:
             options.add_argument("--no-sandbox")
         options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
         self.driver = webdriver.Chrome(service=webdriver.chrome.service.Service(DRIVER), options=options)
+        self.driver.set_page_load_timeout(3 * PATIENCE)
 
     def run(self, script: str, *arguments: Any) -> Any:
         return self.driver.execute_script(script, *arguments)
@@ -185,3 +190,95 @@ def test_fits_a_phone_and_a_wall_and_can_be_read_in_dark_and_light(browser: Brow
                 assert screen == "phone" or browser.run("return document.documentElement.scrollHeight") <= height
                 if folder := os.environ.get("QUORATE_PICTURES"):
                     browser.driver.save_screenshot(f"{folder}/{state}-{theme}-{screen}.png")
+
+
+# Names and figures that are wider than their box, or that leave the viewport.
+CUT_OFF = """
+    return [...document.querySelectorAll(".name, .value, #switchovers bdi")].filter((at) => at.offsetParent)
+        .filter((at) => at.scrollWidth > at.clientWidth + 1 || at.getBoundingClientRect().right > innerWidth)
+        .map((at) => at.textContent);"""
+SHOWN_PANELS = """
+    return [...document.querySelectorAll(".panel > div")].filter((at) => at.offsetParent).map((at) => at.id);"""
+
+
+def check_layout(browser: Browser, picture: str) -> None:
+    assert browser.run(FAINT_TEXTS) == [], picture
+    for screen in ("phone", "desk"):
+        width, height = SCREENS[screen]
+        browser.resize(width, height)
+        assert browser.run(CUT_OFF) == [], (picture, screen)
+        assert browser.run("return document.documentElement.scrollWidth") <= width, (picture, screen)
+        if folder := os.environ.get("QUORATE_PICTURES"):
+            browser.resize(width, max(height, browser.run("return document.documentElement.scrollHeight")))
+            browser.driver.save_screenshot(f"{folder}/{picture}-{screen}.png")
+
+
+def test_a_pair_leads_with_its_programs(browser: Browser, pair: Pair) -> None:
+    anna, bert = "pump-controller-01", "pump-controller-in-the-north-hall-02"
+    page = pair.start(anna, bert)
+    browser.driver.get(page.url)
+    browser.shows("#headline", "All is well")
+    browser.shows("#switchovers", "start")
+    assert (browser.text("#active"), browser.text("#ready")) == (anna, bert)
+    assert browser.run(SHOWN_PANELS) == ["switchovers", "elections"]
+    check_layout(browser, "pair-good")
+
+    pair.break_program(anna)
+    browser.shows("#headline", "No standby is ready")
+    browser.shows("#active", bert)
+    browser.shows("#members li.critical", "last exit: exit status 3")
+    browser.shows("#switchovers", f"{anna} → {bert}crash")
+    check_layout(browser, "pair-yellow")
+
+    pair.break_program(bert)
+    browser.shows("#headline", "No program is active")
+    pair.leave_lease_to_third(page)
+    browser.shows("#elections tbody tr", "third")
+    assert (browser.text("#active"), browser.text("#ready")) == ("none", "none")
+    assert "third" not in browser.text("#glance") and "lease" not in browser.text("#members li:last-child")
+    browser.shows("#members li:last-child", "thirdvotes only, runs no program")
+    check_layout(browser, "pair-red")
+
+    pair.repair_program(anna)
+    pair.command("maintenance", "off", anna)
+    browser.shows("#active", anna)
+    pair.third.ask("create /setpoint 1")
+    until(lambda: browser.run(SHOWN_PANELS), lambda shown: "registry" in shown)
+    page.process.kill()
+    browser.shows("#headline", "This page is not live")
+    assert (browser.text("#active"), browser.text("#ready")) == ("?", "?") and "active" not in browser.text("#members")
+    check_layout(browser, "pair-stale")
+
+
+def test_updates_through_nginx_in_an_allowed_iframe_only(browser: Browser, plant: Plant, nginx: Nginx,
+                                                         tmp_path: Path) -> None:
+    [ada] = plant.start(["ada"], "--size", "1")
+    page = plant.page("--connect", ada.endpoint, "--allow-host", "scada.example",
+                      "--allow-embedding", f"http://grafana.example:{nginx.port}")
+    (tmp_path / "screen.html").write_text(f'<iframe src="http://scada.example:{nginx.port}/pump/"></iframe>')
+    nginx.start(documented_location(page))
+
+    browser.driver.get(f"http://other.example:{nginx.port}/screen.html")
+    until(lambda: [line for line in browser.driver.get_log("browser") if "frame-ancestors" in line["message"]])
+
+    browser.driver.get(f"http://grafana.example:{nginx.port}/screen.html")
+    browser.driver.switch_to.frame(0)
+    browser.shows("#headline", "All is well")
+    ada.ask("create /setpoint 0.97")
+    browser.shows("#registry", "0.97")
+    page.process.kill()  # nginx now responds with 502
+    browser.shows("#headline", "This page is not live")
+
+
+def test_explains_itself_if_its_script_cannot_run(browser: Browser, plant: Plant) -> None:
+    plant.start(["ada"], "--size", "1")
+    page = plant.page()
+    browser.driver.execute_cdp_cmd("Emulation.setScriptExecutionDisabled", {"value": True})
+    try:
+        browser.driver.get(page.url)
+    finally:
+        browser.driver.execute_cdp_cmd("Emulation.setScriptExecutionDisabled", {"value": False})
+    assert "a browser from 2018 or later" in browser.text("#verdict")
+    browser.driver.get(page.url)
+    browser.shows("#headline", "All is well")
+    assert browser.text("#verdict") == "All is well"

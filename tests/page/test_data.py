@@ -32,6 +32,7 @@ def test_tells_who_leads_and_why_another_does_after_a_kill(plant: Plant) -> None
     before = page.shows(lambda data: data["elections"] and data["health"] == "good")
     assert (before["group"], before["may_fail"], before["leader"]["may_act"]) == ("plant.A", 1, True)
     assert before["elections"][-1]["trigger"] == "founding"
+    assert (before["standby"], before["switchovers"]) == (None, []) and "program" not in before["members"][0]
 
     victim = before["leader"]["name"]
     plant.kill(victim)

@@ -1,13 +1,15 @@
 // Creates and updates DOM elements. el() stores text from members only in text nodes and attribute values, so that text
 // is never parsed as markup.
 
+const flatten = (items) => [].concat(...items.map((item) => (Array.isArray(item) ? flatten(item) : item)));
+
 function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === false || value == null) continue;
     if (name === "style") element.style.cssText = value;  // the CSP forbids setting the style attribute
     else element.setAttribute(name, value === true ? "" : value);
   }
-  element.append(...children.flat(Infinity).filter((child) => child !== false && child != null));
+  element.append(...flatten(children).filter((child) => child !== false && child != null));
   return element;
 }
 
@@ -15,7 +17,7 @@ function fill(element, attributes, children) {
  *  attributes object is optional. */
 export function el(what, ...children) {
   const [tag, ...classes] = what.split(".");
-  const attributes = children[0]?.constructor === Object ? children.shift() : {};
+  const attributes = children[0] && children[0].constructor === Object ? children.shift() : {};
   return fill(document.createElement(tag), {class: classes.join(" ") || null, ...attributes}, children);
 }
 
@@ -25,6 +27,7 @@ const strokes = {
   critical: "M6.5 6.5l11 11M17.5 6.5l-11 11",
   unknown: "M8 8.5a4 4 0 1 1 6 3.5c-1.4.8-2 1.5-2 2.5M12 19.5v.01",
   none: "M7 12h10",
+  active: "M8 5.5v13l10.5-6.5z",
   leader: "M4.5 18L3.5 7l5.5 4.5L12 5l3 6.5L20.5 7l-1 11z",
 };
 
@@ -54,8 +57,8 @@ function patch(old, fresh) {
 function byIdentity(nodes) {
   const counts = new Map();
   return new Map(nodes.map((node) => {
-    const kind = `${node.nodeName} ${node.dataset?.key ?? ""}`;
-    counts.set(kind, (counts.get(kind) ?? 0) + 1);
+    const kind = `${node.nodeName} ${(node.dataset && node.dataset.key) || ""}`;
+    counts.set(kind, (counts.get(kind) || 0) + 1);
     return [`${counts.get(kind)} ${kind}`, node];
   }));
 }
@@ -67,7 +70,7 @@ function patchChildren(parent, children) {
   for (const [identity, node] of before) if (!wanted.has(identity)) node.remove();
   let next = parent.firstChild;
   for (const [identity, fresh] of wanted) {
-    const node = before.get(identity) ?? fresh;
+    const node = before.get(identity) || fresh;
     if (node !== fresh) patch(node, fresh);
     if (node === next) next = node.nextSibling;
     else parent.insertBefore(node, next);
@@ -82,12 +85,12 @@ export function show(id, ...children) {
 /** Formats a duration, such as "41 µs", "1.6 ms", "12 s" or "3 h". */
 export function span(microseconds) {
   const units = [[86400e6, "d", 2], [3600e6, "h", 2], [60e6, "min", 2], [1e6, "s", 1], [1e3, "ms", 1]];
-  const [size, unit] = units.find(([size, , least]) => Math.abs(microseconds) >= size * least) ?? [1, "µs"];
+  const [size, unit] = units.find(([size, , least]) => Math.abs(microseconds) >= size * least) || [1, "µs"];
   const number = microseconds / size;
   return `${number.toFixed(size === 1e3 && number < 10 ? 1 : 0)}\u00a0${unit}`;
 }
 
-const timeOfDay = new Intl.DateTimeFormat("en-GB", {timeStyle: "medium"});
+const timeOfDay = new Intl.DateTimeFormat("en-GB", {hour: "2-digit", minute: "2-digit", second: "2-digit"});
 const day = new Intl.DateTimeFormat("en-GB", {day: "numeric", month: "short"});
 
 /** Formats a timestamp in the browser's time zone, with the date unless it is today. */
@@ -103,3 +106,14 @@ export function bar(share) {
 }
 
 export const nothing = (sentence) => el("p.nothing", sentence);
+
+export const table = (caption, headings, rows, headed = true) =>
+  el("table", el("caption.unseen", caption),
+     el(headed ? "thead" : "thead.unseen", el("tr", headings.map((heading) => el("th", {scope: "col"}, heading)))),
+     el("tbody", rows));
+
+/** Returns a key figure. A long value gets a smaller font, and wraps if it still does not fit. */
+export function figure(id, term, value, note, tone = "plain") {
+  const size = value.length > 14 ? ".longer" : value.length > 8 ? ".long" : "";
+  return el(`div.${tone}`, el("dt", term), el(`dd.value${size}`, {id}, el("bdi", value)), el("dd.note", note));
+}

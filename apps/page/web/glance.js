@@ -1,5 +1,6 @@
 // Renders the summary at the top of the page: the group's health, leader, failure tolerance and members.
-import {el, icon, moment} from "./elements.js";
+import {el, figure, icon, moment} from "./elements.js";
+import {programStanding, programs, restarts} from "./standby.js";
 
 export function verdict({health, headline, problems}) {
   return [
@@ -8,11 +9,6 @@ export function verdict({health, headline, problems}) {
        el("h2", {id: "headline"}, headline),
        problems.length > 0 && el("ul", {id: "problems"}, problems.map((problem) => el("li", problem.text)))),
   ];
-}
-
-function figure(id, term, value, note, tone = "plain") {
-  return el(`div.${tone}`, el("dt", term),
-            el(value.length > 9 ? "dd.value.long" : "dd.value", {id}, el("bdi", value)), el("dd.note", note));
 }
 
 function leadership({coordinated, leader, term}) {
@@ -30,6 +26,9 @@ function reserve({coordinated, quorum, may_fail: mayFail, size}) {
 }
 
 export function figures(now) {
+  if (now.standby) {
+    return [programs(now.standby), now.live ? reserve(now) : figure("may-fail", "May fail", "?", "unknown")];
+  }
   if (!now.live) {
     return [["leader", "Leader"], ["alive", "Members"], ["may-fail", "May fail"]]
       .map(([id, term]) => figure(id, term, "?", "unknown"));
@@ -42,7 +41,8 @@ export function figures(now) {
 }
 
 /** Returns a member's colour class, icon name and status text. */
-function standing(member, leader, coordinated) {
+function standing(member, leader, coordinated, isStandby) {
+  if (isStandby && ["well", "unreachable"].includes(member.condition)) return programStanding(member);
   const part = member.role !== "member" ? member.role : !coordinated ? "member" : member.voter ? "voter" : "non-voter";
   switch (member.condition) {
     case "unknown": return ["unknown", "unknown", "unknown"];
@@ -55,24 +55,30 @@ function standing(member, leader, coordinated) {
   return ["good", "good", part];
 }
 
-export function members(all, leader, coordinated) {
+const isProgramStatus = (property) => property.name === "quorate.program";
+
+export function members(all, leader, coordinated, isStandby) {
   const crowd = all.length > 16;
   // In a large group, list the leader first, then members with a problem, then the voters.
   const rank = (member) => (member.leader ? 0 : member.condition !== "well" ? 1 : member.voter ? 2 : 3);
-  const order = (a, b) => (crowd && rank(a) - rank(b)) || a.name.localeCompare(b.name, "en", {numeric: true});
-  return el(crowd ? "ul.crowd" : "ul", all.toSorted(order).map((member) => {
-    const [tone, shape, words] = standing(member, leader, coordinated);
-    const properties = member.properties.map(({name, value}) => `${name}: ${value}`).join(" · ");
+  const runsProgram = (member) => member.properties.some(isProgramStatus);
+  const order = (a, b) => runsProgram(b) - runsProgram(a) || (crowd && rank(a) - rank(b)) ||
+                          a.name.localeCompare(b.name, "en", {numeric: true});
+  return el(crowd ? "ul.crowd" : "ul", [...all].sort(order).map((member) => {
+    const [tone, shape, words] = standing(member, leader, coordinated, isStandby);
+    const properties = member.properties.filter((property) => !isProgramStatus(property))
+      .map(({name, value}) => `${name}: ${value}`).join(" · ");
     const title = [member.name, words, member.endpoint, properties].filter(Boolean).join("\n");
-    return el(`li.${tone}`, {"data-key": member.id, title},
+    return el(isStandby && !runsProgram(member) ? `li.${tone}.minor` : `li.${tone}`, {"data-key": member.id, title},
               el("span.sign", icon(shape)),
               el("bdi.name", member.name),
-              el(crowd && rank(member) === 3 ? "span.unseen" : "span.words", words),
+              el(crowd && rank(member) === 3 && !member.program ? "span.unseen" : "span.words", words),
+              member.program && !crowd && el("span.restarts", restarts(member)),
               !crowd && el("span.where", member.endpoint.replace("tcp://", ""), properties && ` · ${properties}`));
   }));
 }
 
 export function story(told) {
-  const last = told?.sentences.at(-1);
+  const last = told && told.sentences[told.sentences.length - 1];
   return last && el("p", el("strong", last.step), " ", last.text);
 }

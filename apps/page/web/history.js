@@ -1,12 +1,7 @@
 // Renders the recent elections, votes and timed actions, in the order in which /data lists them.
-import {bar, el, icon, moment, nothing, span} from "./elements.js";
+import {bar, el, icon, moment, nothing, span, table} from "./elements.js";
 
 const leaderless = "Not available in a leaderless group (kind membership).";
-
-const table = (caption, headings, rows, headed = true) =>
-  el("table", el("caption.unseen", caption),
-     el(headed ? "thead" : "thead.unseen", el("tr", headings.map((heading) => el("th", {scope: "col"}, heading)))),
-     el("tbody", rows));
 
 /** Renders the last four leaders from left to right, with how long each led. Widths show that time on a log scale. */
 function timeline(all, leader, now) {
@@ -21,10 +16,12 @@ function timeline(all, leader, now) {
   return el("ol.timeline", {"aria-label": "Recent leaders, and how long each led"}, steps.reverse());
 }
 
-export function elections(all, coordinated, leader, now) {
+/** A standby group gets no timeline, because its leader need not be active. */
+export function elections(all, coordinated, leader, now, isStandby) {
   if (all.length === 0) return nothing(coordinated === false ? leaderless : "None so far.");
   const longest = Math.max(...all.map((election) => election.took_us), 1);
-  return [timeline(all, leader, now), table("Elections", ["Time", "Leader, cause", "Duration"], all.map((election) =>
+  const leaders = !isStandby && timeline(all, leader, now);
+  return [leaders, table("Elections", ["Time", "Leader, cause", "Duration"], all.map((election) =>
     el("tr", {"data-key": election.key},
        el("td.when", moment(election.began_ms)),
        el("th", {scope: "row"},
@@ -40,9 +37,9 @@ const answers = {yes: ["good", "good", "yes"], no: ["refused", "critical", "no"]
                  unsynchronised: ["warning", "warning", "no (unsuitable clock)"]};
 
 function ballots(poll) {
-  const without = {open: "pending", yes: "not counted", no: "not counted"}[poll.outcome] ?? "no vote";
+  const without = {open: "pending", yes: "not counted", no: "not counted"}[poll.outcome] || "no vote";
   const list = el("ul.ballots", {"aria-label": "Ballots"}, poll.ballots.map((ballot) => {
-    const [tone, shape, word] = answers[ballot.answer] ?? ["unknown", "none", without];
+    const [tone, shape, word] = answers[ballot.answer] || ["unknown", "none", without];
     return el(`li.${tone}`, icon(shape), el("bdi", ballot.name), " ", el("span", word));
   }));
   const shown = poll.ballots.length < poll.electorate ? `${poll.ballots.length} of the` : "All";
@@ -68,9 +65,9 @@ const states = {armed: ["unknown", "agreed"], done: ["good", "done"], missed: ["
 
 /** Renders how late each member ran a timed action, worst first. */
 function lateness(action) {
-  const badness = (each) => (each.fate === "missed" ? Infinity : each.lateness_us ?? -1);
-  const all = action.members.toSorted((a, b) => badness(b) - badness(a) || 0);
-  const longest = Math.max(...all.map((each) => each.lateness_us ?? 0), 1);
+  const badness = (each) => (each.fate === "missed" ? Infinity : each.lateness_us === null ? -1 : each.lateness_us);
+  const all = [...action.members].sort((a, b) => badness(b) - badness(a) || 0);
+  const longest = Math.max(...all.map((each) => each.lateness_us || 0), 1);
   const rows = all.map((each) => {
     const late = each.lateness_us === null ? "" : `${span(each.lateness_us)} late`;
     const words = {done: late, missed: late ? `missed: ${span(each.lateness_us)}` : "missed", cancelled: "cancelled",
@@ -89,7 +86,7 @@ function lateness(action) {
 export function actions(all, coordinated) {
   if (all.length === 0) return nothing(coordinated === false ? leaderless : "None so far.");
   return el("ol", all.map((action) => entry(
-    action, states[action.state] ?? outcomes[action.outcome],
+    action, states[action.state] || outcomes[action.outcome],
     action.members.length === 0 || action.state === "cancelled" ? ballots(action)
       : [lateness(action), el("details", el("summary", "Ballots"), ballots(action))])));
 }

@@ -1,8 +1,11 @@
 // Polls /data and renders it. Stale data is always marked as not live.
+//
+// Control rooms run old browsers, so all scripts keep to ES2018 and to the APIs of Chrome 66 and Firefox 60.
 import {el, moment, show} from "./elements.js";
 import {figures, members, story, verdict} from "./glance.js";
 import {actions, elections, votes} from "./history.js";
-import {registry} from "./registry.js";
+import {hasUserNodes, registry} from "./registry.js";
+import {switchovers} from "./standby.js";
 
 const pollInterval = 80;  // ms between requests, unless the page is hidden or requests keep failing
 /** The server's data changes every second, so data that is unchanged for this many ms is stale. */
@@ -12,34 +15,48 @@ const untilSpoken = 1500;
 
 let data = {};
 let tag = null;  // the ETag of `data`
+let revision = 0;  // counts the changes of `data`
 let changedAt = performance.now();
 let failures = 0;
 
 async function poll() {
+  const request = new AbortController();
+  const timeout = setTimeout(() => request.abort(), 10000);
   try {
     const headers = tag ? {"If-None-Match": tag} : {};
-    const response = await fetch("data", {headers, cache: "no-store", signal: AbortSignal.timeout(10000)});
+    // Old browsers omit a proxy's password or cookie unless `credentials` is set.
+    const response = await fetch("data", {headers, cache: "no-store", credentials: "same-origin",
+                                          signal: request.signal});
     if (response.status !== 304) {
-      data = await response.json();
+      const received = await response.json();
+      if (!received.headline) throw new Error("the response is a proxy's error message");
+      // Compare the time, because a proxy may remove the ETag or repeat a cached response.
+      if (received.updated_ms !== data.updated_ms) changedAt = performance.now();
+      data = received;
+      ++revision;
       tag = response.headers.get("ETag");
-      changedAt = performance.now();
     }
     failures = 0;
-  } catch {
+  } catch (error) {
     ++failures;
   }
+  clearTimeout(timeout);
   setTimeout(poll, failures > 2 || document.hidden ? 1000 : pollInterval);
   render();
 }
 
+const hasDemoEnded = () => Boolean(data.story && data.story.ended);
+
 /** Returns the data to show while the server does not respond, or after the demo has ended. */
 function notLive() {
   const since = data.updated_ms ? ` The data below is from ${moment(data.updated_ms)} and may be out of date.` : "";
-  const [headline, text] = data.story?.ended
+  const [headline, text] = hasDemoEnded()
     ? ["The demo has ended", "All members have left. The page shows the last known state."]
     : ["This page is not live", `The page's server (quorate page) is not responding.${since}`];
+  const unknown = {leader: false, condition: "unknown", program: null};
   return {...data, live: false, health: "unknown", headline, problems: [{severity: "unknown", text}], leader: null,
-          members: data.members?.map((member) => ({...member, leader: false, condition: "unknown"}))};
+          standby: data.standby && {redundancy: "unknown"},
+          members: (data.members || []).map((member) => ({...member, ...unknown}))};
 }
 
 const shownFrom = new Map();
@@ -53,22 +70,41 @@ function part(id, view, ...facts) {
 let toSpeak = "";
 let speaking;
 function speak(now) {
-  const leads = now.leader ? ` ${now.leader.name} is the leader.` : "";
-  const sentence = `${now.headline}.${leads} ${now.problems[0]?.text ?? ""}`;
+  const acts = now.standby ? now.standby.active && ` ${now.standby.active} is active.`
+                           : now.leader && ` ${now.leader.name} is the leader.`;
+  const sentence = `${now.headline}.${acts || ""} ${now.problems.length > 0 ? now.problems[0].text : ""}`;
   if (sentence === toSpeak) return;
   toSpeak = sentence;
   clearTimeout(speaking);
   speaking = setTimeout(() => show("spoken", sentence), untilSpoken);
 }
 
+function panels(now) {
+  const isStandby = Boolean(now.standby);
+  // A standby group rarely uses the other features, so its empty panels give way to the switch-overs.
+  const panel = (id, isShown, view, ...facts) => {
+    document.getElementById(id).parentNode.hidden = !isShown;
+    part(id, view, ...facts);
+  };
+  const today = new Date().toDateString();  // forces a render at midnight, when yesterday's times gain a date
+  const {votes: allVotes = [], actions: allActions = []} = now;
+  panel("switchovers", isStandby, switchovers, now.switchovers || [], isStandby && now.registry.problem, today);
+  panel("elections", true, elections, now.elections || [], now.coordinated, now.leader && now.leader.id, now.updated_ms,
+        isStandby);
+  panel("votes", !isStandby || allVotes.length > 0, votes, allVotes, now.coordinated, today);
+  panel("actions", !isStandby || allActions.length > 0, actions, allActions, now.coordinated, today);
+  panel("registry", !isStandby || hasUserNodes(now.registry), registry, now.registry);
+}
+
 let rendered;
 function render() {
   const served = failures < 2 && performance.now() - changedAt < longestSame;
-  if (rendered === `${served} ${tag}` || (served && !data.headline)) return;
-  rendered = `${served} ${tag}`;
-  const now = served && !data.story?.ended ? data : notLive();
+  if (rendered === `${served} ${revision}` || (served && !data.headline)) return;
+  rendered = `${served} ${revision}`;
+  const now = served && !hasDemoEnded() ? data : notLive();
   document.body.dataset.health = now.health;
   document.body.dataset.live = now.live;
+  document.body.dataset.standby = Boolean(now.standby);
   document.title = `${now.headline} · ${now.group || "Quorate"}`;
   document.getElementById("story").hidden = !now.story;
   show("group", now.group);
@@ -76,12 +112,8 @@ function render() {
   show("verdict", verdict(now));
   show("figures", figures(now));
   part("story", story, now.story);
-  part("members", members, now.members ?? [], now.leader, now.coordinated);
-  part("elections", elections, now.elections ?? [], now.coordinated, now.leader?.id, now.updated_ms);
-  const today = new Date().toDateString();  // forces a render at midnight, when yesterday's times gain a date
-  part("votes", votes, now.votes ?? [], now.coordinated, today);
-  part("actions", actions, now.actions ?? [], now.coordinated, today);
-  part("registry", registry, now.registry);
+  part("members", members, now.members, now.leader, now.coordinated, Boolean(now.standby));
+  panels(now);
   speak(now);
 }
 
@@ -98,7 +130,7 @@ button.addEventListener("click", () => {
   history.replaceState(null, "", `?theme=${document.documentElement.dataset.theme === "dark" ? "light" : "dark"}`);
   paint();
 });
-system.addEventListener("change", paint);
+system.addListener(paint);
 
 paint();
 poll();

@@ -21,14 +21,19 @@ function branches(parent, open) {
     missing > 0 && el("li.aside", `${missing} ${parent.below.length > 0 ? "more " : ""}not shown`));
 }
 
+/** Returns true if the registry holds more than the nodes that `quorate run` maintains. */
+export function hasUserNodes(read) {
+  return read.nodes.some((node) => node.depth === 1 && node.path !== "/quorate-run");
+}
+
 export function registry(read) {
-  if (!read || read.problem) return nothing(read?.problem ?? "Not loaded yet.");
+  if (!read || read.problem) return nothing(read ? read.problem : "Not loaded yet.");
   // The nodes are in depth-first order, so `line` holds the path from the root to the current node.
   const line = [];
   for (const node of read.nodes) {
     line[node.depth] = {...node, below: []};
-    line[node.depth - 1]?.below.push(line[node.depth]);
+    if (line[node.depth - 1]) line[node.depth - 1].below.push(line[node.depth]);
   }
-  if (!line[0]?.children) return nothing("The registry is empty.");
+  if (!line[0] || !line[0].children) return nothing("The registry is empty.");
   return branches(line[0], read.nodes.length <= few);
 }

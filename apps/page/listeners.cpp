@@ -1,0 +1,115 @@
+#include "apps/page/listeners.h"
+
+#include <arpa/inet.h>
+#include <strings.h>
+
+#include <cerrno>
+#include <charconv>
+#include <system_error>
+
+#include "apps/common/encoding.h"
+#include "support/address_lookup.h"
+
+namespace quorate::apps::page {
+
+namespace {
+
+std::string numeric_host(const addrinfo& where) {
+    char digits[NI_MAXHOST] = "";
+    getnameinfo(where.ai_addr, where.ai_addrlen, digits, sizeof digits, nullptr, 0, NI_NUMERICHOST);
+    return digits;
+}
+
+/// Adds a socket that listens on the numeric address `host` at `all.port`, and stores the port that
+/// it received. Returns 0, or errno if that fails.
+int add_listener(const std::string& host, Listeners& all) {
+    const support::AddressLookup lookup(host.c_str(), std::to_string(all.port).c_str(),
+                                        AI_NUMERICHOST);
+    if (!lookup) return EADDRNOTAVAIL;
+    const addrinfo& where = lookup.first();
+    Descriptor listener(socket(where.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    if (!listener) return errno;
+    const int fd = listener.get();
+    const int on = 1;
+    const int off = 0;
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (where.ai_family == AF_INET6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
+    sockaddr_in6 bound{};  // large enough for IPv4, whose port is at the same offset
+    socklen_t size = sizeof bound;
+    if (bind(fd, where.ai_addr, where.ai_addrlen) != 0 || listen(fd, SOMAXCONN) != 0 ||
+        getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) != 0) {
+        return errno;
+    }
+    all.sockets.push_back(std::move(listener));
+    all.port = ntohs(bound.sin6_port);
+    all.on_loopback = is_loopback(host);
+    return 0;
+}
+
+std::string explain_bind_error(int error) {
+    const std::string text = std::generic_category().message(error);
+    switch (error) {
+        case EADDRINUSE:
+            return text + "; stop the program that uses this port, or choose another port";
+        case EACCES:
+            return text + "; a port below 1024 needs root or CAP_NET_BIND_SERVICE";
+        case EADDRNOTAVAIL:
+            return text + "; no interface of this machine has that address";
+        case EAFNOSUPPORT:
+            return text + "; IPv6 is disabled on this machine, so use an IPv4 address";
+        default:
+            return text;
+    }
+}
+
+}  // namespace
+
+std::string without_brackets(const std::string& host) {
+    return host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
+}
+
+bool is_loopback(const std::string& host) {
+    in_addr four{};
+    if (inet_pton(AF_INET, host.c_str(), &four) == 1) return ntohl(four.s_addr) >> 24 == 127;
+    return without_brackets(host) == "::1" || host.starts_with("::ffff:127.");
+}
+
+Result<Listeners> listen_on(const std::string& address) {
+    Listeners all;
+    const std::size_t colon = address.rfind(':');
+    const std::string port = address.substr(colon + 1);
+    const auto [end, problem] = std::from_chars(port.data(), port.data() + port.size(), all.port);
+    all.host = address.starts_with("*:") ? "0.0.0.0" : address.substr(0, colon);
+    const std::string host = without_brackets(all.host);
+    if (colon == std::string::npos || host.empty() || address.find('/') != std::string::npos ||
+        (host == all.host && host.find(':') != std::string::npos) || problem != std::errc() ||
+        end != port.data() + port.size()) {
+        return Error{ErrorCode::bad_argument,
+                     "invalid --listen " + quoted(address) +
+                         ": expected HOST:PORT, such as 127.0.0.1:8800 or [::1]:8800"};
+    }
+    const auto cannot = [&address](const std::string& why) {
+        return Error{ErrorCode::cannot_bind, "cannot listen on " + address + " (--listen): " + why};
+    };
+
+    // Browsers and proxies try either address for localhost, whatever the hosts file contains.
+    const bool is_localhost = strcasecmp(host.c_str(), "localhost") == 0;
+    std::vector<std::string> candidates{"127.0.0.1", "::1"};
+    if (!is_localhost) {
+        const support::AddressLookup lookup(host.c_str(), nullptr);
+        if (!lookup) return cannot("cannot resolve " + quoted(host) + ": " + lookup.error());
+        candidates.clear();
+        for (const addrinfo* each : lookup.all()) candidates.push_back(numeric_host(*each));
+    }
+    int error = 0;
+    for (const std::string& candidate : candidates) {
+        error = add_listener(candidate, all);
+        if (error == 0 && !is_localhost) break;
+        if (error != 0 && error != EADDRNOTAVAIL && error != EAFNOSUPPORT)
+            return cannot(explain_bind_error(error));
+    }
+    if (all.sockets.empty()) return cannot(explain_bind_error(error));
+    return all;
+}
+
+}  // namespace quorate::apps::page

@@ -1,0 +1,31 @@
+// Opens the listening sockets of the page's web server.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "apps/common/descriptor.h"
+#include "quorate/result.h"
+
+namespace quorate::apps::page {
+
+struct Listeners {
+    std::vector<Descriptor> sockets;  ///< non-blocking, and all on the same port
+    std::string host;                 ///< the unresolved host, as it appears in a URL
+    std::uint16_t port = 0;
+    bool on_loopback = false;
+};
+
+/// Listens on `address`, which is HOST:PORT. Port 0 picks a free port. The host * means all IPv4
+/// addresses, [::] means all addresses, and localhost means both 127.0.0.1 and ::1. Any other name
+/// means its first local address, and its lookup blocks. Errors: bad_argument and cannot_bind,
+/// whose messages name the option --listen.
+Result<Listeners> listen_on(const std::string& address);
+
+/// Returns true if `host` is a numeric loopback address, with or without brackets.
+bool is_loopback(const std::string& host);
+/// Returns an IPv6 address without its brackets, and any other host unchanged.
+std::string without_brackets(const std::string& host);
+
+}  // namespace quorate::apps::page
