@@ -38,6 +38,7 @@ constexpr Duration longest_demotion = 1h;
 constexpr Duration healthy_activation = 1min;
 
 constexpr const char* hook_failure = "the --on-active command failed";
+constexpr const char* unread_line = "the program has not read QUORATE_FD";
 
 }  // namespace
 
@@ -48,6 +49,10 @@ Candidacy::Candidacy(const Options& options) : options_(options) {
 void Candidacy::program_started(Duration now) {
     started_at_ = now;
     readiness_ = Readiness::loading;
+    // Only a new failure may begin a probation. Otherwise a repaired member would lose its priority
+    // with each start, and two members could preempt each other in a loop.
+    if (is_on_probation(now))
+        probation_until_ = now + std::min(2 * last_run_ + between_starts, longest_probation);
 }
 
 void Candidacy::program_ended(Duration now, ProgramEnd end, int status) {
@@ -69,19 +74,25 @@ void Candidacy::program_ended(Duration now, ProgramEnd end, int status) {
                                         : Cause::crash,
                 last_exit_};
     // A program that worked until it finished or was killed is likely to work again, so a back-off
-    // would only lengthen the next gap.
+    // would only lengthen the next gap. Repeated hangs count as failures all the same, but the
+    // watchdog's timeout already limits their rate.
     const bool killed =
         WIFSIGNALED(status) && (WTERMSIG(status) == SIGKILL || WTERMSIG(status) == SIGTERM);
     const bool worked = was_up && now - started_at >= between_starts && (succeeded || killed);
     hook_failed_ = false;
-    back_off(now, started_at, !worked);
+    count_failure(now, started_at, !worked || end == ProgramEnd::hung);
+    if (!worked) back_off(started_at);
 }
 
-void Candidacy::back_off(Duration now, Duration began_at, bool counts) {
+void Candidacy::count_failure(Duration now, Duration began_at, bool counts) {
     last_run_ = now - began_at;
     if (last_run_ >= stable_run || now - failed_at_ >= stable_pause) failures_ = 0;
     failures_ = counts ? std::min(failures_ + 1, 16) : 0;
     failed_at_ = now;
+    probation_until_ = failures_ >= 2 ? now + longest_probation : Duration{};
+}
+
+void Candidacy::back_off(Duration began_at) {
     const Duration interval = between_starts * (1 << std::max(failures_ - 2, 0));
     rests_until_ = std::max(rests_until_, began_at + std::min(interval, longest_back_off));
 }
@@ -96,7 +107,8 @@ Ending Candidacy::activation_failed(Duration now, Duration heartbeat) {
     if (!failure_) {
         hook_failed_ = true;
         failure_ = {Cause::crash, hook_failure};
-        back_off(now, activated_at_, true);
+        count_failure(now, activated_at_, true);
+        back_off(activated_at_);
     }
     rests_until_ = std::max(rests_until_, now + heartbeat);
     if (now - activated_at_ >= healthy_activation) demoted_for_ = {};
@@ -110,24 +122,16 @@ bool Candidacy::is_eligible(Duration now) const {
     return is_loaded && is_healthy() && !in_maintenance_ && now >= rests_until_;
 }
 
-std::optional<Ending> Candidacy::reason_to_stop() const {
+std::optional<Ending> Candidacy::reason_to_stop(bool standby_is_ready) const {
     if (in_maintenance_) return Ending{Cause::planned, "maintenance"};
     if (!is_healthy()) return Ending{Cause::unhealthy, health_problem_.value_or("")};
+    if (is_unconfirmed() && standby_is_ready) return Ending{Cause::unhealthy, unread_line};
     return std::nullopt;
 }
 
 std::uint8_t Candidacy::priority(Duration now) const {
-    const bool is_doubtful =
-        now < demoted_until_ || readiness_ == Readiness::assumed || is_on_probation(now);
+    const bool is_doubtful = now < demoted_until_ || is_unconfirmed() || is_on_probation(now);
     return is_doubtful ? std::min(options_.priority, priority_of_run) : options_.priority;
-}
-
-/// Returns true after repeated failures, until the program has run twice as long as it did before
-/// the latest one. A cold standby cannot show that, so its probation simply expires.
-bool Candidacy::is_on_probation(Duration now) const {
-    if (failures_ < 2 || now - failed_at_ >= stable_pause) return false;
-    if (!started_at_) return now < failed_at_ + longest_probation;
-    return now < *started_at_ + std::min(2 * last_run_ + between_starts, longest_probation);
 }
 
 standby::ProgramStatus Candidacy::status(Duration now, Phase phase) const {
@@ -135,7 +139,8 @@ standby::ProgramStatus Candidacy::status(Duration now, Phase phase) const {
         return standby::ProgramStatus{state, restarts_, last_exit_, std::move(reason),
                                       options_.preempt_after};
     };
-    const bool may_act = phase == Phase::activating || phase == Phase::active;
+    const bool may_act =
+        phase == Phase::activating || phase == Phase::active || phase == Phase::stopping;
     if (in_maintenance_ && !may_act && phase != Phase::cleaning_up)
         return with(ProgramState::maintenance);
     if (is_on_probation(now))
@@ -146,13 +151,13 @@ standby::ProgramStatus Candidacy::status(Duration now, Phase phase) const {
         return with(ProgramState::failed, *health_problem_);
     if (started_at_ && readiness_ == Readiness::loading)
         return with(ProgramState::starting, "the program is loading");
+    if (is_unconfirmed()) return with(ProgramState::starting, unread_line);
     if (phase == Phase::active) return with(ProgramState::active);
+    if (phase == Phase::stopping) return with(ProgramState::active, "the program is stopping");
     if (failure_ && !started_at_ && now < rests_until_)
         return with(ProgramState::failed, hook_failed_ ? hook_failure : "the program has ended");
     if (phase == Phase::cleaning_up || (options_.warm && !started_at_))
         return with(ProgramState::starting, "returning to standby");
-    if (readiness_ == Readiness::assumed)
-        return with(ProgramState::starting, "the program has not read QUORATE_FD");
     if (!health_problem_) return with(ProgramState::starting, "waiting for the health check");
     if (phase == Phase::no_quorum) return with(ProgramState::starting, "the member has no quorum");
     return with(ProgramState::ready);

@@ -52,7 +52,7 @@ public:
 
     bool is_eligible(Duration now) const;
     /// Returns why an active program must stop although the lease is valid, or nullopt.
-    std::optional<Ending> reason_to_stop() const;
+    std::optional<Ending> reason_to_stop(bool standby_is_ready) const;
     std::uint8_t priority(Duration now) const;
     /// Returns the earliest time at which the program may start again.
     Duration rests_until() const { return rests_until_; }
@@ -63,13 +63,18 @@ public:
         idle,
         activating,  ///< the --on-active command runs
         active,
+        stopping,     ///< a planned stop has begun, but the program may still act
         cleaning_up,  ///< the guard is starting, or the --on-standby command runs
     };
     standby::ProgramStatus status(Duration now, Phase phase) const;
 
 private:
-    void back_off(Duration now, Duration began_at, bool counts);
-    bool is_on_probation(Duration now) const;
+    void count_failure(Duration now, Duration began_at, bool counts);
+    void back_off(Duration began_at);
+    /// Returns true after repeated failures, until the program has run twice as long as it did
+    /// before the latest one. A cold standby cannot show that, so its probation simply expires.
+    bool is_on_probation(Duration now) const { return now < probation_until_; }
+    bool is_unconfirmed() const { return readiness_ == Readiness::assumed; }
     bool is_healthy() const { return health_problem_ && health_problem_->empty(); }
 
     const Options options_;
@@ -88,6 +93,7 @@ private:
     Duration failed_at_{};
     Duration last_run_{};       ///< how long the program or hook ran before the latest failure
     bool hook_failed_ = false;  ///< the latest failure was that of --on-active
+    Duration probation_until_{};
     Duration rests_until_{};
     Duration demoted_for_{};
     Duration demoted_until_{};

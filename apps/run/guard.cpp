@@ -94,7 +94,8 @@ private:
         if (prepared && may_act()) act();
         // The activation failed if it ended while the program was still allowed to act.
         const bool failed = may_act();
-        if (lease_is_lost() || (failed && !(program_ && program_->status == 0))) reset_on_close();
+        if (lease_is_lost() || discards_data_ || (failed && !(program_ && program_->status == 0)))
+            reset_on_close();
         if (!prepared || !program_ || program_->status) {
             end_everything();
         } else if (!plan_.warm || !stands_down()) {
@@ -384,7 +385,7 @@ private:
         switch (order.kind) {
             case GuardOrder::Kind::begin:
                 next_activation_ = order;
-                revoked_ = hands_over_ = stops_ = false;
+                revoked_ = hands_over_ = stops_ = discards_data_ = false;
                 plan_.member = order.member.hex();
                 if (order.endpoint.front() != 0) plan_.endpoint = order.endpoint.data();
                 [[fallthrough]];
@@ -401,6 +402,7 @@ private:
                 return;
             case GuardOrder::Kind::stop:
                 stops_ = true;
+                discards_data_ = order.discards_data;
                 return;
             case GuardOrder::Kind::start:
                 wants_program_ = !program_;
@@ -469,6 +471,7 @@ private:
     bool revoked_ = false;
     bool hands_over_ = false;
     bool stops_ = false;
+    bool discards_data_ = false;
     bool exits_ = false;
     bool wants_program_ = false;
 

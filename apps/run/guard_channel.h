@@ -102,6 +102,7 @@ struct GuardOrder {
     /// Empty if it does not fit (a long host name); the guard then keeps the previous endpoint.
     std::array<char, 64> endpoint = {};
     int signal = 0;
+    bool discards_data = false;  ///< for `stop`: discard the program's unacknowledged TCP data
 };
 
 /// Whether a running program can act.

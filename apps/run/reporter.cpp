@@ -54,6 +54,10 @@ Duration Reporter::next_update_at() const {
     return std::min(changed_at_ + settling_time, *unpublished_since_ + longest_settling);
 }
 
+bool Reporter::standby_is_ready() const {
+    return !assessment_.ready.empty();
+}
+
 bool Reporter::redundancy_has_changed(Duration now) {
     was_good_ |= assessment_.redundancy == Redundancy::good;
     if (assessment_.redundancy == alerted_) differs_since_ = now;

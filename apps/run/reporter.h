@@ -22,6 +22,8 @@ public:
                                               const GroupStatus& status);
     /// Returns the time by which update() must be called again, or Duration::max().
     Duration next_update_at() const;
+    /// Returns true if the latest assessment found a member that is ready to take over.
+    bool standby_is_ready() const;
 
 private:
     void show_metrics(const std::string& group) const;

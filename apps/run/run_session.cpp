@@ -223,10 +223,10 @@ void RunSession::reap_orphans() {
 
 /// Handles TCP data that the stopped program sent and its peers have not acknowledged. After a
 /// planned stop (a leadership transfer, a shutdown or exit status 0), the kernel may keep sending
-/// the data, and finish_draining() decides whether to discard it. After any other stop, the data is
-/// discarded at once.
+/// the data, and finish_draining() decides whether to discard it. After any other stop, including a
+/// failed health check, the data is discarded at once.
 void RunSession::begin_draining() {
-    if (hands_over_ || planned_ || exits_ || program_succeeded_) {
+    if (!discards_data_ && (hands_over_ || planned_ || exits_ || program_succeeded_)) {
         draining_ = granted_.until;
     } else {
         connections_.reset();
@@ -293,6 +293,7 @@ void RunSession::take_end(const GuardReport& report) {
                                                    : Json{{"signal", WTERMSIG(status)}});
     program_ = 0;
     program_succeeded_ = status == 0;
+    discards_data_ |= report.end != ProgramEnd::requested && status != 0;
     candidacy_.program_ended(boot_time(), report.end, status);
     if (report.end == ProgramEnd::daemonized) {
         output_.complain(
@@ -383,7 +384,7 @@ void RunSession::begin_activation(Duration now, const GroupStatus& status, Durat
     }
     guard_->send_message(granted_);
     connections_.start(guard_pid_);
-    hands_over_ = program_succeeded_ = false;
+    hands_over_ = program_succeeded_ = discards_data_ = false;
     is_activating_ = true;
     planned_.reset();
     candidacy_.activation_began(now);
@@ -408,10 +409,13 @@ void RunSession::renew_activation(Duration now, const GroupStatus& status, Durat
     guard_->send_message(granted_);
     if (!goes_on) state_ = LeaseState::revoked;
     if (!goes_on || planned_ || !(is_active_ || is_activating_)) return;
-    planned_ = candidacy_.reason_to_stop();
+    planned_ = candidacy_.reason_to_stop(reporter_.standby_is_ready());
     if (!planned_) planned_ = succession_->reason_to_hand_over(now, status);
     if (!planned_) return;
-    guard_->send_message(GuardOrder{GuardOrder::Kind::stop});
+    // An unhealthy member may have lost its path to the device, so its data could arrive late.
+    discards_data_ |= planned_->cause == standby::Cause::unhealthy;
+    guard_->send_message(
+        GuardOrder{.kind = GuardOrder::Kind::stop, .discards_data = discards_data_});
     output_.write(plan_.group, {{"event", "hand_over"},
                                 {"cause", to_string(planned_->cause)},
                                 {"detail", planned_->detail}});
@@ -422,7 +426,8 @@ void RunSession::report_status(Duration now, const GroupStatus& status) {
     const bool cleans_up =
         may_act() || state_ == LeaseState::released || state_ == LeaseState::no_guard || exits_;
     const bool has_joined = std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
-    const Phase phase = is_active_                    ? Phase::active
+    const Phase phase = is_active_ && planned_        ? Phase::stopping
+                        : is_active_                  ? Phase::active
                         : is_activating_              ? Phase::activating
                         : cleans_up                   ? Phase::cleaning_up
                         : status.quorum && has_joined ? Phase::idle

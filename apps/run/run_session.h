@@ -112,6 +112,7 @@ private:
     bool exits_ = false;
     bool hands_over_ = false;         ///< this activation ends by a planned leadership transfer
     bool program_succeeded_ = false;  ///< the program exited with status 0 in this activation
+    bool discards_data_ = false;      ///< the program or the health check failed in this activation
 
     /// The lease expiry at the time of a planned stop of the program. It is set only while the
     /// member waits for the program's TCP data to be acknowledged (finish_draining()). The guard's

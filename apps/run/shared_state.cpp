@@ -89,15 +89,36 @@ bool SharedState::read(KnownNode& node) {
     return true;
 }
 
+/// After a reset, a member that has just started may create the history before this member restores
+/// it. The remembered entries of earlier epochs then go in front of the new ones.
+void SharedState::read_history() {
+    if (!read(history_node_)) return;
+    const standby::Switchovers stored = standby::decode_switchovers(history_node_.data);
+    standby::Switchovers merged = std::exchange(history_, stored);
+    const auto has_remembered_epoch = [&](const standby::Switchover& entry) {
+        return entry.token.epoch == merged.front().token.epoch;
+    };
+    history_is_incomplete_ = !stored.empty() && !merged.empty() &&
+                             stored.front().cause == Cause::start &&
+                             std::ranges::none_of(stored, has_remembered_epoch);
+    if (!history_is_incomplete_) return;
+    std::erase_if(merged, [&](const standby::Switchover& entry) {
+        return entry.token.epoch == stored.front().token.epoch;
+    });
+    for (const standby::Switchover& entry : stored) standby::append(merged, entry);
+    history_node_.data = standby::encode(merged);
+    history_ = std::move(merged);
+}
+
 void SharedState::update(Duration now, const GroupStatus& status) {
     if (read(control_node_)) control_ = standby::decode_control(control_node_.data);
-    read(history_node_);
+    read_history();
     if (is_writing_ || now < next_write_at_ || !status.quorum || !status.leader) return;
     if (!control_node_.version && control_ != standby::Control{}) {
         write(control_node_, control_node_.data);
     } else if (withdrawn_revision_ == control_revision() && !control_.chosen.empty()) {
         write(control_node_, standby::encode(standby::Control{control_.maintenance}));
-    } else if (!history_node_.version && !history_node_.data.empty()) {
+    } else if (history_is_incomplete_ || (!history_node_.version && !history_.empty())) {
         write(history_node_, history_node_.data);
     } else if (!unrecorded_.empty() && now >= unrecorded_.front().due) {
         write_activation();
@@ -105,7 +126,7 @@ void SharedState::update(Duration now, const GroupStatus& status) {
 }
 
 void SharedState::write_activation() {
-    standby::Switchovers history = standby::decode_switchovers(history_node_.data);
+    standby::Switchovers history = history_;
     standby::Switchover entry = unrecorded_.front().entry;
     entry.cause = Cause::start;
     if (!history.empty()) {

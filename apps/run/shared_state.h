@@ -51,6 +51,7 @@ private:
     };
 
     bool read(KnownNode& node);
+    void read_history();
     void write(const KnownNode& node, std::string data, std::function<void()> on_success = {});
     void write_activation();
     void remember(FencingToken token, const Ending& ending, bool overwrites);
@@ -60,6 +61,8 @@ private:
     KnownNode control_node_{standby::control_path};
     KnownNode history_node_{standby::switchovers_path};
     standby::Control control_;
+    standby::Switchovers history_;
+    bool history_is_incomplete_ = false;  ///< the stored node lacks older entries of `history_`
     std::optional<std::uint64_t> withdrawn_revision_;
 
     std::optional<FencingToken> leadership_;  ///< the token of the latest known leader

@@ -87,6 +87,10 @@ private:
         const auto program = program_of(name);
         return program && program->state == state;
     }
+    /// Returns true if the member's program is active, and no planned stop has begun.
+    bool stays_active(const std::string& name) const {
+        return is(name, ProgramState::active) && program_of(name)->reason.empty();
+    }
     void require_program(const std::string& name) const;
     std::string describe(const std::string& name) const;
     std::string describe_all() const;
@@ -170,7 +174,7 @@ std::string Steering::choose_target(const Control& control) const {
     require_program(name);
     if (control.maintenance.contains(name))
         throw Refusal{name + " is in maintenance: run quorate maintenance off first"};
-    if (!is(name, ProgramState::ready) && !is(name, ProgramState::active))
+    if (!is(name, ProgramState::ready) && !stays_active(name))
         throw Refusal{"the standby is not ready: " + describe(name)};
     return name;
 }
@@ -189,7 +193,7 @@ void Steering::switch_over() {
     };
     const bool ended = await([&] {
         if (has_failed()) return true;
-        if (is(target, ProgramState::active)) {
+        if (stays_active(target)) {
             if (!active_since) active_since = Clock::now();
             return Clock::now() >= *active_since + confirmation_time;
         }
@@ -197,8 +201,7 @@ void Steering::switch_over() {
         is_withdrawn = read_control().control.chosen != target;
         return is_withdrawn;
     });
-    if (!has_failed() && is(target, ProgramState::active))
-        return print(target, target + " is active");
+    if (!has_failed() && stays_active(target)) return print(target, target + " is active");
     if (!is_withdrawn) {
         change_control([&](Control& control) {
             if (control.chosen == target) control.chosen.clear();
@@ -217,6 +220,11 @@ void Steering::set_maintenance(const std::string& name, bool on) {
                       " (add --absent if it is switched off): " + describe_all()};
     }
     if (!is_known && !(is_absent && on)) require_program(name);
+    // Check before the order, because no member is ready or active during a hand-over.
+    const bool has_other = std::ranges::any_of(status_.members, [&](const MemberInfo& member) {
+        return member.name != name &&
+               (is(member.name, ProgramState::ready) || stays_active(member.name));
+    });
     change_control([&](Control& control) {
         on ? void(control.maintenance.insert(name)) : void(control.maintenance.erase(name));
     });
@@ -228,13 +236,9 @@ void Steering::set_maintenance(const std::string& name, bool on) {
         throw Refusal{"the order is stored, but is not in effect after --wait-ms: " +
                       describe(name)};
     print(name, name + (on ? " is in maintenance" : " is no longer in maintenance"));
-    const bool has_other = std::ranges::any_of(status_.members, [&](const MemberInfo& member) {
-        const auto program = standby::published_program(member);
-        return program && program->state != ProgramState::maintenance &&
-               program->state != ProgramState::failed;
-    });
     if (on && !has_other)
-        complain("maintenance", "warning: no member can run the program: " + describe_all());
+        complain("maintenance",
+                 "warning: no other member is ready to run the program: " + describe_all());
 }
 
 void Steering::print(const std::string& name, const std::string& text) const {

@@ -112,6 +112,17 @@ TEST_F(RunConnections, DiscardsWriteOfHungProgram) {
     expect_discarded();
 }
 
+/// The host stays connected to the group, and only the device has stopped reading.
+TEST_F(RunConnections, DiscardsWriteAfterHealthCheckFails) {
+    const std::string sick = scratch_.path + "/sick";
+    start("stay", "", "--health-interval 50 --health-check '[ ! -e " + sick + " ]'");
+    ASSERT_GT(write(), 0);
+    std::ofstream(sick).close();
+    ASSERT_TRUE(await_successor());
+    device_->write_line("read");
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, " bytes, reset", read_device());
+}
+
 TEST_F(RunConnections, DiscardsWriteAfterMemberIsKilled) {
     start("stay", without_capabilities);
     expect_discarded([&] { run_->kill(); });

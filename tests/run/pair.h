@@ -42,6 +42,7 @@ protected:
         start("anna", anna, program);
         ASSERT_TRUE(becomes("anna", "active"));
         start("bert", bert, program);
+        ASSERT_TRUE(becomes("bert", "ready"));
         ASSERT_TRUE(eventually([&] { return redundancy() == "good"; }));
     }
     Process& member(const std::string& name) { return *members_.at(name); }

@@ -34,8 +34,13 @@ TEST_F(PlannedStop, WaitsForProgramAndHookWhenPreempted) {
 
 TEST_F(PlannedStop, WaitsForWarmProgramToReadItsLine) {
     start_pair("--warm", "--warm", R"(while read -r word rest <&$QUORATE_FD; do
-        echo "$name $word" >>$dir/log; [ $word = standby ] || sleep 2; done)");
-    ASSERT_EQ(command({"switchover"}).status, 0);
+        echo "$name $word" >>$dir/log; [ $word = standby ] && continue
+        until [ -e $dir/free ]; do sleep 0.02; done; done)");
+    Process switching({"switchover", "--connect", third()});
+    ASSERT_FALSE(member("anna").await_event("hand_over").is_null());
+    EXPECT_FALSE(member("anna").await_error("did not read", Duration(1000)));
+    touch("free");
+    ASSERT_EQ(switching.await_exit(), 0);
     EXPECT_TRUE(log_until("bert active").ends_with("anna standby\nbert active\n"));
     EXPECT_EQ(listed("anna")["restarts"], 0);
     EXPECT_FALSE(member("anna").await_error("did not read", Duration(1)));

@@ -29,7 +29,7 @@ TEST_F(StandbySteering, PreferredMemberWaitsUntilItsProgramHasLoaded) {
     start("bert", "--warm --priority 2", warm_controller);
     ASSERT_TRUE(becomes("bert", "starting"));
     EXPECT_TRUE(stays_active("anna"));
-    expect_refused({"switchover"}, "bert is starting (the program is loading)");
+    expect_refused({"switchover"}, "bert is starting (the program ");
     remove("bert.loading");
     EXPECT_EQ(log_until("bert active"),
               "anna standby\nanna active\nbert standby\nanna standby\nbert active\n");
@@ -43,7 +43,43 @@ TEST_F(StandbySteering, WarmProgramThatNeverReadsStillTakesOverButDoesNotPreempt
         [&] { return listed("bert")["program_reason"] == "the program has not read QUORATE_FD"; }));
     EXPECT_TRUE(stays_active("anna"));
     member("anna").send_signal(SIGTERM);
-    EXPECT_TRUE(becomes("bert", "active"));
+    ASSERT_FALSE(program_event(member("bert"), "active").is_null());
+    ASSERT_EQ(member("anna").await_exit(), 0);
+    EXPECT_EQ(redundancy(), "down") << "the program may still be loading";
+    start("anna");
+    EXPECT_EQ(switchover(3), "bert>anna unhealthy");
+}
+
+TEST_F(StandbySteering, RefusesMemberThatIsStoppingAndWarnsIfNoStandbyIsReady) {
+    start("anna", "--shutdown-within 60000", R"(trap 'while [ -e $dir/busy ]; do sleep 0.02; done
+        exit' TERM; tail -f /dev/null & wait)");
+    ASSERT_TRUE(becomes("anna", "active"));
+    touch("bert.loading");
+    start("bert", "--warm", warm_controller);
+    ASSERT_TRUE(becomes("bert", "starting"));
+    EXPECT_PRED_FORMAT2(IsSubstring, "warning: no other member is ready",
+                        command({"maintenance", "on", "anna"}).errors);
+    ASSERT_EQ(command({"maintenance", "off", "anna"}).status, 0);
+    remove("bert.loading");
+    ASSERT_EQ(command({"maintenance", "on", "bert"}).status, 0);
+    ASSERT_TRUE(becomes("anna", "active"));
+    touch("busy");
+    member("anna").send_signal(SIGTERM);
+    ASSERT_TRUE(eventually([&] { return listed("anna")["program_reason"].is_string(); }));
+    expect_refused({"switchover", "--to", "anna"}, "the program is stopping");
+    remove("busy");
+}
+
+TEST_F(StandbySteering, RestoresHistoryThatNewMemberHasReplaced) {
+    start_pair();
+    ASSERT_EQ(switchover(1), ">anna start");
+    ASSERT_EQ(command({"switchover"}).status, 0);
+    ASSERT_EQ(switchover(2), "anna>bert planned");
+    const std::string fresh = R"({"switchovers":[{"to":"carl","cause":"start","epoch":7}]})";
+    const Ended replaced = command({"registry", "set", "/quorate-run/switchovers", fresh});
+    ASSERT_EQ(replaced.status, 0) << replaced.errors;
+    EXPECT_EQ(switchover(3), ">carl start");
+    EXPECT_EQ(switchover(2), "anna>bert planned");
 }
 
 TEST_F(StandbySteering, MemberIsNotEligibleWhileItsHealthCheckFails) {

@@ -155,16 +155,14 @@ private:
                 start(standby);
                 return "standby killed";
             case 12:
-                if (!order(standby, "switchover --to " + name_of(standby))) return "";
+                order(standby, "switchover --to " + name_of(standby));
                 await_successor();
                 return "switchover";
             case 13:
-                if (!order(standby, "maintenance on " + name_of(turn.host))) return "";
+                order(standby, "maintenance on " + name_of(turn.host));
                 await_successor();
                 start(turn.host);
-                Plant::await("the end of maintenance", [&] {
-                    return order(standby, "maintenance off " + name_of(turn.host));
-                });
+                order(standby, "maintenance off " + name_of(turn.host));
                 return "maintenance with restart";
             case 14: {
                 const Process command = begin_order(standby, "switchover");
@@ -198,9 +196,11 @@ private:
         return plant_.run(host, "'" QUORATE_EXECUTABLE "' " + command + " --json --connect " +
                                     plant_.endpoint(host) + " 2>&1");
     }
-    /// Runs an operator's command on `host`. Returns false if it is refused.
-    bool order(std::size_t host, const std::string& command) const {
-        return begin_order(host, command).next_line(30s).starts_with('{');
+    /// Runs an operator's command on `host`. Repeats it until it succeeds, because a member may
+    /// still be recovering from the previous fault.
+    void order(std::size_t host, const std::string& command) const {
+        Plant::await("a successful order",
+                     [&] { return begin_order(host, command).next_line(30s).starts_with('{'); });
     }
 
     /// The fault lasts until another controller has acted for a while.

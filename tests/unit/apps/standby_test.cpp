@@ -93,6 +93,31 @@ TEST(Candidacy, BacksOffToFourSecondsAndResetsAfterStableRun) {
     EXPECT_EQ(rest_after(candidacy, now, {}, SIGSEGV), 250ms);
 }
 
+TEST(Candidacy, KeepsPriorityWhenRepairedProgramStarts) {
+    Candidacy candidacy({.priority = 3});
+    Duration now = 1h;
+    for (int round = 0; round < 2; ++round) rest_after(candidacy, now, {}, SIGSEGV);
+    now += 30s;
+    candidacy.activation_began(now);
+    candidacy.program_started(now);
+    candidacy.set_readiness(Readiness::confirmed);
+    EXPECT_EQ(candidacy.priority(now), 3);
+    EXPECT_EQ(candidacy.status(now, Candidacy::Phase::active).state, ProgramState::active);
+}
+
+TEST(Candidacy, ReportsHangLoopAsFailed) {
+    Candidacy candidacy({});
+    Duration now = 1h;
+    for (int round = 0; round < 5; ++round) {
+        candidacy.program_started(now);
+        candidacy.set_readiness(Readiness::confirmed);
+        now += 1s;
+        EXPECT_EQ(candidacy.status(now, Candidacy::Phase::active).state,
+                  round < 2 ? ProgramState::active : ProgramState::failed);
+        candidacy.program_ended(now, ProgramEnd::hung, SIGKILL);
+    }
+}
+
 TEST(Candidacy, DoesNotBackOffFromWorkingProgramThatIsKilled) {
     Candidacy candidacy({});
     Duration now = 1h;
