@@ -68,7 +68,20 @@ public:
     }
 
 private:
-    void expect_request() { parser_.emplace().header_limit(max_header_bytes); }
+    void expect_request() {
+        parser_.emplace().header_limit(max_header_bytes);
+        header_bytes_ = 0;
+    }
+
+    /// Returns the path of a request's target. Collapses repeated slashes, which a proxy produces
+    /// when it removes a prefix.
+    static std::string path_of(const std::string& target) {
+        std::string path;
+        for (const char letter : target.substr(0, target.find('?'))) {
+            if (letter != '/' || !path.ends_with('/')) path += letter;
+        }
+        return path;
+    }
 
     bool receive() {
         std::array<char, 4096> bytes;
@@ -80,7 +93,11 @@ private:
 
     void parse(const HttpServer::Handler& handler) {
         boost::beast::error_code error;
-        input_.erase(0, parser_->put(boost::asio::buffer(input_), error));
+        const std::size_t parsed = parser_->put(boost::asio::buffer(input_), error);
+        input_.erase(0, parsed);
+        // The parser applies its limit to each call, not to the whole request.
+        header_bytes_ += parsed;
+        if (header_bytes_ > max_header_bytes) error = http::error::header_limit;
         if (error == http::error::need_more) return;
         if (error) {
             is_closing_ = true;
@@ -92,7 +109,7 @@ private:
         // The server reads no body, so it cannot find the request that follows one.
         is_closing_ = !parser_->is_done() || !request.keep_alive();
         queue(handler({.method = std::string(request.method_string()),
-                       .path = target.substr(0, target.find('?')),
+                       .path = path_of(target),
                        .host = std::string(request[http::field::host]),
                        .if_none_match = std::string(request[http::field::if_none_match])}),
               request.method() == http::verb::head);
@@ -125,8 +142,9 @@ private:
 
     const Descriptor socket_;
     std::optional<http::request_parser<http::empty_body>> parser_;
-    std::string input_;   ///< received, and not yet consumed by `parser_`
-    std::string output_;  ///< the unsent part of a response
+    std::string input_;             ///< received, and not yet consumed by `parser_`
+    std::string output_;            ///< the unsent part of a response
+    std::size_t header_bytes_ = 0;  ///< how much of the current request `parser_` has consumed
     bool has_pipelined_ = false;
     bool is_closing_ = false;
     Clock::time_point idle_since_ = Clock::now();

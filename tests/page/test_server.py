@@ -145,6 +145,20 @@ def test_rejects_invalid_requests_and_closes_the_connection(plant: Plant, ada: M
     assert page.request("/data", Cookie="x" * 16000)[0].status == 200
 
 
+def test_limits_headers_that_consist_of_many_fields(plant: Plant, ada: Member) -> None:
+    # The server reads 4096 bytes at a time, and each read ends one byte into the next field.
+    fields = b"GET / HTTP/1.1\r\nA: ".ljust(4093, b"x") + b"\r\nA" + (b": ".ljust(4093, b"x") + b"\r\nA") * 12
+    with connect(plant.page()) as client:
+        client.sendall(fields + b": x\r\nHost: localhost\r\n\r\n")
+        assert client.recv(12) == b"HTTP/1.1 431"
+
+
+def test_accepts_repeated_slashes_from_a_proxy(plant: Plant, ada: Member) -> None:
+    with connect(plant.page()) as client:
+        client.sendall(GET.replace(b"/data", b"//data"))
+        assert client.recv(12) == b"HTTP/1.1 200"
+
+
 @needs_ipv6
 @pytest.mark.parametrize("host, reachable_at", [("[::1]", ["[::1]"]), ("localhost", ["[::1]", "127.0.0.1"]),
                                                 ("[::]", ["[::1]", "127.0.0.1"])])
