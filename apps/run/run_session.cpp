@@ -311,10 +311,13 @@ void RunSession::take_release(bool failed) {
     Ending ending{standby::Cause::partition, "the member lost its lease"};
     if (failed) {
         ending = candidacy_.activation_failed(boot_time(), timing_.heartbeat);
-    } else if (planned_ || hands_over_) {
-        ending = planned_.value_or(Ending{standby::Cause::planned, "leadership transfer"});
+    } else if (planned_) {
+        ending = *planned_;
     }
-    shared_->announce({granted_.epoch, granted_.term}, ending);
+    // A lease also ends early if the followers die, which at first looks like a transfer. The next
+    // election then shows the cause.
+    if (failed || planned_ || !hands_over_)
+        shared_->announce({granted_.epoch, granted_.term}, ending);
     is_activating_ = false;
     state_ = LeaseState::released;
     decline();
