@@ -160,6 +160,8 @@ standby::ProgramStatus Candidacy::status(Duration now, Phase phase) const {
         return with(ProgramState::starting, "returning to standby");
     if (!health_problem_) return with(ProgramState::starting, "waiting for the health check");
     if (phase == Phase::no_quorum) return with(ProgramState::starting, "the member has no quorum");
+    if (phase == Phase::awaiting_orders)
+        return with(ProgramState::starting, "the group is new: waiting for maintenance orders");
     return with(ProgramState::ready);
 }
 

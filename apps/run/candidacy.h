@@ -60,6 +60,7 @@ public:
     /// What the member is doing, apart from the state of its program.
     enum class Phase : std::uint8_t {
         no_quorum,
+        awaiting_orders,  ///< see SharedState::awaits_orders()
         idle,
         activating,  ///< the --on-active command runs
         active,

@@ -43,7 +43,7 @@ RunSession::RunSession(const RunCommandOptions& options, Coordinator& coordinato
 
 std::optional<Error> RunSession::join() {
     if (auto problem = groups_.join_all()) return problem;
-    succession_.emplace(shared_.emplace(session().group()));
+    succession_.emplace(shared_.emplace(session().group(), session().options().spec));
     return std::nullopt;
 }
 
@@ -348,7 +348,7 @@ void RunSession::follow_group() {
         if (state_ == LeaseState::granted) {
             renew_activation(now, status, left);
         } else if (state_ == LeaseState::ready && !exits_ && status.lease &&
-                   left > plan_.stop_within) {
+                   left > plan_.stop_within && !shared_->awaits_orders()) {
             begin_activation(now, status, left);
         }
     }
@@ -429,12 +429,13 @@ void RunSession::report_status(Duration now, const GroupStatus& status) {
     const bool cleans_up =
         may_act() || state_ == LeaseState::released || state_ == LeaseState::no_guard || exits_;
     const bool has_joined = std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
-    const Phase phase = is_active_ && planned_        ? Phase::stopping
-                        : is_active_                  ? Phase::active
-                        : is_activating_              ? Phase::activating
-                        : cleans_up                   ? Phase::cleaning_up
-                        : status.quorum && has_joined ? Phase::idle
-                                                      : Phase::no_quorum;
+    const Phase phase = is_active_ && planned_          ? Phase::stopping
+                        : is_active_                    ? Phase::active
+                        : is_activating_                ? Phase::activating
+                        : cleans_up                     ? Phase::cleaning_up
+                        : !status.quorum || !has_joined ? Phase::no_quorum
+                        : shared_->awaits_orders()      ? Phase::awaiting_orders
+                                                        : Phase::idle;
     auto changed = reporter_.update(now, candidacy_.status(now, phase), status);
     if (!changed || exits_) return;
     Json line{{"event", "redundancy"}, {"state", to_string(changed->redundancy)}};

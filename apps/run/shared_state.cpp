@@ -13,6 +13,9 @@ constexpr const char* ending_topic = "quorate.run.ended";
 /// the program's start.
 constexpr Duration before_recording = 20ms;
 constexpr Duration before_retry = 200ms;
+/// The time that a running member gets to find a new group, join it and restore the orders. It
+/// covers a repeated connection attempt and a repeated write.
+constexpr Duration time_to_restore = 2s;
 constexpr std::size_t kept_endings = 256;
 
 /// Infers why a leadership ended, for a leader that could not announce the reason.
@@ -31,7 +34,8 @@ Ending ending_by(ElectionTrigger trigger) {
 
 }  // namespace
 
-SharedState::SharedState(Group& group) : group_(group) {
+SharedState::SharedState(Group& group, const GroupSpec& spec)
+    : group_(group), awaits_orders_(!spec.durable && spec.size > 1) {
     (void)group_.subscribe(ending_topic);
 }
 
@@ -110,9 +114,24 @@ void SharedState::read_history() {
     history_ = std::move(merged);
 }
 
+/// A member restores the orders before the history, so either node ends the wait. That member may
+/// be unable to join until the new leader has its lease, which can take `election_max`.
+void SharedState::end_wait_for_orders(Duration now, const GroupStatus& status) {
+    if (control_node_.version || history_node_.version) {
+        awaits_orders_ = false;
+    } else if (!status.quorum || !status.leader || !status.timing) {
+        has_leader_since_.reset();
+    } else if (!has_leader_since_) {
+        has_leader_since_ = now;
+    } else if (now >= *has_leader_since_ + status.timing->election_max + time_to_restore) {
+        awaits_orders_ = false;
+    }
+}
+
 void SharedState::update(Duration now, const GroupStatus& status) {
     if (read(control_node_)) control_ = standby::decode_control(control_node_.data);
     read_history();
+    if (awaits_orders_) end_wait_for_orders(now, status);
     if (is_writing_ || now < next_write_at_ || !status.quorum || !status.leader) return;
     if (!control_node_.version && control_ != standby::Control{}) {
         write(control_node_, control_node_.data);

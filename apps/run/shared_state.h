@@ -17,7 +17,7 @@ class SharedState {
 public:
     /// Subscribes to the other members' announce() calls. `group` must outlive this object, and
     /// must deliver no events after this object's destruction.
-    explicit SharedState(Group& group);
+    SharedState(Group& group, const GroupSpec& spec);
 
     /// Takes note of `event`. Returns true if it is internal to `quorate run` and is not printed.
     bool notice(const Event& event);
@@ -27,6 +27,9 @@ public:
     /// Returns this member's name, or an empty string before the event Started.
     const std::string& name() const { return name_; }
     const standby::Control& control() const { return control_; }
+    /// Returns true while a volatile group is so new that another member may still join it and
+    /// restore the orders from before a reset. The program must not be activated meanwhile.
+    bool awaits_orders() const { return awaits_orders_; }
     /// Returns a number that identifies the last write of control(); 0 if there was none.
     std::uint64_t control_revision() const { return control_node_.changed_at; }
     /// Clears Control::chosen with the next update(), unless the node has changed by then.
@@ -52,6 +55,7 @@ private:
 
     bool read(KnownNode& node);
     void read_history();
+    void end_wait_for_orders(Duration now, const GroupStatus& status);
     void write(const KnownNode& node, std::string data, std::function<void()> on_success = {});
     void write_activation();
     void remember(FencingToken token, const Ending& ending, bool overwrites);
@@ -64,6 +68,8 @@ private:
     standby::Switchovers history_;
     bool history_is_incomplete_ = false;  ///< the stored node lacks older entries of `history_`
     std::optional<std::uint64_t> withdrawn_revision_;
+    bool awaits_orders_;
+    std::optional<Duration> has_leader_since_;
 
     std::optional<FencingToken> leadership_;  ///< the token of the latest known leader
     std::map<FencingToken, Ending> endings_;  ///< why recent activations or leaderships ended

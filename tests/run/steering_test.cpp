@@ -195,6 +195,26 @@ TEST_F(StandbySteering, MaintenanceAndHistorySurviveGroupReset) {
     EXPECT_TRUE(becomes("bert", "maintenance"));
 }
 
+TEST_F(StandbySteering, MaintenanceHoldsWhenMemberRestartsTogetherWithThird) {
+    start_pair("--priority 2");
+    ASSERT_EQ(command({"maintenance", "on", "anna"}).status, 0);
+    ASSERT_EQ(switchover(2), "anna>bert planned");
+    log_until("bert up");
+    const std::string bert = " --seed " + listed("bert").value("endpoint", "");
+    member("anna").kill();
+    member("third").kill();
+    ASSERT_FALSE(program_event(member("bert"), "ended").is_null());
+    // Only bert remembers the order, and anna gets the lease before bert can restore it.
+    member("bert").send_signal(SIGSTOP);
+    start_third(bert);
+    start("anna", "--priority 2" + bert);
+    ASSERT_FALSE(member("anna").await_event("lease").is_null());
+    member("bert").send_signal(SIGCONT);
+    EXPECT_PRED_FORMAT2(IsSubstring, "bert>bert", switchover(3));
+    EXPECT_TRUE(becomes("anna", "maintenance"));
+    EXPECT_EQ(contents_of(file("log")).rfind("anna up"), 0u);
+}
+
 TEST_F(StandbySteering, CommandsWorkThroughWitness) {
     start_third("--role witness");
     start_pair();
