@@ -12,8 +12,10 @@ using std::chrono::seconds;
 using Clock = std::chrono::steady_clock;
 
 /// Sends "0", "1", … to the group at a steady rate, listening meanwhile. Returns how many.
+/// Pauses while the sender is far behind, because it rejects requests once 4096 are outstanding.
 int flood(Watch& watch, Member& sender, int per_second, seconds duration) {
     constexpr milliseconds tick{10};
+    constexpr std::size_t max_outstanding = 2000;
     const auto begin = Clock::now();
     int sent = 0;
     for (auto next = begin + tick; next <= begin + duration; next += tick) {
@@ -23,7 +25,12 @@ int flood(Watch& watch, Member& sender, int per_second, seconds duration) {
             ++sender.commands;
         }
         sender.process.write(lines);
-        watch.until([&] { return Clock::now() >= next; });
+        const bool keeps_up = watch.until([&] {
+            return Clock::now() >= next &&
+                   sender.commands <= watch.count(sender, "reply") + max_outstanding;
+        });
+        EXPECT_TRUE(keeps_up) << "the sender stopped replying";
+        if (!keeps_up) break;
     }
     return sent;
 }

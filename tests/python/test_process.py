@@ -89,8 +89,8 @@ def test_a_signals_handler_may_close_it(plant: Plant) -> None:
             running = False
             me.close()
         signal.signal(signal.SIGTERM, stop)
-        feeder.wait(feeder.send_ordered("waits"))
         try:
+            feeder.send_ordered("waits")
             while running: me.dispatch(1000)
         except quorate.Error as error:  # the signal came just before the call
             assert error.code == "left"

@@ -60,8 +60,8 @@ TEST_F(PlannedStop, KillsProgramWhenLeaseIsLostMeanwhile) {
 TEST(RunShutdown, KillsProgramAfterShutdownWithin) {
     Process run(
         shell("exec $quorate run $alone --shutdown-within 100 -- sh -c "
-              "'trap \"\" TERM; echo up; sleep 60'"));
-    ASSERT_TRUE(run.await_error("up"));
+              "'trap \"\" TERM; echo listening; sleep 60'"));
+    ASSERT_TRUE(run.await_error("listening"));
     run.send_signal(SIGTERM);
     EXPECT_EQ(program_event(run, "ended")["signal"], SIGKILL);
     EXPECT_TRUE(run.await_error("--shutdown-within"));
@@ -70,9 +70,12 @@ TEST(RunShutdown, KillsProgramAfterShutdownWithin) {
 TEST(RunShutdown, SendsSigtermToProcessesThatKillModeSelects) {
     for (const std::string mode : {"group", "main"}) {
         Process run(shell("exec $quorate run $alone --kill-mode " + mode + R"( -- sh -c '
-            (trap "echo child got it; exit" TERM; tail -f /dev/null & echo up; wait) &
-            trap "sleep 0.5; exit 7" TERM; wait')"));
-        ASSERT_TRUE(run.await_error("up"));
+            trap "stopping=yes" TERM
+            (trap "echo child got it; exit" TERM; echo listening; while :; do sleep 0.02; done) &
+            until [ "$stopping" ]; do sleep 0.02; done
+            [ $0 = group ] && wait $! || sleep 0.5
+            exit 7' )" + mode));
+        ASSERT_TRUE(run.await_error("listening"));
         run.send_signal(SIGTERM);
         EXPECT_EQ(program_event(run, "ended")["status"], 7);
         EXPECT_EQ(run.await_exit(), 0);
@@ -97,14 +100,14 @@ TEST(RunOnce, ExitsWithProgramsStatus) {
 
 TEST(RunSignals, AreForwardedToMainProcessOnly) {
     Process run(shell(R"(exec $quorate run $alone -- sh -c '
-        trap "echo first" USR1; trap "echo second" USR2; tail -f /dev/null & echo up
-        while kill -0 $!; do wait; done; echo child died')"));
-    ASSERT_TRUE(run.await_error("up"));
+        trap "echo first" USR1; trap "echo second" USR2; tail -f /dev/null & echo listening
+        while kill -0 $!; do sleep 0.02; done; echo child died')"));
+    ASSERT_TRUE(run.await_error("listening"));
     run.send_signal(SIGUSR1);
     EXPECT_TRUE(run.await_error("first"));
     run.send_signal(SIGUSR2);
     EXPECT_TRUE(run.await_error("second"));
-    EXPECT_FALSE(run.await_error("child died", Duration(1)));
+    EXPECT_FALSE(run.await_error("child died", Duration(300)));
 }
 
 TEST(RunDaemon, CausesMessageAboutForeground) {
