@@ -162,6 +162,7 @@ standby::ProgramStatus Candidacy::status(Duration now, Phase phase) const {
     if (phase == Phase::no_quorum) return with(ProgramState::starting, "the member has no quorum");
     if (phase == Phase::awaiting_orders)
         return with(ProgramState::starting, "the group is new: waiting for maintenance orders");
+    if (phase == Phase::joining) return with(ProgramState::starting, "the member is joining");
     return with(ProgramState::ready);
 }
 

@@ -61,6 +61,7 @@ public:
     enum class Phase : std::uint8_t {
         no_quorum,
         awaiting_orders,  ///< see SharedState::awaits_orders()
+        joining,          ///< the member cannot be elected yet
         idle,
         activating,  ///< the --on-active command runs
         active,

@@ -50,6 +50,7 @@ std::optional<Error> RunSession::join() {
 int RunSession::run() {
     // This thread forwards lease renewals, so it needs at least the group thread's priority.
     raise_priority_to(session().options().member.real_time.group.priority);
+    started_at_ = boot_time();
     decline();
     while (guard_ || plan_.owes_standby || !groups_.gone()) {
         wait();
@@ -424,18 +425,27 @@ void RunSession::renew_activation(Duration now, const GroupStatus& status, Durat
                                 {"detail", planned_->detail}});
 }
 
+/// Returns `idle` only if the leader can transfer leadership to this member. That requires a seat,
+/// and the end of the member's startup wait, which the leader learns with a heartbeat's response.
+Candidacy::Phase RunSession::standby_phase(Duration now, const GroupStatus& status) {
+    using Phase = Candidacy::Phase;
+    const auto self = std::ranges::find(status.members, status.id, &MemberInfo::id);
+    if (!status.quorum || self == status.members.end()) return Phase::no_quorum;
+    if (shared_->awaits_orders()) return Phase::awaiting_orders;
+    const bool awaits_seat = !self->voter && status.size <= session().options().spec.max_voters;
+    const bool is_new = now < started_at_ + timing_.election_min + 2 * timing_.heartbeat;
+    return awaits_seat || is_new ? Phase::joining : Phase::idle;
+}
+
 void RunSession::report_status(Duration now, const GroupStatus& status) {
     using Phase = Candidacy::Phase;
     const bool cleans_up =
         may_act() || state_ == LeaseState::released || state_ == LeaseState::no_guard || exits_;
-    const bool has_joined = std::ranges::count(status.members, status.id, &MemberInfo::id) > 0;
-    const Phase phase = is_active_ && planned_          ? Phase::stopping
-                        : is_active_                    ? Phase::active
-                        : is_activating_                ? Phase::activating
-                        : cleans_up                     ? Phase::cleaning_up
-                        : !status.quorum || !has_joined ? Phase::no_quorum
-                        : shared_->awaits_orders()      ? Phase::awaiting_orders
-                                                        : Phase::idle;
+    const Phase phase = is_active_ && planned_ ? Phase::stopping
+                        : is_active_           ? Phase::active
+                        : is_activating_       ? Phase::activating
+                        : cleans_up            ? Phase::cleaning_up
+                                               : standby_phase(now, status);
     auto changed = reporter_.update(now, candidacy_.status(now, phase), status);
     if (!changed || exits_) return;
     Json line{{"event", "redundancy"}, {"state", to_string(changed->redundancy)}};

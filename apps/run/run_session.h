@@ -65,6 +65,7 @@ private:
     void renew_activation(Duration now, const GroupStatus& status, Duration left);
     void begin_activation(Duration now, const GroupStatus& status, Duration left);
     void follow_eligibility(Duration now);
+    Candidacy::Phase standby_phase(Duration now, const GroupStatus& status);
     void report_status(Duration now, const GroupStatus& status);
     void follow_timing(const Timing& timing, Duration lease_left);
     void decline();
@@ -102,6 +103,7 @@ private:
     LeaseState state_ = LeaseState::no_guard;
     std::uint64_t applications_ = 0;
     GuardOrder granted_;
+    Duration started_at_{};
     Duration declined_at_{};
     std::uint8_t priority_;          ///< the priority that the group was last given
     bool start_ordered_ = false;     ///< the guard has been ordered to start a --warm program
