@@ -1,6 +1,7 @@
 // Machines get other addresses while their members run. The referee looks on: one lease at a time.
 #include <gtest/gtest.h>
 
+#include "tests/sim/rules/sender_order.h"
 #include "tests/sim/small_world.h"
 
 namespace quorate::sim {
@@ -15,7 +16,8 @@ class MovingWorld : public SmallWorld {
 public:
     static constexpr Node observer = 3;
 
-    MovingWorld(Sort sort, bool beacon) : SmallWorld(profile_of(sort, beacon)) {
+    MovingWorld(Sort sort, bool beacon, bool observer_keeps_data = true)
+        : SmallWorld(profile_of(sort, beacon, observer_keeps_data)) {
         for (Node node = 0; node < world_.machines(); ++node) world_.start(node);
         run_for(5s);
         for (const Process* each : world_.processes()) ids_.push_back(each->loop->id());
@@ -49,10 +51,11 @@ public:
     int departures = 0;
 
 private:
-    static Profile profile_of(Sort sort, bool beacon) {
+    static Profile profile_of(Sort sort, bool beacon, bool observer_keeps_data) {
         Profile profile = group_of(3, sort == Sort::durable);
         if (sort == Sort::leaderless) profile.spec.kind = Kind::membership;
         profile.observers = 1;
+        profile.observers_keep_data = observer_keeps_data;
         profile.machines = 4;
         profile.beacon = beacon;
         return profile;
@@ -128,6 +131,31 @@ TEST_P(Moving, nothing_is_sent_to_the_former_address_for_long) {
     group.run_for(3s);
     EXPECT_EQ(heir.loop->drops().wrong_receiver, dropped);
     group.expect_all_together();
+}
+
+// The observer misses an Append, so it cannot learn the leader's new endpoint from the log: it must
+// first reply to the leader. The endpoint is a seed, so the observer does not treat it as new.
+TEST(MovingLeader, IsFollowedByALaggingObserverWithoutDataDirectory) {
+    MovingWorld group(Sort::durable, false, false);
+    World& world = group.world();
+    const Node leader = 0;
+    world.submit(*world.process(world.leader().value()),
+                 io::TransferLeadership{0, world.process(leader)->loop->id()});
+    group.run_for(1s);
+    const std::uint32_t seed_address = world.host(leader);
+    world.renumber(leader, 50, false);
+    group.run_for(3s);
+    ASSERT_EQ(world.leader(), leader);
+    world.network().weather.hold_when_cut = false;
+    world.network().cut(leader, MovingWorld::observer);
+    Process& sender = *world.process(leader);
+    world.submit(sender, io::SendOrdered{0, Payload(compose_message('o', sender.life, 1, 20))});
+    group.run_for(1ms);
+    world.renumber(leader, seed_address, false);
+    world.network().mend_all();
+    group.run_for(5s);
+    group.expect_all_together();
+    EXPECT_EQ(world.process(MovingWorld::observer)->applied(), sender.applied());
 }
 
 }  // namespace

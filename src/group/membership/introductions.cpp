@@ -112,7 +112,9 @@ void Introductions::announce_move() {
 /// or forged, so the caller must verify the endpoint with a Hello.
 bool Introductions::reports_new_endpoint(const wire::Header& from,
                                          const wire::Introduction& self) const {
-    if (from.run != sender_.run_of(from.sender) || !group_.counts(from.sender)) return false;
+    // A member without a data directory does not filter frames by run (FrameSender::run_of()).
+    const bool same_run = context_.run == 0 || from.run == sender_.run_of(from.sender);
+    if (!same_run || !group_.counts(from.sender)) return false;
     const std::string& known = sender_.endpoint_of(from.sender);
     return !known.empty() && known != self.endpoint;
 }
