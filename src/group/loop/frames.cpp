@@ -103,9 +103,15 @@ void GroupLoop::Impl::handle_outdated_reply(const wire::Header& from,
     if (!is_led && asked_at > peer->run_known_at && theirs.leader == from.sender && theirs.lease) {
         return give_way_to(from.sender);
     }
-    // Contact the leader that the reply names. The sender may be this member's only seed, and it is
-    // about to exit if its data is outdated.
-    if (!theirs.leader_endpoint.empty()) peers_.greet(theirs.leader_endpoint, now());
+    // The sender may be this member's only seed, and it is about to exit if its data is outdated.
+    // So contact the leader that the reply names or, if there is none yet, the whole roster.
+    if (!theirs.leader_endpoint.empty()) {
+        peers_.greet(theirs.leader_endpoint, now());
+        return;
+    }
+    for (const MemberRecord& member : group_.roster()) {
+        if (member.id != context_.self) peers_.greet(sender_.endpoint_of(member.id), now());
+    }
 }
 
 /// Returns whether the sender claims to know a later run of this member, which would mean that this
