@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "quorate/group.h"
+#include "quorate/host_clock.h"
 #include "quorate/result.h"
 #include "quorate/spec.h"
 #include "quorate/zookeeper.h"
@@ -158,8 +159,14 @@ public:
     /// the same, it costs little. Poll it, don't read it.
     int descriptor() const;
 
+    /// Returns the clocks of this component's host, which are virtual in a test cluster.
+    HostClock host_clock() const;
+
 private:
+    friend struct CoordinatorInternals;
     class Impl;
+    // With two parameters, so that `Coordinator{{}}` is not ambiguous.
+    Coordinator(const struct CoordinatorInternals& key, std::unique_ptr<Impl> impl);
     std::unique_ptr<Impl> impl_;
 };
 

@@ -1,6 +1,6 @@
 // Includes everything except quorate/typed.h, which needs Cap'n Proto; the headers of the library
-// quorate::observe (metrics_server.h, log_to_stderr.h, inspector.h, registry_copy.h); and ensemble.h,
-// of quorate::ensemble. The version, for #if, is in quorate/version.h.
+// quorate::observe (metrics_server.h, log_to_stderr.h, inspector.h, registry_copy.h); ensemble.h,
+// of quorate::ensemble; and testing.h, of quorate::testing. The version, for #if, is in quorate/version.h.
 #pragma once
 
 #include "quorate/address.h"
@@ -11,6 +11,7 @@
 #include "quorate/elections.h"
 #include "quorate/events.h"
 #include "quorate/group.h"
+#include "quorate/host_clock.h"
 #include "quorate/id.h"
 #include "quorate/lock.h"
 #include "quorate/log.h"

@@ -36,6 +36,7 @@
 
 #include "quorate/events.h"
 #include "quorate/group.h"
+#include "quorate/host_clock.h"
 
 namespace [[gnu::visibility("default")]] quorate {
 
@@ -349,6 +350,9 @@ public:
     /// Like on_session(), but adds a handler that stays active for as long as the returned View
     /// exists.
     [[nodiscard]] View watch_session(std::function<void(Session)> handler);
+
+    /// Returns the clocks of this component's host, as Coordinator::host_clock() does.
+    HostClock host_clock() const;
 
 private:
     friend class Group;

@@ -9,6 +9,7 @@ LEFT_OUT = {
     "zookeeper_servers.h": "only parses zoo.cfg for `quorate serve`",
     "log_to_stderr.h": "any callable that takes a log line, such as print, can be the log sink",
     "safety.h": "an aborting process cannot wait for the GIL; use faulthandler to get a traceback",
+    "testing.h": "quorate.testing wraps it by hand, because it takes templates and runs Python callbacks",
     "Payload": "mapped to bytes",
     "Result": "errors are raised as exceptions",
     "JoinResult": "errors are raised as exceptions",
@@ -39,7 +40,7 @@ BYTES = {"command", "data", "topic"}
 SECRETS = {"secret_key", "token", "key_password", "trust_password", "super_digest"}
 
 # Classes whose C++ object is kept as a plain value: it does not depend on a Coordinator and needs no close().
-PLAIN = {"Transaction", "Lease", "DurationHistogram", "Node"}
+PLAIN = {"Transaction", "Lease", "DurationHistogram", "Node", "HostClock"}
 
 # Functions that may block. Their generated wrappers release the GIL, so they must not call Python handlers.
 # dispatch() and await() block too, but have wrappers of their own in native/module.cpp.

@@ -1,5 +1,5 @@
 // What wakes a member at the moment of an agreed action, as a seam: a thread of its own in
-// src/group, the simulator's scheduler in tests/sim.
+// src/group, the simulator's scheduler in src/testing.
 #pragma once
 
 #include <string>

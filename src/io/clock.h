@@ -1,4 +1,4 @@
-// The clocks, as a seam: the real ones in src/group, the simulator's in tests/sim.
+// The clocks, as a seam: the real ones in src/group, the simulator's in src/testing.
 #pragma once
 
 #include <optional>
@@ -13,6 +13,10 @@ public:
     virtual ~Clock() = default;
     /// What timeouts, promises and leases count by, read together.
     virtual base::Moment now() = 0;
+    /// These three return one field of now(), and may be cheaper.
+    virtual base::Nanos monotonic() { return now().monotonic; }
+    virtual base::Nanos elapsed() { return now().elapsed; }
+    virtual base::Nanos raw() { return now().raw; }
     /// CLOCK_REALTIME, nanoseconds since 1970. For stamps and founding epochs alone (rule 10).
     virtual base::Nanos realtime() = 0;
     /// What moments of actions are read on.

@@ -72,10 +72,11 @@ std::optional<Advert> discover(const Group& group, const std::string& name) {
 
 std::optional<Advert> discover(Coordinator& coordinator, const Group& group,
                                const std::string& name, Duration wait) {
-    const auto deadline = std::chrono::steady_clock::now() + wait;
+    const HostClock clock = coordinator.host_clock();
+    const auto deadline = clock.now() + wait;
     while (true) {
         if (auto found = discover(group, name)) return found;
-        const Duration left = deadline - std::chrono::steady_clock::now();
+        const Duration left = deadline - clock.now();
         if (left <= Duration::zero()) return std::nullopt;
         coordinator.dispatch(left);
     }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <ctime>
 #include <memory>
 #include <utility>
 
@@ -11,13 +10,6 @@
 namespace quorate {
 
 namespace {
-
-/// Returns the time since boot. This clock advances during suspend and cannot be set.
-Duration time_since_start() {
-    timespec now{};
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec);
-}
 
 /// Returns `length` plus 1%, because the leader's clock may run faster than the holder's.
 Duration length_for_leader(Duration length) {
@@ -82,7 +74,7 @@ private:
         }
         if (renews) parts.remove(own_path());
         parts.create(own_path(), "", {.expires_after = length_for_leader(options_.length)});
-        asked_at_ = time_since_start();
+        asked_at_ = registry_.host_clock().uptime();
         ask(std::move(parts), [](Taking& self, const RequestDone& done) {
             if (recipes::lost_race(done)) return self.recheck();
             done.error ? self.end(*done.error) : self.grant();
@@ -95,7 +87,7 @@ private:
     }
     void grant() const {
         const std::uint64_t token = registry_.find(own_path()).created_at();
-        end(Lease(asked_at_ + options_.length, token));
+        end(Lease(registry_.host_clock(), asked_at_ + options_.length, token));
     }
     void end(const Result<Lease>& outcome) const {
         if (callback_) callback_(outcome);
@@ -110,7 +102,7 @@ private:
 };
 
 Duration Lease::left() const {
-    return std::max(until_ - time_since_start(), Duration::zero());
+    return std::max(until_ - clock_.uptime(), Duration::zero());
 }
 
 void Lease::take(Registry& registry, const std::string& path, const LeaseOptions& options,

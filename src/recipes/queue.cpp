@@ -33,7 +33,9 @@ std::string prefix_of(std::uint32_t priority) {
 /// cannot release or finish it while another consumer holds it.
 std::string new_mark_on(const std::string& node) {
     std::random_device random;
-    return node + "/held-" + std::to_string(random()) + "-" + std::to_string(random());
+    // The length is constant, so that the name cannot change the course of a simulated run.
+    const auto digits = [&random] { return std::to_string(10'000'000'000ULL + random()); };
+    return node + "/held-" + digits() + "-" + digits();
 }
 
 /// Returns an item to the queue by removing its marker, and retries until the outcome is known.

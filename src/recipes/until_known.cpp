@@ -51,7 +51,7 @@ private:
     /// `limit_` is exhausted.
     void wait(const RequestDone& done) {
         const ErrorCode code = done.error->code;
-        const bool is_late = std::chrono::steady_clock::now() >= begun_ + brief;
+        const bool is_late = registry_.host_clock().now() >= begun_ + brief;
         const bool ends = is_late || code == ErrorCode::no_quorum;
         if (ends && limit_ == RetryLimit::brief) return end(done);
         if (code == ErrorCode::no_quorum || code == ErrorCode::would_block) {
@@ -90,7 +90,7 @@ private:
     const std::function<Request(Completion)> ask_;
     const RetryLimit limit_;
     const Completion done_;
-    const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
+    const std::chrono::steady_clock::time_point begun_ = registry_.host_clock().now();
     /// The request id to pass to Registry::retry(); 0 to submit a new request
     RequestId open_ = 0;
     bool unknown_ = false;  ///< true if an earlier attempt may have been applied

@@ -32,7 +32,7 @@ protected:
                                   .retry = {},
                                   .wake = [] {},
                                   .never = [] { return std::nullopt; },
-                                  .in_child = [] { return false; }}};
+                                  .is_defunct = [] { return false; }}};
     registry::Registry changed_;
     std::uint64_t at_ = 0;
     View view_;

@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "quorate/registry.h"
 
@@ -49,7 +50,7 @@ public:
     static void take(Registry& registry, const std::string& path, const LeaseOptions& options,
                      const std::function<void(const Result<Lease>& lease)>& told);
 
-    /// Returns true if the lease has not expired by this machine's clock.
+    /// Returns true if the lease has not expired by the holder's clock.
     bool held() const { return left() > Duration::zero(); }
     /// Returns the remaining time, or 0 if the lease has expired.
     Duration left() const;
@@ -59,9 +60,11 @@ public:
 
 private:
     class Taking;
-    Lease(Duration until, std::uint64_t token) : until_(until), token_(token) {}
+    Lease(HostClock clock, Duration until, std::uint64_t token)
+        : clock_(std::move(clock)), until_(until), token_(token) {}
 
-    Duration until_{};  ///< the expiry time on CLOCK_BOOTTIME
+    HostClock clock_;
+    Duration until_{};  ///< the expiry time, as HostClock::uptime()
     std::uint64_t token_ = 0;
 };
 

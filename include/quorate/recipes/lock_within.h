@@ -27,7 +27,8 @@ namespace [[gnu::visibility("default")]] quorate {
 template <class Dispatcher>
 Result<Lock> lock_within(Dispatcher& dispatcher, Registry& registry, const std::string& path, Duration wait,
                          LockOptions options = {}) {
-    const auto deadline = std::chrono::steady_clock::now() + std::min<Duration>(wait, std::chrono::hours(24));
+    const HostClock clock = registry.host_clock();
+    const auto deadline = clock.now() + std::min<Duration>(wait, std::chrono::hours(24));
     std::optional<Error> refused;
     Lock lock(registry, path, std::move(options));
     // This handler does nothing, but running it makes dispatch() return when the lock is granted.
@@ -37,7 +38,7 @@ Result<Lock> lock_within(Dispatcher& dispatcher, Registry& registry, const std::
     int in_vain = 0;
     while (!lock.held()) {
         if (refused) return *refused;
-        const Duration left = deadline - std::chrono::steady_clock::now();
+        const Duration left = deadline - clock.now();
         if (left <= Duration::zero()) return Error{ErrorCode::timeout, path + ": timed out waiting for the lock"};
         // Count the consecutive calls that run no handler. A signal can cause one such call, but a
         // thousand in a row mean that dispatch() cannot run handlers here.

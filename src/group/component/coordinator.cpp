@@ -1,4 +1,3 @@
-#include <sys/random.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -7,7 +6,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "group/component/coordinator_impl.h"
-#include "group/thread/system_clock.h"
+#include "group/thread/group_thread.h"
 #include "io/machine_refusals.h"
 #include "quorate/safety.h"
 
@@ -67,13 +66,6 @@ std::optional<Error> find_problem_in_join(const std::string& component, const st
     return find_problem(options);
 }
 
-Result<std::uint64_t> draw_seed() {
-    std::uint64_t seed = 0;
-    if (getrandom(&seed, sizeof seed, 0) == sizeof seed) return seed;
-    return Error{ErrorCode::not_permitted,
-                 "cannot generate unique ids because getrandom(2) failed: allow that system call"};
-}
-
 }  // namespace
 
 MemberOptions CoordinatorOptions::member() const {
@@ -108,7 +100,8 @@ MemberOptions CoordinatorOptions::member() const {
             .keeps_lease = keeps_lease};
 }
 
-Coordinator::Impl::Impl(CoordinatorOptions options) : options_(std::move(options)) {
+Coordinator::Impl::Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform)
+    : options_(std::move(options)), platform_(std::move(platform)) {
     if (options_.component.empty()) options_.component = default_component();
 }
 
@@ -128,7 +121,7 @@ Group* Coordinator::Impl::find(const std::string& name) const {
 JoinResult Coordinator::Impl::find_or_make(const std::string& name) {
     if (Group* group = find(name)) return *group;
     if (!fork_) fork_.emplace();
-    std::unique_ptr<Group> fresh(new Group(std::make_unique<Group::Impl>(name)));
+    std::unique_ptr<Group> fresh(new Group(std::make_unique<Group::Impl>(name, *platform_)));
     if (!watch_.add(fresh->impl_->events_wait())) return io::no_descriptors(name);
     groups_.push_back(std::move(fresh));
     return *groups_.back();
@@ -139,8 +132,9 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
     if (auto problem = find_problem_in_join(options_.component, type, instance, spec, member)) {
         return *problem;
     }
+    if (const auto misuse = platform_->check_request()) return *misuse;
     const std::string name = type + "." + instance;
-    const auto seed = draw_seed();
+    const auto seed = platform_->random_seed();
     if (!seed) return seed.error();
     const JoinResult found = find_or_make(name);
     if (!found) return found;
@@ -166,13 +160,13 @@ JoinResult Coordinator::Impl::join(const std::string& type, const std::string& i
                                      .member = member,
                                      .seed = *seed,
                                      .compaction = group::compaction_for(member),
-                                     .probe = {}},
-                                    shared_);
+                                     .probe = {}});
     if (!joined) return joined.error();
     return group;
 }
 
 std::size_t Coordinator::Impl::dispatch(Duration timeout, std::size_t max_events) {
+    platform_->check_dispatch();
     if (dispatching_.exchange(true)) return 0;
     struct ClearAtEnd {  // also when a handler throws
         std::atomic<bool>& flag;
@@ -181,11 +175,11 @@ std::size_t Coordinator::Impl::dispatch(Duration timeout, std::size_t max_events
 
     std::size_t handled = dispatch_all(max_events);
     if (handled > 0 || max_events == 0 || timeout <= Duration::zero()) return handled;
-    const base::Nanos now = group::read_monotonic();
+    const base::Nanos now = platform_->clock()->monotonic();
     const base::Nanos deadline = timeout >= base::never - now ? base::never : now + timeout;
     while (handled == 0 && !pulled_events_wait()) {
         for (const auto& group : groups_) group->impl_->show_life(true);
-        const group::Woken woken = watch_.wait(deadline);
+        const group::Woken woken = platform_->wait(watch_, deadline);
         handled = dispatch_all(max_events);
         if (woken != group::Woken::ready) break;
     }
@@ -222,8 +216,24 @@ bool Coordinator::Impl::pulled_events_wait() const {
                        [](const auto& group) { return group->impl_->pulled_events_wait(); });
 }
 
+bool Coordinator::Impl::needs_dispatch() const {
+    return std::any_of(groups_.begin(), groups_.end(),
+                       [](const auto& group) { return group->impl_->needs_dispatch(); });
+}
+
+void Coordinator::Impl::crash(const std::shared_ptr<const Error>& error) {
+    for (const auto& group : groups_) group->impl_->crash(error);
+}
+
+void Coordinator::Impl::free_workers() {
+    for (const auto& group : groups_) group->impl_->close();
+}
+
 Coordinator::Coordinator(CoordinatorOptions options)
-    : impl_(std::make_unique<Impl>(std::move(options))) {}
+    : impl_(std::make_unique<Impl>(std::move(options), std::make_shared<group::SystemPlatform>())) {
+}
+Coordinator::Coordinator(const CoordinatorInternals&, std::unique_ptr<Impl> impl)
+    : impl_(std::move(impl)) {}
 Coordinator::~Coordinator() {
     if (impl_->in_child()) io::leave_to_parent(std::move(impl_));
 }
@@ -258,7 +268,11 @@ std::size_t Coordinator::dispatch(Duration timeout) {
 std::size_t Coordinator::dispatch(Duration timeout, std::size_t max_events) {
     return impl_->in_child() ? 0 : impl_->dispatch(timeout, max_events);
 }
+HostClock Coordinator::host_clock() const {
+    return HostClock(impl_->platform().clock());
+}
 int Coordinator::descriptor() const {
+    impl_->platform().check_descriptor();
     return impl_->in_child() ? -1 : impl_->descriptor();
 }
 

@@ -20,7 +20,7 @@ namespace quorate {
 
 class QUORATE_HIDDEN Coordinator::Impl {
 public:
-    explicit Impl(CoordinatorOptions options);
+    Impl(CoordinatorOptions options, std::shared_ptr<group::Platform> platform);
     ~Impl();
 
     JoinResult join(const std::string& type, const std::string& instance, const GroupSpec& spec,
@@ -28,8 +28,20 @@ public:
     Group* find(const std::string& name) const;
     std::size_t dispatch(Duration timeout, std::size_t max_events);
     const CoordinatorOptions& options() const { return options_; }
+    group::Platform& platform() const { return *platform_; }
     int descriptor() const { return watch_.get(); }
     bool in_child() const { return fork_ && fork_->in_child(); }
+
+    // ---- for a simulated host ----
+    const std::vector<std::unique_ptr<Group>>& groups() const { return groups_; }
+    bool is_dispatching() const { return dispatching_; }
+    /// Returns whether dispatch() may have something to do.
+    bool needs_dispatch() const;
+    /// Calls Group::Impl::crash() on every group.
+    void crash(const std::shared_ptr<const Error>& error);
+    /// Frees the workers after crash(). No call on the Coordinator or its groups may be in
+    /// progress.
+    void free_workers();
 
     bool serves(const Group& group) const { return served_.contains(&group); }
     /// Adds a server for `group`. Returns false if the kernel refuses to watch another descriptor.
@@ -44,13 +56,24 @@ private:
     /// safely use this Coordinator.
     std::optional<io::ForkWatch> fork_;
     CoordinatorOptions options_;
-    group::Shared shared_;
-    std::vector<std::unique_ptr<Group>> groups_;  ///< only grows, so references stay valid
+    const std::shared_ptr<group::Platform> platform_;  ///< outlives the groups
+    std::vector<std::unique_ptr<Group>> groups_;       ///< only grows, so references stay valid
     /// The index in groups_ at which the next dispatch with an event limit starts
     std::size_t first_group_ = 0;
     std::map<const Group*, std::unique_ptr<group::Served>> served_;
-    group::WakeSet watch_;
+    group::WakeSet watch_{platform_->descriptors()};
     std::atomic<bool> dispatching_{false};
+};
+
+/// Lets the test kit create a Coordinator on a simulated host.
+struct QUORATE_HIDDEN CoordinatorInternals {
+    using Impl = Coordinator::Impl;
+    static std::unique_ptr<Coordinator> make(CoordinatorOptions options,
+                                             std::shared_ptr<group::Platform> platform) {
+        return std::unique_ptr<Coordinator>(
+            new Coordinator({}, std::make_unique<Impl>(std::move(options), std::move(platform))));
+    }
+    static Impl& of(const Coordinator& coordinator) { return *coordinator.impl_; }
 };
 
 }  // namespace quorate

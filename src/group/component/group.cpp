@@ -1,6 +1,7 @@
 #include "quorate/group.h"
 
 #include "group/component/group_impl.h"
+#include "group/thread/group_thread.h"
 
 namespace quorate {
 
@@ -10,7 +11,7 @@ Group::~Group() = default;
 Group::Impl& Group::impl() const {
     if (!impl_->in_child()) return *impl_;
     // Never joined, and never will be. Of this process alone, so that its locks are free.
-    static Impl* const nobody = new Impl("", Impl::forked());
+    static Impl* const nobody = new Impl("", *new group::SystemPlatform, Impl::forked());
     return *nobody;
 }
 
@@ -122,7 +123,7 @@ void Group::on_left(Handler<Left> handler) {
 }
 
 Result<RequestDone> Group::await(const Request& request, Duration timeout) {
-    if (impl_->in_child()) return Impl::forked();
+    if (impl_->is_defunct()) return impl_->defunct_error();
     return impl_->await(request, timeout);
 }
 

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "group/component/group_impl.h"
 #include "group/thread/scheduling.h"
-#include "group/thread/system_clock.h"
 #include "io/machine_refusals.h"
 
 namespace quorate {
@@ -37,11 +36,11 @@ Group::Impl::~Impl() {
     link_->group_ = nullptr;
 }
 
-Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
+Result<> Group::Impl::join(group::LoopOptions options) {
     published_.set_lease(base::long_ago);
     published_.session().show(0, base::long_ago);
     published_.set_commit(0);
-    published_.set_silent_since(group::read_monotonic());
+    published_.set_silent_since(clock_->monotonic());
     published_.group_time().set({});
     const GroupSpec spec = options.spec;
     const MemberOptions member = options.member;
@@ -51,8 +50,7 @@ Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
         Error{ErrorCode::would_block, std::to_string(member.mailbox_commands) +
                                           " requests are outstanding: call dispatch() "
                                           "until some have completed, then try again"});
-    auto started =
-        group::GroupThread::start(std::move(options), shared, published_, actuator_, events_wait_);
+    auto started = platform_.start(std::move(options), {published_, actuator_, events_wait_});
     if (!started) return started.error();
     std::lock_guard lock(mutex_);
     spec_ = spec;
@@ -67,14 +65,23 @@ Result<> Group::Impl::join(group::LoopOptions options, group::Shared& shared) {
     return Done{};
 }
 
+void Group::Impl::crash(std::shared_ptr<const Error> error) {
+    crashed_ = true;
+    outside_ = std::move(error);
+    stage_ = Stage::outside;
+    published_.set_lease(base::long_ago);
+    published_.session().show(0, base::long_ago);
+    published_.set_status({});
+}
+
 void Group::Impl::show_life(bool waits) {
     // No lock: only this thread writes the options.
     if (options_.component_timeout == Duration::zero()) return;
-    published_.set_silent_since(waits ? base::never : group::read_monotonic());
+    published_.set_silent_since(waits ? base::never : clock_->monotonic());
 }
 
 std::size_t Group::Impl::dispatch(std::size_t& budget) {
-    if (pulled_ || in_child()) return 0;
+    if (pulled_ || is_defunct()) return 0;
     const ShowAtEnd show_at_end{*this};
     if (pending_.size() < budget) collect(budget);
     // What an event tells of is in the registry by now, and whoever looks at it is told first.
@@ -86,7 +93,7 @@ std::size_t Group::Impl::dispatch(std::size_t& budget) {
     handled += run_replicas(budget, pending_.empty() ? budget : half);
     // What waits now, not what comes of it: a handler that answers each event with a request must
     // not keep dispatch() from returning.
-    for (std::size_t left = std::min(pending_.size(), budget); left > 0 && !in_child(); --left) {
+    for (std::size_t left = std::min(pending_.size(), budget); left > 0 && !is_defunct(); --left) {
         const std::optional<Taken> taken = take_next();
         if (!taken) break;
         ++handled;
@@ -99,10 +106,11 @@ std::size_t Group::Impl::dispatch(std::size_t& budget) {
 }
 
 std::optional<Event> Group::Impl::next_event() {
+    platform_.check_dispatch();
     if (pending_.empty()) collect();
     // In the middle of many events, all look now and then: there may be many of them, too.
     constexpr base::Nanos between_looks = std::chrono::milliseconds(10);
-    const base::Nanos now = group::read_monotonic();
+    const base::Nanos now = clock_->monotonic();
     if (not_told_ || pending_.empty() || now >= told_at_ + between_looks) {
         not_told_ = false;
         told_at_ = now;
@@ -111,6 +119,7 @@ std::optional<Event> Group::Impl::next_event() {
         registry_.dispatch_due();
     }
     run_replicas();
+    if (crashed_) return std::nullopt;
     const std::optional<Taken> taken = take_next();
     show_pending();
     if (!taken) return std::nullopt;
@@ -132,7 +141,7 @@ bool Group::Impl::pulled_events_wait() {
 
 void Group::Impl::collect(std::size_t enough) {
     // A handler has forked, and the child has returned from it. libzmq reports EINTR forever there.
-    if (in_child()) return;
+    if (is_defunct()) return;
     if (thread_) {
         const std::size_t before = pending_.size();
         thread_->mailbox().collect(pending_, mutex_, enough);
@@ -237,7 +246,7 @@ VoteCallback Group::Impl::take_vote_callback(RequestId request) {
 
 void Group::Impl::close() {
     std::unique_ptr<group::OutstandingRequests> emptied;
-    std::unique_ptr<group::GroupThread> ended;
+    std::unique_ptr<group::GroupRunner> ended;
     std::lock_guard lock(mutex_);
     emptied.swap(outstanding_);
     ended.swap(thread_);  // it said Left as its last word: there is nothing to wait for
@@ -246,6 +255,7 @@ void Group::Impl::close() {
 
 Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout) {
     if (!request) return request.error();
+    if (const auto misuse = platform_.check_request()) return *misuse;
     {
         std::lock_guard lock(mutex_);
         const auto* const entry = outstanding_ ? outstanding_->find(*request) : nullptr;
@@ -256,7 +266,7 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
         }
     }
     const base::Nanos deadline =
-        group::read_monotonic() + std::min<base::Nanos>(timeout, std::chrono::hours(24));
+        clock_->monotonic() + std::min<base::Nanos>(timeout, std::chrono::hours(24));
     group::EventBatch* searched = nullptr;
     const ShowAtEnd show_at_end{*this};  // no sooner: this call sleeps on that flag
     while (true) {
@@ -265,6 +275,7 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
         // handlers may await another request, which invalidates `searched`.
         const std::size_t removed = pending_.removed();
         run_replicas();
+        if (crashed_) return defunct_error();
         if (pending_.removed() != removed) searched = nullptr;
         if (std::optional<RequestDone> done = pending_.extract_outcome(*request, searched)) {
             const std::optional<Answered> answered = take_completion(*request, done->poll);
@@ -280,8 +291,8 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
             take_completion(*request, {});
             return left_before_done();
         }
-        if (replicas_.has_work() && group::read_monotonic() < deadline) continue;
-        const group::Woken woken = events_wait_.wait(deadline);
+        if (replicas_.has_work() && clock_->monotonic() < deadline) continue;
+        const group::Woken woken = platform_.wait(events_wait_, deadline);
         if (woken == group::Woken::timeout) {
             return Error{ErrorCode::unknown_outcome,
                          "timed out waiting for the request: its outcome will be delivered later "

@@ -28,7 +28,7 @@
 #include "group/core/options.h"
 #include "group/thread/action_time.h"
 #include "group/thread/event_queue.h"
-#include "group/thread/group_thread.h"
+#include "group/thread/platform.h"
 #include "group/thread/published.h"
 #include "group/thread/shared_value.h"
 #include "group/thread/wake_up.h"
@@ -82,19 +82,33 @@ private:
 class QUORATE_HIDDEN Group::Impl {
 public:
     /// `outside`: what requests are told while the group is not joined.
-    explicit Impl(std::string name, Error outside = has_left())
-        : name_(std::move(name)), outside_(std::make_shared<const Error>(std::move(outside))) {}
+    /// `platform` must outlive the group.
+    Impl(std::string name, group::Platform& platform, Error outside = has_left())
+        : name_(std::move(name)),
+          platform_(platform),
+          outside_(std::make_shared<const Error>(std::move(outside))) {}
     /// Waits for the worker, which must have been told to leave.
     ~Impl();
 
     /// Whether this process was forked from the one whose group it is: then nothing below may be
     /// called.
     bool in_child() const { return fork_.in_child(); }
+    /// Returns whether the group's worker is out of reach for good: in a forked child, or after
+    /// crash(). No handler may run then.
+    bool is_defunct() const { return crashed_ || in_child(); }
+    /// Returns the error for calls on a defunct group.
+    Error defunct_error() const { return in_child() ? forked() : *outside_; }
     static Error has_left();
     static Error forked();
 
+    /// Simulates the end of the process: the group loses its lease and its session, delivers no
+    /// more events, and refuses requests with `error`. A handler may call it.
+    void crash(std::shared_ptr<const Error> error);
+    /// Frees the worker, which must have ended, and the outstanding requests.
+    void close();
+
     // ---- for the Coordinator; component's thread ----
-    Result<> join(group::LoopOptions options, group::Shared& shared);
+    Result<> join(group::LoopOptions options);
     enum class Stage { outside, inside, leaving };
     Stage stage() const;
     /// `stays_member`: as stop_group() has it.
@@ -110,6 +124,8 @@ public:
     std::optional<Error> find_why_never(const std::string& what = "registry") const;
     /// Whether next_event() has something for a component that pulls.
     bool pulled_events_wait();
+    /// Returns whether dispatch() may have something to do.
+    bool needs_dispatch() const { return !pulled_ && events_wait_.is_raised(); }
 
     // ---- requests; any thread ----
     /// Returns an error if the group is not joined, too many requests are outstanding, or the
@@ -128,8 +144,8 @@ public:
     class Link {
     public:
         explicit Link(Impl* group) : group_(group) {}
-        /// Returns null after the group's destruction, and in a forked child.
-        Impl* get() const { return group_ != nullptr && !group_->in_child() ? group_ : nullptr; }
+        /// Returns null if the group is destroyed or defunct.
+        Impl* get() const { return group_ != nullptr && !group_->is_defunct() ? group_ : nullptr; }
         /// Returns the reason why get() returns null.
         Error error() const;
 
@@ -161,6 +177,7 @@ public:
     /// From the spec that it was joined with; size and timing may also be those agreed on since.
     std::optional<std::string> find_difference_in(GroupSpec spec) const;
     const std::string& name() const { return name_; }
+    const std::shared_ptr<io::Clock>& clock() const { return clock_; }
 
     // ---- events; component's thread ----
     group::EventHandlers& handlers() { return handlers_; }
@@ -169,7 +186,10 @@ public:
     void pull_events() { pulled_ = true; }
     std::optional<Event> next_event();
     /// -1: the machine had none to give; then it can't be joined.
-    int descriptor() const { return events_wait_.get(); }
+    int descriptor() const {
+        platform_.check_descriptor();
+        return events_wait_.get();
+    }
     group::WakeFlag& events_wait() { return events_wait_; }
 
 private:
@@ -200,7 +220,6 @@ private:
     };
     std::optional<Answered> take_completion(RequestId request, PollId poll);
     VoteCallback take_vote_callback(RequestId request);
-    void close();
     void show_pending();
     struct ShowAtEnd {  ///< also when a handler throws
         Impl& impl;
@@ -220,7 +239,11 @@ private:
 
     const io::ForkWatch fork_;
     const std::string name_;
-    const std::shared_ptr<const Error> outside_;
+    group::Platform& platform_;
+    const std::shared_ptr<io::Clock> clock_ = platform_.clock();
+    /// Only crash() changes these two, and a simulated host has only one thread.
+    std::shared_ptr<const Error> outside_;
+    bool crashed_ = false;
     group::Published published_;
     struct ClockOptions {
         ActionClock clock = ActionClock::realtime;
@@ -228,7 +251,7 @@ private:
     };
     group::SharedValue<ClockOptions> clock_options_;  ///< of options_; written by join()
     group::Actuator actuator_;
-    group::WakeFlag events_wait_;  ///< in the mailbox, or pending
+    group::WakeFlag events_wait_{platform_.descriptors()};  ///< in the mailbox, or pending
 
     mutable io::Mutex mutex_;
     // guarded by mutex_:
@@ -241,7 +264,7 @@ private:
     std::shared_ptr<const Error> queue_full_;  ///< built in advance: a refusal must not allocate
     std::unique_ptr<group::OutstandingRequests> outstanding_;  ///< null unless there is a thread_
     /// Replaced on the component's thread alone. It ends before what was sent, which it reads.
-    std::unique_ptr<group::GroupThread> thread_;
+    std::unique_ptr<group::GroupRunner> thread_;
     MemberId last_direct_from_;
 
     // the component's thread's own:
@@ -271,7 +294,8 @@ private:
                  events_wait_.raise();
              },
          .never = [this] { return find_why_never(); },
-         .in_child = [this] { return in_child(); }}};
+         .is_defunct = [this] { return is_defunct(); },
+         .clock = clock_}};
 };
 
 }  // namespace quorate

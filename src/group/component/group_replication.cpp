@@ -3,12 +3,11 @@
 #include <utility>
 
 #include "group/component/group_impl.h"
-#include "group/thread/system_clock.h"
 
 namespace quorate {
 
 Error Group::Impl::Link::error() const {
-    if (group_ != nullptr) return forked();
+    if (group_ != nullptr) return group_->defunct_error();
     return {ErrorCode::left, "the group's Coordinator has been destroyed"};
 }
 
@@ -26,11 +25,11 @@ group::ReplicaBackend Group::Impl::replica_backend() {
                     return "member " + (found != status->members.end() ? '"' + found->name + '"'
                                                                        : id.hex().substr(0, 8));
                 },
-            .monotonic = group::read_monotonic};
+            .monotonic = [this] { return clock_->monotonic(); }};
 }
 
 void Group::Impl::wake_worker() {
-    if (in_child()) return;
+    if (is_defunct()) return;
     const std::lock_guard lock(mutex_);
     if (thread_) thread_->mailbox().wake_worker();
 }
@@ -53,7 +52,7 @@ void Group::Impl::close_mirror(const std::shared_ptr<io::MirrorChannel>& channel
 }
 
 std::size_t Group::Impl::run_replicas(std::size_t& budget, std::size_t share) {
-    if (in_child()) return 0;
+    if (is_defunct()) return 0;
     const std::size_t granted = share;
     const std::size_t handled = replicas_.run(share);
     budget -= granted - share;
@@ -65,7 +64,7 @@ void Group::Impl::run_replicas() {
     // A replica that finds its state invalid ends the run, and is restored in the next one.
     do {
         run_replicas(budget, budget);
-    } while (replicas_.has_backlog() && !replicas_.is_advancing() && !in_child());
+    } while (replicas_.has_backlog() && !replicas_.is_advancing() && !is_defunct());
 }
 
 std::optional<RequestDone> Group::Impl::replica_outcome(const RequestDone& done,

@@ -106,6 +106,7 @@ Error Group::Impl::forked() {
 
 std::shared_ptr<const Error> Group::Impl::find_refusal(bool has_result_callback) const {
     if (stage_ != Stage::inside) return outside_;
+    if (auto misuse = platform_.check_request()) return misuse;
     // Callbacks that wait for a result limit only further callbacks. They must not keep this member
     // from sending the votes that they wait for.
     const std::size_t count =
@@ -421,6 +422,7 @@ Request Group::Impl::change_registry(std::vector<registry::Part> parts,
 Request Group::Impl::leave(bool stays_member) {
     std::lock_guard lock(mutex_);
     if (stage_ != Stage::inside) return Request(outside_);
+    if (auto misuse = platform_.check_request()) return Request(std::move(misuse));
     stage_ = Stage::leaving;
     // Over the bound if need be: who can't be heard must be able to go.
     Request request = send_to_worker(io::LeaveGroup{0, stays_member}, accept({}));

@@ -44,9 +44,8 @@ Queues how_it_queues(std::string_view name, bool ephemeral) {
 /// Returns a node name that is unique within this session, so that PersistentNode can recognize its
 /// own node. The name starts with 32 hex digits, as in kazoo. The first 16 are the same for all
 /// contenders of a member.
-std::string name_of_contender(MemberId member, bool shared) {
-    static std::atomic<std::uint64_t> made{0};
-    const MemberId unique{member.high, ++made};
+std::string name_of_contender(MemberId member, std::uint64_t number, bool shared) {
+    const MemberId unique{member.high, number};
     return unique.hex() + std::string(shared ? shared_mark : exclusive_mark);
 }
 
@@ -66,12 +65,14 @@ public:
         : options_(options),
           queue_(std::move(path)),
           backend_(registry.backend()),
-          node_(registry.keep({.path = queue_ + "/" + name_of_contender(own_id(), options.shared),
-                               .data = Payload(options.name),
-                               .lifetime = registry::Lifetime::lock,
-                               .numbered = true,
-                               .make_parents = true},
-                              [this](const PartDone& handled) { report_refusal(handled); })) {}
+          node_(registry.keep(
+              {.path = queue_ + "/" +
+                       name_of_contender(own_id(), ++backend_->contenders, options.shared),
+               .data = Payload(options.name),
+               .lifetime = registry::Lifetime::lock,
+               .numbered = true,
+               .make_parents = true},
+              [this](const PartDone& handled) { report_refusal(handled); })) {}
 
     void begin() { node_->set_dependent(weak_from_this()); }
     void acquire() {

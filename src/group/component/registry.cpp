@@ -240,6 +240,9 @@ Request Registry::retry(RequestId request, Completion done) {
 View Registry::watch_session(std::function<void(Session)> handler) {
     return impl_.watch_session(std::move(handler));
 }
+HostClock Registry::host_clock() const {
+    return HostClock(impl_.backend()->clock);
+}
 Session Registry::session() const {
     return impl_.session();
 }

@@ -39,10 +39,13 @@ struct RegistryBackend {
     std::function<void()> wake;  ///< triggers a dispatch on the component's thread
     /// Returns an error if this member can never use the registry, and nullopt otherwise.
     std::function<std::optional<Error>()> never;
-    std::function<bool()> in_child;  ///< returns true in a forked child of the member's process
-    std::function<base::Nanos()> monotonic = read_monotonic;
-    std::function<base::Nanos()> elapsed = read_elapsed;
+    /// Returns true in a forked child of the member's process, and after a simulated crash.
+    std::function<bool()> is_defunct;
+    std::shared_ptr<io::Clock> clock = shared_machine_clock();
+    std::function<base::Nanos()> monotonic = [clock = clock] { return clock->monotonic(); };
+    std::function<base::Nanos()> elapsed = [clock = clock] { return clock->elapsed(); };
     bool open = true;
+    mutable std::uint64_t contenders = 0;  ///< the number of Locks created so far
 
     // Listeners that have asked to run even if the tree and the session are unchanged. With these
     // lists, a dispatch need not run all listeners, of which there may be many.
@@ -63,7 +66,7 @@ struct RegistryBackend {
         later_at = std::min(later_at, at);
         published.look_later();
     }
-    bool usable() const { return open && !in_child(); }
+    bool usable() const { return open && !is_defunct(); }
     /// Returns the version of the tree that the component currently reads.
     const registry::Tree& tree() const { return published.registry().now(); }
     const PublishedSession& session() const { return published.session(); }

@@ -76,12 +76,13 @@ private:
     std::int64_t timeline_ = 0;  ///< counts incarnations; used only by the writer
 };
 
-/// The inputs that ActionTime needs in addition to the machine's clocks.
+/// The inputs of ActionTime.
 struct ClockSources {
     /// The configured error bound of the machine's clock, which overrides the bound that the kernel
     /// reports. It does not apply to the group clock.
     std::optional<base::Nanos> stated_error;
     const SharedGroupTime& group_time;  ///< must outlive all readers
+    io::Clock& host = machine_clock();  ///< must outlive all readers
 };
 
 /// Reads the clock that timed actions use. Any thread may use it, and it never blocks.
@@ -94,17 +95,17 @@ public:
     ActionTime(ActionClock clock, const ClockSources& sources) : clock_(clock), sources_(sources) {}
 
     base::Nanos read() const {
-        if (clock_ == ActionClock::group) return sources_.group_time.read(read_raw());
-        return read_action_clock(clock_);
+        if (clock_ == ActionClock::group) return sources_.group_time.read(sources_.host.raw());
+        return sources_.host.action_time(clock_);
     }
     /// Returns the clock's error bound, or nullopt if it is unknown. For an agreed action on the
     /// group clock, `strayed` is the clock's accumulated error (GroupTime::strayed) at the time of
     /// the agreement.
     std::optional<base::Nanos> error(std::optional<base::Nanos> strayed = {}) const {
         if (clock_ == ActionClock::group) {
-            return sources_.group_time.error(SystemClock().now(), strayed);
+            return sources_.group_time.error(sources_.host.now(), strayed);
         }
-        return sources_.stated_error ? sources_.stated_error : action_clock_error(clock_);
+        return sources_.stated_error ? sources_.stated_error : sources_.host.error_bound(clock_);
     }
 
 private:

@@ -1,6 +1,7 @@
 #include "group/thread/group_thread.h"
 
 #include <sys/prctl.h>
+#include <sys/random.h>
 
 #include <algorithm>
 #include <exception>
@@ -209,16 +210,15 @@ private:
     base::Nanos leave_by_ = base::never;
 };
 
-GroupThread::GroupThread(InprocEnds ends, const LoopOptions& options, Published& published,
-                         const Actuator& actuator, WakeFlag& events_wait)
+GroupThread::GroupThread(InprocEnds ends, const LoopOptions& options,
+                         const ComponentSide& component)
     : mailbox_(std::move(ends), options.member.mailbox_commands, options.member.mailbox_events,
-               published, events_wait),
-      worker_(std::make_unique<Worker>(mailbox_, options.member, published, actuator)) {}
+               component.published, component.events_wait),
+      worker_(std::make_unique<Worker>(mailbox_, options.member, component.published,
+                                       component.actuator)) {}
 
-Result<std::unique_ptr<GroupThread>> GroupThread::start(LoopOptions options, Shared& shared,
-                                                        Published& published,
-                                                        const Actuator& actuator,
-                                                        WakeFlag& events_wait) {
+Result<std::unique_ptr<GroupRunner>> GroupThread::start(LoopOptions options, Shared& shared,
+                                                        const ComponentSide& component) {
     const std::string name = options.group;
     if (!shared.inproc) {
         auto opened = InprocContext::open(name);
@@ -227,12 +227,13 @@ Result<std::unique_ptr<GroupThread>> GroupThread::start(LoopOptions options, Sha
     }
     auto ends = shared.inproc->connect(name);
     if (!ends) return ends.error();
-    std::unique_ptr<GroupThread> started(
-        new GroupThread(std::move(*ends), options, published, actuator, events_wait));
-    if (!events_wait.ready() || !started->mailbox_.ready()) return io::no_descriptors(name);
+    std::unique_ptr<GroupThread> started(new GroupThread(std::move(*ends), options, component));
+    if (!component.events_wait.ready() || !started->mailbox_.ready()) {
+        return io::no_descriptors(name);
+    }
     try {
         if (auto runs = started->run(std::move(options), shared); !runs) return runs.error();
-        return started;
+        return std::unique_ptr<GroupRunner>(std::move(started));
     } catch (const std::system_error& error) {
         // By std::thread: the worker's own, the beacon's, or that of a disk.
         return io::no_threads(name, error.code().message());
@@ -257,6 +258,13 @@ Result<> GroupThread::run(LoopOptions options, Shared& shared) {
 
 GroupThread::~GroupThread() {
     if (thread_.joinable()) thread_.join();
+}
+
+Result<std::uint64_t> SystemPlatform::random_seed() {
+    std::uint64_t seed = 0;
+    if (getrandom(&seed, sizeof seed, 0) == sizeof seed) return seed;
+    return Error{ErrorCode::not_permitted,
+                 "cannot generate unique ids because getrandom(2) failed: allow that system call"};
 }
 
 net::BeaconLine SharedBeacons::connect(const LoopOptions& options) {

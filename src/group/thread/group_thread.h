@@ -4,7 +4,7 @@
 // GroupThread: the worker behind a group. Owns the sockets, the clock and the loop, and drives one
 // with the others; knows no rule of the protocol.
 //
-//   auto started = GroupThread::start(options, shared, published, actuator, events_wait);
+//   auto started = GroupThread::start(options, shared, {published, actuator, events_wait});
 //   (*started)->mailbox().push(command);
 //
 // start() binds on the caller's thread, so that an address that can't be had is known at once; from
@@ -22,6 +22,7 @@
 #include "group/thread/action_thread.h"
 #include "group/thread/inproc_mailbox.h"
 #include "group/thread/inproc_socket.h"
+#include "group/thread/platform.h"
 #include "group/thread/published.h"
 #include "net/addresses/address_watch.h"
 #include "net/beacon/beacon_station.h"
@@ -69,23 +70,20 @@ struct Shared {
     net::SharedAddressWatch addresses;
 };
 
-class GroupThread {
+class GroupThread final : public GroupRunner {
 public:
     /// Blocks for milliseconds at most; but where `listen` names a host, until the system has
     /// looked that up, which may take seconds (digits and interfaces never), and where memory is to
-    /// be locked, until it is there. `published`, `actuator` and `events_wait` (as InprocMailbox
-    /// has it) must outlive the worker. Errors: bad_argument, cannot_bind, not_permitted (also: no
+    /// be locked, until it is there. Errors: bad_argument, cannot_bind, not_permitted (also: no
     /// thread or no descriptors left).
-    static Result<std::unique_ptr<GroupThread>> start(LoopOptions options, Shared& shared,
-                                                      Published& published,
-                                                      const Actuator& actuator,
-                                                      WakeFlag& events_wait);
+    static Result<std::unique_ptr<GroupRunner>> start(LoopOptions options, Shared& shared,
+                                                      const ComponentSide& component);
     /// Waits for the worker to end: ask it to leave first.
-    ~GroupThread();
+    ~GroupThread() override;
     GroupThread(const GroupThread&) = delete;
     GroupThread& operator=(const GroupThread&) = delete;
 
-    InprocMailbox& mailbox() { return mailbox_; }
+    InprocMailbox& mailbox() override { return mailbox_; }
 
     /// The worker gives up on leaving by the rules after this, whatever happens.
     static constexpr std::chrono::milliseconds leave_bound{2000};
@@ -97,12 +95,27 @@ public:
 private:
     class Worker;
     Result<> run(LoopOptions options, Shared& shared);
-    GroupThread(InprocEnds ends, const LoopOptions& options, Published& published,
-                const Actuator& actuator, WakeFlag& events_wait);
+    GroupThread(InprocEnds ends, const LoopOptions& options, const ComponentSide& component);
 
     InprocMailbox mailbox_;
     std::unique_ptr<Worker> worker_;
     std::thread thread_;
+};
+
+/// The real machine: each group runs on a GroupThread.
+class SystemPlatform final : public Platform {
+public:
+    std::shared_ptr<io::Clock> clock() const override { return shared_machine_clock(); }
+    Result<std::uint64_t> random_seed() override;
+    Result<std::unique_ptr<GroupRunner>> start(LoopOptions options,
+                                               const ComponentSide& component) override {
+        return GroupThread::start(std::move(options), shared_, component);
+    }
+    Woken wait(WakeFlag& flag, base::Nanos deadline) override { return flag.wait(deadline); }
+    Woken wait(WakeSet& flags, base::Nanos deadline) override { return flags.wait(deadline); }
+
+private:
+    Shared shared_;
 };
 
 }  // namespace quorate::group

@@ -6,7 +6,6 @@
 #include <type_traits>
 #include <utility>
 
-#include "group/thread/system_clock.h"
 #include "quorate/bytes.h"
 #include "registry/changes.h"
 
@@ -58,11 +57,14 @@ void take_ownership(io::Command& command, std::string_view topic) {
 }  // namespace
 
 InprocMailbox::InprocMailbox(InprocEnds ends, std::size_t max_requests, std::size_t max_events,
-                             Published& published, WakeFlag& events_wait)
+                             Published& published, WakeFlag& events_wait, io::Clock& clock,
+                             Descriptors descriptors)
     : ends_(std::move(ends)),
+      wake_(descriptors),
       events_wait_(events_wait),
       max_events_(max_events),
       published_(published),
+      clock_(clock),
       requests_(max_requests + for_leaving) {}
 
 InprocMailbox::~InprocMailbox() {
@@ -103,7 +105,7 @@ void InprocMailbox::push(std::unique_ptr<io::ClientRequests> requests) {
 }
 
 void InprocMailbox::send_down(const Asked& asked) {
-    ends_.component.send(asked);
+    ends_.component->send(asked);
     asked_messages_.fetch_add(1, std::memory_order_release);
 }
 
@@ -130,7 +132,7 @@ void InprocMailbox::receive(EventQueue& into, io::Mutex& senders_lock, std::size
     for (std::size_t left = told_.load(std::memory_order_acquire); left > 0; --left) {
         const Told told = [&] {
             const std::lock_guard turn(senders_lock);
-            return ends_.component.receive<Told>();
+            return ends_.component->receive<Told>();
         }();
         told_.fetch_sub(1, std::memory_order_relaxed);
         if (auto* const news = std::get_if<io::ClientNews*>(&told)) {
@@ -171,7 +173,7 @@ void InprocMailbox::take(io::Inputs& into, std::size_t limit) {
     const std::size_t most = std::min(waiting(), limit);
     // Behind the look at how many wait: so the message that tells of them is here.
     for (std::size_t left = asked_messages_.load(std::memory_order_acquire); left > 0; --left) {
-        const Asked asked = ends_.worker.receive<Asked>();
+        const Asked asked = ends_.worker->receive<Asked>();
         asked_messages_.fetch_sub(1, std::memory_order_relaxed);
         if (auto* const requests = std::get_if<io::ClientRequests*>(&asked)) {
             const std::unique_ptr<io::ClientRequests> owned(*requests);
@@ -191,7 +193,7 @@ void InprocMailbox::take(io::Inputs& into, std::size_t limit) {
 }
 
 void InprocMailbox::send_up(const Told& told) {
-    ends_.worker.send(told);
+    ends_.worker->send(told);
     told_.fetch_add(1, std::memory_order_release);
 }
 
@@ -248,7 +250,7 @@ void InprocMailbox::publish_session(std::uint64_t session, base::Nanos until) {
     PublishedSession& shown = published_.session();
     const base::Nanos former = shown.until(session);
     shown.show(session, until);
-    const bool runs_on = until != base::long_ago && read_elapsed() < former;
+    const bool runs_on = until != base::long_ago && clock_.elapsed() < former;
     if (!runs_on && published_.is_watched()) tell_of_news();
 }
 

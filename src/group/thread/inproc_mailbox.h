@@ -28,6 +28,7 @@
 #include "group/thread/event_queue.h"
 #include "group/thread/inproc_socket.h"
 #include "group/thread/published.h"
+#include "group/thread/system_clock.h"
 #include "group/thread/wake_up.h"
 #include "io/inputs.h"
 #include "io/mailbox.h"
@@ -35,12 +36,13 @@
 
 namespace quorate::group {
 
-class InprocMailbox final : public io::Mailbox {
+class InprocMailbox : public io::Mailbox {
 public:
-    /// `published` and `events_wait` must outlive the mailbox. `events_wait`: raised when events
-    /// come; the component's side polls it, and may raise it itself.
+    /// `published`, `events_wait` and `clock` must outlive the mailbox. `events_wait`: raised when
+    /// events come; the component's side polls it, and may raise it itself.
     InprocMailbox(InprocEnds ends, std::size_t max_requests, std::size_t max_events,
-                  Published& published, WakeFlag& events_wait);
+                  Published& published, WakeFlag& events_wait, io::Clock& clock = machine_clock(),
+                  Descriptors descriptors = Descriptors::real);
     /// When both sides have ended: what nobody took is freed.
     ~InprocMailbox() override;
     /// False: the machine had no descriptor to give, and nothing else may be called.
@@ -142,6 +144,7 @@ private:
     WakeFlag& events_wait_;
     const std::size_t max_events_;
     Published& published_;
+    io::Clock& clock_;
 
     // The component's:
     std::vector<QueuedRequest> requests_;  ///< in turn: each has a place until the worker takes it

@@ -65,25 +65,34 @@ void warm_up(InprocSocket& from, InprocSocket& to) {
     }
 }
 
+class ZmqSocket final : public InprocSocket {
+public:
+    explicit ZmqSocket(zmq::context_t& context) : socket(context, zmq::socket_type::pair) {
+        socket.set(zmq::sockopt::sndhwm, 0);
+        socket.set(zmq::sockopt::rcvhwm, 0);
+        socket.set(zmq::sockopt::linger, 0);
+    }
+
+    zmq::socket_t socket;
+
+private:
+    void send_bytes(const void* data, std::size_t size) override {
+        const auto sent = undisturbed(
+            [&] { return socket.send(zmq::const_buffer(data, size), zmq::send_flags::dontwait); });
+        QUORATE_CHECK(sent == size,
+                      "an inproc socket without a high-water mark must accept every message");
+    }
+    void receive_bytes(void* data, std::size_t size) override {
+        const auto received = undisturbed([&] {
+            return socket.recv(zmq::mutable_buffer(data, size), zmq::recv_flags::dontwait);
+        });
+        QUORATE_CHECK(
+            received && received->size == size,
+            "a message of the expected size must be waiting when the inproc socket is read");
+    }
+};
+
 }  // namespace
-
-InprocSocket::InprocSocket(std::unique_ptr<zmq::socket_t> socket) : socket_(std::move(socket)) {}
-InprocSocket::InprocSocket(InprocSocket&&) noexcept = default;
-InprocSocket::~InprocSocket() = default;
-
-void InprocSocket::send_bytes(const void* data, std::size_t size) {
-    const auto sent = undisturbed(
-        [&] { return socket_->send(zmq::const_buffer(data, size), zmq::send_flags::dontwait); });
-    QUORATE_CHECK(sent == size,
-                  "an inproc socket without a high-water mark must accept every message");
-}
-
-void InprocSocket::receive_bytes(void* data, std::size_t size) {
-    const auto received = undisturbed(
-        [&] { return socket_->recv(zmq::mutable_buffer(data, size), zmq::recv_flags::dontwait); });
-    QUORATE_CHECK(received && received->size == size,
-                  "a message of the expected size must be waiting when the inproc socket is read");
-}
 
 InprocContext::InprocContext(std::unique_ptr<zmq::context_t> context)
     : context_(std::move(context)) {}
@@ -111,22 +120,15 @@ Result<InprocEnds> InprocContext::connect(const std::string& user) {
     const std::string name = "inproc://" + std::to_string(++connected_);
     io::hold_standard_descriptors();
     try {
-        const auto open_end = [&] {
-            auto end = std::make_unique<zmq::socket_t>(*context_, zmq::socket_type::pair);
-            end->set(zmq::sockopt::sndhwm, 0);
-            end->set(zmq::sockopt::rcvhwm, 0);
-            end->set(zmq::sockopt::linger, 0);
-            return end;
-        };
-        auto component = open_end();
-        auto worker = open_end();
-        component->bind(name);
-        worker->connect(name);
+        auto component = std::make_unique<ZmqSocket>(*context_);
+        auto worker = std::make_unique<ZmqSocket>(*context_);
+        component->socket.bind(name);
+        worker->socket.connect(name);
         // Querying the events makes the bound socket process the pending connection.
-        (void)component->get(zmq::sockopt::events);
-        InprocEnds ends{InprocSocket(std::move(component)), InprocSocket(std::move(worker))};
-        warm_up(ends.component, ends.worker);
-        warm_up(ends.worker, ends.component);
+        (void)component->socket.get(zmq::sockopt::events);
+        InprocEnds ends{std::move(component), std::move(worker)};
+        warm_up(*ends.component, *ends.worker);
+        warm_up(*ends.worker, *ends.component);
         return ends;
     } catch (const zmq::error_t&) {
         return io::no_descriptors(user);

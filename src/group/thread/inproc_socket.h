@@ -3,8 +3,8 @@
 //   auto context = InprocContext::open("the group feeder.A");
 //   if (!context) return context.error();
 //   auto ends = (*context)->connect("the group feeder.A");
-//   ends->component.send(Asked{&command});            // a few bytes, usually a pointer
-//   const auto asked = ends->worker.receive<Asked>();
+//   ends->component->send(Asked{&command});           // a few bytes, usually a pointer
+//   const auto asked = ends->worker->receive<Asked>();
 //
 // Only one thread at a time may use a socket, but threads may share it under a mutex. Both sides
 // count messages, so the receiver calls receive() only when a message is waiting. A message
@@ -22,17 +22,14 @@
 
 namespace zmq {
 class context_t;
-class socket_t;
 }  // namespace zmq
 
 namespace quorate::group {
 
+/// One end of the pair. InprocContext creates ends that use libzmq; the test kit has its own.
 class InprocSocket {
 public:
-    explicit InprocSocket(std::unique_ptr<zmq::socket_t> socket);
-    InprocSocket(InprocSocket&&) noexcept;
-    InprocSocket& operator=(InprocSocket&&) = delete;
-    ~InprocSocket();
+    virtual ~InprocSocket() = default;
 
     /// Sends `value`. Never blocks or fails, because the socket has no high-water mark. Callers
     /// limit the number of messages in flight.
@@ -50,18 +47,17 @@ public:
         return value;
     }
 
-private:
     /// The largest message that libzmq stores inline, without an allocation.
     static constexpr std::size_t most_bytes = 33;
-    void send_bytes(const void* data, std::size_t size);
-    void receive_bytes(void* data, std::size_t size);
 
-    std::unique_ptr<zmq::socket_t> socket_;
+private:
+    virtual void send_bytes(const void* data, std::size_t size) = 0;
+    virtual void receive_bytes(void* data, std::size_t size) = 0;
 };
 
 struct InprocEnds {
-    InprocSocket component;
-    InprocSocket worker;
+    std::unique_ptr<InprocSocket> component;
+    std::unique_ptr<InprocSocket> worker;
 };
 
 /// The libzmq context that all groups of a Coordinator share. It has no I/O threads, only the

@@ -137,6 +137,11 @@ base::Moment SystemClock::now() {
     return {.monotonic = monotonic, .elapsed = elapsed, .raw = raw};
 }
 
+io::Clock& machine_clock() {
+    static auto* const clock = new SystemClock;
+    return *clock;
+}
+
 base::Nanos SystemClock::realtime() {
     return read(CLOCK_REALTIME);
 }

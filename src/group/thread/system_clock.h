@@ -8,6 +8,7 @@
 #include <sys/timex.h>
 
 #include <atomic>
+#include <memory>
 #include <optional>
 
 #include "base/time.h"
@@ -71,11 +72,21 @@ std::optional<base::Nanos> action_clock_error(ActionClock clock);
 class SystemClock final : public io::Clock {
 public:
     base::Moment now() override;
+    base::Nanos monotonic() override { return read_monotonic(); }
+    base::Nanos elapsed() override { return read_elapsed(); }
+    base::Nanos raw() override { return read_raw(); }
     base::Nanos realtime() override;
     base::Nanos action_time(ActionClock clock) override { return read_action_clock(clock); }
     std::optional<base::Nanos> error_bound(ActionClock clock) override {
         return action_clock_error(clock);
     }
 };
+
+/// Returns the machine's clocks. They are never destroyed, so threads may read them during exit.
+io::Clock& machine_clock();
+/// Returns machine_clock() as a pointer that owns nothing.
+inline std::shared_ptr<io::Clock> shared_machine_clock() {
+    return {std::shared_ptr<void>(), &machine_clock()};
+}
 
 }  // namespace quorate::group

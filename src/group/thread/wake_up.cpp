@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <functional>
 #include <mutex>
 #include <utility>
 
@@ -51,7 +50,10 @@ Woken Sleeper::sleep(base::Nanos deadline) {
     return end == deadline ? Woken::timeout : Woken::ready;
 }
 
-WakeFlag::WakeFlag() : event_([] { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); }) {}
+WakeFlag::WakeFlag(Descriptors descriptors)
+    : event_([descriptors] {
+          return descriptors == Descriptors::real ? eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK) : -1;
+      }) {}
 
 // Every change of state_ is a read-modify-write. So the thread that lowers the flag either sees the
 // data stored before raise(), or finds the flag raised again. The descriptor must become readable
@@ -85,7 +87,9 @@ Woken WakeFlag::wait(base::Nanos deadline) {
     return sleeper_.wait(deadline, [this] { return is_raised(); });
 }
 
-WakeSet::WakeSet() : epoll_(open_inheritable_epoll()) {}
+WakeSet::WakeSet(Descriptors descriptors)
+    : descriptors_(descriptors),
+      epoll_(descriptors == Descriptors::real ? open_inheritable_epoll() : -1) {}
 
 WakeSet::~WakeSet() {
     if (!used_ && epoll_ >= 0) close(epoll_);
@@ -102,7 +106,7 @@ bool WakeSet::watch(int fd) {
 }
 
 bool WakeSet::add(WakeFlag& flag) {
-    if (!watch(flag.event_.get())) return false;
+    if (descriptors_ == Descriptors::real && !watch(flag.event_.get())) return false;
     flag.set_sleeper_ = sleeper_;
     const std::lock_guard lock(mutex_);
     flags_.push_back(&flag);
@@ -125,14 +129,15 @@ int WakeSet::get() const {
     return epoll_;
 }
 
+bool WakeSet::any_raised() const {
+    return std::ranges::any_of(flags_, &WakeFlag::is_raised);
+}
+
 Woken WakeSet::wait(base::Nanos deadline) {
-    const auto any_flag = [this](auto is) {
-        return std::any_of(flags_.begin(), flags_.end(), std::mem_fn(is));
-    };
-    if (has_descriptors_ || any_flag(&WakeFlag::is_polled)) {
+    if (has_descriptors_ || std::ranges::any_of(flags_, &WakeFlag::is_polled)) {
         return wait_until_readable(get(), deadline);
     }
-    return sleeper_->wait(deadline, [&] { return any_flag(&WakeFlag::is_raised); });
+    return sleeper_->wait(deadline, [this] { return any_raised(); });
 }
 
 Woken wait_until(std::span<pollfd> fds, base::Nanos deadline) {

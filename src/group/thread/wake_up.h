@@ -6,6 +6,7 @@
 #include <semaphore.h>
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <vector>
@@ -19,6 +20,9 @@ namespace quorate::group {
 using io::Descriptor;
 
 enum class Woken { ready, timeout, interrupted };
+/// Whether a WakeFlag or WakeSet opens a file descriptor. Those of a simulated host open none, and
+/// their get() and wait() must not be called.
+enum class Descriptors : std::uint8_t { real, none };
 
 /// Lets one thread sleep until another wakes it. wake() makes no system call unless the thread is
 /// asleep.
@@ -57,8 +61,9 @@ private:
 /// lower it. The descriptor is therefore updated only after the first get().
 class WakeFlag {
 public:
-    WakeFlag();
+    explicit WakeFlag(Descriptors descriptors = Descriptors::real);
     bool ready() const { return event_.get() >= 0; }
+    bool is_raised() const { return (state_ & raised) != 0; }
     /// Raises the flag. Call it after publishing the work that it signals.
     void raise();
     /// Lowers the flag. Call it before checking for work, so that work published after the check
@@ -76,7 +81,6 @@ private:
     friend class WakeSet;
     static constexpr unsigned raised = 1;
     static constexpr unsigned polled = 2;  ///< get() has been called
-    bool is_raised() const { return (state_ & raised) != 0; }
     /// Returns true if get() has been called, in which case wait() must use the descriptor. After
     /// get(), lower() has no effect until raise() has written to the descriptor. A waiter that
     /// checked only the `raised` bit would spin until that write, and could starve the raising
@@ -95,7 +99,7 @@ private:
 /// descriptor is closed in the child, like any other Descriptor.
 class WakeSet {
 public:
-    WakeSet();
+    explicit WakeSet(Descriptors descriptors = Descriptors::real);
     ~WakeSet();
     WakeSet(const WakeSet&) = delete;
     WakeSet& operator=(const WakeSet&) = delete;
@@ -111,10 +115,12 @@ public:
     /// (CLOCK_MONOTONIC) passes. If the set has only flags, and get() was never called on the set
     /// or on any of them, it waits on a semaphore instead of a descriptor.
     Woken wait(base::Nanos deadline);
+    bool any_raised() const;
 
 private:
     bool watch(int fd);
 
+    const Descriptors descriptors_;
     int epoll_;
     Descriptor owner_;  ///< owns epoll_ from the first add() on
     bool used_ = false;

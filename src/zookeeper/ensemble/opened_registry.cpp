@@ -111,7 +111,7 @@ private:
          .retry = [this](RequestId of, Completion done) { return retry(of, std::move(done)); },
          .wake = [this] { wake(); },
          .never = [] { return std::optional<Error>(); },
-         .in_child = [this] { return in_child(); }}};
+         .is_defunct = [this] { return in_child(); }}};
     /// Declared last so that it is destroyed before the members that its callbacks use.
     std::unique_ptr<ensemble::Client> client_;
 };

@@ -186,6 +186,10 @@ namespace quorate {
 
 Result<std::uint16_t> Coordinator::serve_registry(Group& group, const ServeOptions& options) {
     if (impl_->in_child()) return Group::Impl::forked();
+    if (impl_->platform().descriptors() == group::Descriptors::none) {
+        return Error{ErrorCode::not_permitted,
+                     "cannot serve ZooKeeper clients from a test cluster, which opens no sockets"};
+    }
     if (auto problem = group.impl_->find_why_never()) return *problem;
     if (impl_->serves(group)) {
         return Error{ErrorCode::bad_argument,

@@ -151,7 +151,7 @@ TEST_F(GivenState, tells_a_view_of_a_node_that_went_in_a_part_of_the_log_that_is
                                   .retry = {},
                                   .wake = [] {},
                                   .never = [] { return std::nullopt; },
-                                  .in_child = [] { return false; }});
+                                  .is_defunct = [] { return false; }});
     std::vector<bool> told;
     const View view = registry.handle().watch(
         "/web", [&](const Change& now) { told.push_back(now.node.exists()); });

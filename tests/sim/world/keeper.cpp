@@ -37,7 +37,7 @@ Keeper::Keeper(World& world, Process& process)
                   if (!begins_views_) follow_later(10us);
               },
           .never = [] { return std::nullopt; },
-          .in_child = [] { return false; },
+          .is_defunct = [] { return false; },
           .monotonic = [&clock = process.clock] { return clock.now().monotonic; },
           .elapsed = [&clock = process.clock] { return clock.now().elapsed; },
       }),

@@ -52,7 +52,7 @@ struct NodeOwner {
                                                               },
                                                           .wake = [] {},
                                                           .never = [] { return std::nullopt; },
-                                                          .in_child = [] { return false; },
+                                                          .is_defunct = [] { return false; },
                                                           .monotonic = [this] { return now; }});
     PersistentNode::List all;
     std::shared_ptr<PersistentNode> node =

@@ -50,7 +50,7 @@ struct WatchedRegistry {
                                  .retry = {},
                                  .wake = [this] { wake(); },
                                  .never = [] { return std::nullopt; },
-                                 .in_child = [] { return false; }}};
+                                 .is_defunct = [] { return false; }}};
 };
 
 TEST(WatchedPaths, AreAllThatAComponentIsWokenFor) {

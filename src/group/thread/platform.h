@@ -1,0 +1,58 @@
+// Platform is everything that a Coordinator needs from its host: clocks, randomness, a worker for
+// each group, and a way to block. SystemPlatform (group_thread.h) provides threads and sockets.
+// The test kit (src/testing) provides a simulated host, on which the same Coordinator code runs.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "group/core/options.h"
+#include "group/thread/action_thread.h"
+#include "group/thread/inproc_mailbox.h"
+#include "group/thread/published.h"
+#include "group/thread/wake_up.h"
+#include "io/clock.h"
+#include "quorate/result.h"
+
+namespace quorate::group {
+
+/// Runs the GroupLoop of one group. The component reaches it only through its mailbox.
+class GroupRunner {
+public:
+    virtual ~GroupRunner() = default;
+    virtual InprocMailbox& mailbox() = 0;
+};
+
+/// The parts of a Group that its worker uses. They must outlive the worker.
+struct ComponentSide {
+    Published& published;
+    const Actuator& actuator;
+    WakeFlag& events_wait;  ///< raised when events arrive
+};
+
+class Platform {
+public:
+    virtual ~Platform() = default;
+
+    virtual std::shared_ptr<io::Clock> clock() const = 0;
+    /// Returns the seed from which a member generates its ids and timeouts.
+    virtual Result<std::uint64_t> random_seed() = 0;
+    virtual Result<std::unique_ptr<GroupRunner>> start(LoopOptions options,
+                                                       const ComponentSide& component) = 0;
+    /// Blocks until the flag, or a flag of the set, is raised, or until `deadline` on the monotonic
+    /// clock. The first overload serves await(), and the second dispatch().
+    virtual Woken wait(WakeFlag& flag, base::Nanos deadline) = 0;
+    virtual Woken wait(WakeSet& flags, base::Nanos deadline) = 0;
+
+    // ---- restrictions of a simulated host; a real host has none ----
+    /// Returns whether the component has file descriptors and sockets.
+    virtual Descriptors descriptors() const { return Descriptors::real; }
+    /// Returns the reason why the calling thread may not make a request now, or null if it may.
+    virtual std::shared_ptr<const Error> check_request() { return nullptr; }
+    /// These two throw if the call is not allowed, because dispatch() and descriptor() cannot
+    /// return an error.
+    virtual void check_dispatch() {}
+    virtual void check_descriptor() {}
+};
+
+}  // namespace quorate::group
