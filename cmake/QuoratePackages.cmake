@@ -1,7 +1,7 @@
 # Defines the Debian packages. `cpack -G DEB` in the build folder packages what is already built. The target `packages`
 # first builds exactly the files that the packages contain.
 #   libquorate0      libquorate.so.0 and libquorate_observe.so.0
-#   libquorate-dev   the headers, and the package files for CMake and pkg-config
+#   libquorate-dev   the headers, libquorate_testing.so.0, and the package files for CMake and pkg-config
 #   quorate          the executable with its systemd units, alert rules, tab completion and manual pages
 #   python3-quorate  the Python package, if it is built; it contains its own copy of the library
 #   quorate-doc      the manual and the examples
@@ -20,18 +20,21 @@ set(ensemble)
 if(TARGET quorate_ensemble)
   set(ensemble quorate_ensemble_shared)
 endif()
-quorate_shared_libraries(${libraries} ${ensemble})
+quorate_shared_libraries(${libraries} quorate_testing_shared ${ensemble})
 # The libraries need no RPATH, because they are installed in a folder that the dynamic linker searches by default.
-set_target_properties(${libraries} ${ensemble} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${folder} INSTALL_RPATH "")
+set_target_properties(${libraries} quorate_testing_shared ${ensemble}
+                      PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${folder} INSTALL_RPATH "")
 quorate_describe_libraries(${folder} shared ${libdir} /usr)
 
 install(TARGETS ${libraries} EXPORT quoratePackageTargets
         LIBRARY DESTINATION ${libdir} COMPONENT library NAMELINK_COMPONENT development EXCLUDE_FROM_ALL)
+install(TARGETS quorate_testing_shared EXPORT quoratePackageTargets
+        LIBRARY DESTINATION ${libdir} COMPONENT development EXCLUDE_FROM_ALL)
 install(EXPORT quoratePackageTargets NAMESPACE quorate:: FILE quorateTargets.cmake DESTINATION ${libdir}/cmake/quorate
         COMPONENT development EXCLUDE_FROM_ALL)
 install(FILES ${folder}/quorateConfig.cmake ${folder}/quorateConfigVersion.cmake DESTINATION ${libdir}/cmake/quorate
         COMPONENT development EXCLUDE_FROM_ALL)
-install(FILES ${folder}/quorate.pc ${folder}/quorate-observe.pc DESTINATION ${libdir}/pkgconfig
+install(FILES ${folder}/quorate.pc ${folder}/quorate-observe.pc ${folder}/quorate-testing.pc DESTINATION ${libdir}/pkgconfig
         COMPONENT development EXCLUDE_FROM_ALL)
 if(ensemble)
   install(TARGETS ${ensemble} EXPORT quorateEnsemblePackageTargets
@@ -88,7 +91,7 @@ set(CPACK_COMPONENTS_ALL "")
 quorate_package(library ${library_package} libs "Raft-based coordination for real-time components"
                 "This package contains the shared libraries.")
 quorate_package(development libquorate-dev libdevel "Raft-based coordination for real-time components (headers)"
-                "This package contains the development files.")
+                "This package contains the development files and the test kit.")
 quorate_package(command quorate net "Raft-based coordination for real-time components (command)"
                 "This package contains the quorate command, which runs a group member from a\nshell or as a service, and inspects running groups.")
 # A source installation must stay below its prefix, so only the package contains these.
@@ -132,7 +135,7 @@ endif()
 # A dpkg trigger runs ldconfig. Naming a postinst and a postrm script stops CPack from generating its own scripts for
 # that. The named scripts deliberately do not exist, and CPack warns about them.
 file(WRITE ${folder}/triggers "activate-noawait ldconfig\n")
-foreach(prefix IN ITEMS LIBRARY ENSEMBLE)
+foreach(prefix IN ITEMS LIBRARY DEVELOPMENT ENSEMBLE)
   set(CPACK_DEBIAN_${prefix}_PACKAGE_CONTROL_EXTRA ${folder}/triggers ${folder}/none/postinst ${folder}/none/postrm)
 endforeach()
 set(CPACK_DEBIAN_COMMAND_PACKAGE_SUGGESTS "bash-completion, quorate-doc")
@@ -148,5 +151,5 @@ include(CPack)
 add_custom_target(packages COMMAND ${CMAKE_CPACK_COMMAND} -G DEB WORKING_DIRECTORY ${PROJECT_BINARY_DIR}
                   COMMENT "Creating the Debian packages" VERBATIM)
 # Building quorate_to_install, as script/demo does, is then enough for cpack. The shared libraries only add a link step.
-add_dependencies(quorate_to_install ${libraries} ${ensemble})
+add_dependencies(quorate_to_install ${libraries} quorate_testing_shared ${ensemble})
 add_dependencies(packages quorate_to_install)

@@ -1,6 +1,7 @@
-# quorate_shared_libraries(LIBRARY OBSERVE [ENSEMBLE]) creates targets with these names for libquorate.so,
-# libquorate_observe.so and libquorate_ensemble.so. Each library combines modules and exports only the public API.
-function(quorate_shared_libraries library observe)
+# quorate_shared_libraries(LIBRARY OBSERVE TESTING [ENSEMBLE]) creates targets with these names for libquorate.so,
+# libquorate_observe.so, libquorate_testing.so and libquorate_ensemble.so. Each library combines modules and exports only
+# the public API.
+function(quorate_shared_libraries library observe testing)
   set(ensemble ${ARGN})
   set(exports ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/exports.map)
 
@@ -23,7 +24,12 @@ function(quorate_shared_libraries library observe)
                                            civetweb-cpp spdlog::spdlog)
   target_link_options(${observe} PRIVATE -Wl,--exclude-libs,ALL)
 
-  # The ensemble library also links hidden copies of the internal modules.
+  # The test kit and the ensemble library also link hidden copies of the internal modules.
+  add_library(${testing} SHARED)
+  target_sources(${testing} PRIVATE $<TARGET_OBJECTS:quorate_testing>)
+  target_link_libraries(${testing} PUBLIC ${library} PRIVATE quorate_group Threads::Threads)
+  target_link_options(${testing} PRIVATE -Wl,--exclude-libs,ALL)
+  set_target_properties(${testing} PROPERTIES OUTPUT_NAME quorate_testing EXPORT_NAME testing)
   if(ensemble)
     add_library(${ensemble} SHARED)
     target_sources(${ensemble} PRIVATE $<TARGET_OBJECTS:quorate_ensemble>)
@@ -34,7 +40,7 @@ function(quorate_shared_libraries library observe)
 
   set_target_properties(${library} PROPERTIES OUTPUT_NAME quorate EXPORT_NAME quorate)
   set_target_properties(${observe} PROPERTIES OUTPUT_NAME quorate_observe EXPORT_NAME observe)
-  foreach(each IN ITEMS ${library} ${observe} ${ensemble})
+  foreach(each IN ITEMS ${library} ${observe} ${testing} ${ensemble})
     set_target_properties(${each} PROPERTIES LINKER_LANGUAGE CXX LINK_DEPENDS ${exports}
                           VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}
                           INSTALL_RPATH $ORIGIN)

@@ -1,5 +1,5 @@
 // The file system interface that the log uses. real_folder.h implements it on a real directory;
-// tests/sim/world/cut_folder.h implements it with a simulated power loss at any write.
+// testing/sim/cut_folder.h implements it with a simulated power loss at any write.
 //
 // All calls block. A power loss can undo changes to a file's contents until File::sync() returns,
 // and changes to file names until Folder::sync() returns.

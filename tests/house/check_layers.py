@@ -27,6 +27,8 @@ ALLOWED = {
     "zookeeper/serving": {"base", "registry", "consensus", "io", "zookeeper/server", "group"},
     # The registry's API on a client of ZooKeeper's servers, in place of a group's worker.
     "zookeeper/ensemble": {"base", "registry", "io", "zookeeper/server", "group"},
+    # The test kit, and the simulated network, clocks and disks. No other module may include it.
+    "testing": {"base", "raft", "registry", "consensus", "codec", "io", "storage", "group"},
     # Stand on the public headers alone, as what users write does.
     "recipes": set(),
     # Stands beside a group: asks members over the network, and shows what Group's own queries tell.

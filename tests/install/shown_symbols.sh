@@ -2,7 +2,7 @@
 # Of the symbols of the shared libraries below FOLDER, only those that the public headers declare may be seen.
 #   shown_symbols.sh FOLDER
 set -eu
-for library in quorate quorate_observe quorate_ensemble; do
+for library in quorate quorate_observe quorate_testing quorate_ensemble; do
     found=$(find "$1" -name "lib$library.so.0")
     # Built only where Apache's C library is.
     [ "$found" ] || [ $library != quorate_ensemble ] || continue
@@ -10,7 +10,7 @@ for library in quorate quorate_observe quorate_ensemble; do
     symbols=$(nm -DC --defined-only "$found" | cut -d' ' -f3-)
     [ "$symbols" ]
     if echo "$symbols" | grep -vE '^((typeinfo|typeinfo name|vtable) for )?quorate::' ||
-        echo "$symbols" | grep -E 'quorate::(base|raft|registry|consensus|codec|io|storage|wire|net|group|observe|copying|schema)::|::Impl::'; then
+        echo "$symbols" | grep -E 'quorate::(base|raft|registry|consensus|codec|io|storage|wire|net|group|observe|copying|kit|sim|schema)::|::Impl::'; then
         echo "$library shows these, which no public header declares"
         exit 1
     fi

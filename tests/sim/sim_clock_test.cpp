@@ -1,5 +1,5 @@
 // The checkers judge leases by when a machine's clock reaches a reading.
-#include "tests/sim/world/sim_clock.h"
+#include "testing/sim/sim_clock.h"
 
 #include <gtest/gtest.h>
 

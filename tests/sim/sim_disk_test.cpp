@@ -1,5 +1,5 @@
 // A simulated disk that is full, slow, or fails: what the loop is told, and what is left.
-#include "tests/sim/world/sim_disk.h"
+#include "testing/sim/sim_disk.h"
 
 #include <gtest/gtest.h>
 

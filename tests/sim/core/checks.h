@@ -12,6 +12,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "testing/sim/scheduler.h"
 #include "tests/sim/core/coverage.h"
 #include "tests/sim/core/node.h"
 #include "tests/sim/rules/committed_entries.h"
@@ -19,7 +20,6 @@
 #include "tests/sim/rules/one_leader_a_term.h"
 #include "tests/sim/rules/seats_never_freed.h"
 #include "tests/sim/rules/single_lease.h"
-#include "tests/sim/world/scheduler.h"
 #include "tests/sim/world/story.h"
 
 namespace quorate::sim::core {

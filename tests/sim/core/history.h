@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim::core {
 

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "base/random.h"
+#include "testing/sim/scheduler.h"
 #include "tests/sim/core/coverage.h"
 #include "tests/sim/core/node.h"
 #include "tests/sim/core/profile.h"
-#include "tests/sim/world/scheduler.h"
 
 namespace quorate::sim::core {
 

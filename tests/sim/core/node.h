@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "raft/raft.h"
+#include "testing/sim/sim_clock.h"
 #include "tests/sim/core/disk.h"
 #include "tests/sim/core/registers.h"
 #include "tests/sim/world/log_watch.h"
-#include "tests/sim/world/sim_clock.h"
 
 namespace quorate::sim::core {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "raft/raft.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim::core {
 

@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
+#include "testing/sim/scheduler.h"
 #include "tests/sim/core/checks.h"
 #include "tests/sim/core/network.h"
 #include "tests/sim/core/node.h"
 #include "tests/sim/core/profile.h"
-#include "tests/sim/world/scheduler.h"
 #include "tests/sim/world/story.h"
 
 namespace quorate::sim::core {

@@ -14,7 +14,7 @@
 #include "io/alarm.h"
 #include "io/mailbox.h"
 #include "raft/types.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "io/mailbox.h"
+#include "testing/sim/names.h"
 #include "tests/sim/rules/rule_broken.h"
-#include "tests/sim/world/names.h"
 
 namespace quorate::sim {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "raft/log.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <set>
 
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "raft/types.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

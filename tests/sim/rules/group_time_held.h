@@ -12,8 +12,8 @@
 #include <string>
 
 #include "base/group_time.h"
-#include "tests/sim/world/names.h"
-#include "tests/sim/world/sim_clock.h"
+#include "testing/sim/names.h"
+#include "testing/sim/sim_clock.h"
 
 namespace quorate::sim {
 

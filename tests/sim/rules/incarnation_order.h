@@ -11,7 +11,7 @@
 
 #include <map>
 
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "consensus/state_machine.h"
+#include "testing/sim/names.h"
 #include "tests/sim/rules/rule_broken.h"
-#include "tests/sim/world/names.h"
 
 namespace quorate::sim {
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "registry/tree.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -10,9 +10,12 @@
 #include <unordered_map>
 
 #include "raft/types.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
+
+/// The digest of an entry whose content was withheld from a witness. It matches any content.
+inline constexpr std::uint64_t unknown_content = 0;
 
 /// A fingerprint of all that an entry says.
 std::uint64_t digest_of(const raft::Entry& entry);

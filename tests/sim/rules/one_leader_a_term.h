@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "raft/types.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "consensus/state_machine.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -9,8 +9,8 @@
 #include <map>
 #include <string>
 
+#include "testing/sim/names.h"
 #include "tests/sim/rules/rule_broken.h"
-#include "tests/sim/world/names.h"
 
 namespace quorate::sim {
 

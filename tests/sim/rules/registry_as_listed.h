@@ -8,7 +8,7 @@
 #include "consensus/state_machine.h"
 #include "quorate/events.h"
 #include "raft/log.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 #include "tests/sim/world/plain_registry.h"
 
 namespace quorate::sim {

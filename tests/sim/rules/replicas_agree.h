@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "quorate/state_machine.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "quorate/events.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

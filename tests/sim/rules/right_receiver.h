@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "testing/sim/names.h"
 #include "tests/sim/rules/rule_broken.h"
-#include "tests/sim/world/names.h"
 #include "wire/frame.h"
 
 namespace quorate::sim {

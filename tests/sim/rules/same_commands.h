@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "raft/types.h"
+#include "testing/sim/names.h"
 #include "tests/sim/rules/committed_entries.h"
-#include "tests/sim/world/names.h"
 
 namespace quorate::sim {
 

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <tuple>
 
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -7,7 +7,7 @@
 
 #include <map>
 
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -10,7 +10,7 @@
 
 #include "consensus/state_machine.h"
 #include "raft/raft.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

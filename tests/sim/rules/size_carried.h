@@ -8,7 +8,7 @@
 
 #include "consensus/commands.h"
 #include "raft/types.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -8,7 +8,7 @@
 
 #include "consensus/state_machine.h"
 #include "raft/types.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -8,8 +8,8 @@
 
 #include "quorate/events.h"
 #include "raft/types.h"
+#include "testing/sim/names.h"
 #include "tests/sim/rules/rule_broken.h"
-#include "tests/sim/world/names.h"
 
 namespace quorate::sim {
 

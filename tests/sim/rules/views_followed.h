@@ -8,7 +8,7 @@
 
 #include "registry/differences.h"
 #include "registry/tree.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "quorate/events.h"
+#include "testing/sim/names.h"
 #include "tests/sim/rules/request_outcomes.h"
 #include "tests/sim/rules/rule_broken.h"
-#include "tests/sim/world/names.h"
 
 namespace quorate::sim {
 

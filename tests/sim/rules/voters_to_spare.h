@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "raft/raft.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "quorate/events.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "raft/raft.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

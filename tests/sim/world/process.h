@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "group/loop/group_loop.h"
-#include "tests/sim/world/network.h"
-#include "tests/sim/world/sim_alarm.h"
-#include "tests/sim/world/sim_clock.h"
-#include "tests/sim/world/sim_disk.h"
+#include "testing/sim/network.h"
+#include "testing/sim/sim_alarm.h"
+#include "testing/sim/sim_clock.h"
+#include "testing/sim/sim_disk.h"
 #include "tests/sim/world/sim_mailbox.h"
 
 namespace quorate::sim {

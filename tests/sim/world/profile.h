@@ -10,7 +10,7 @@
 #include "base/drift.h"
 #include "group/loop/group_loop.h"
 #include "quorate/spec.h"
-#include "tests/sim/world/network.h"
+#include "testing/sim/network.h"
 
 namespace quorate::sim {
 

@@ -10,9 +10,9 @@
 #include <optional>
 #include <string>
 
+#include "testing/sim/names.h"
 #include "tests/sim/rules/rule_broken.h"
 #include "tests/sim/world/counters.h"
-#include "tests/sim/world/names.h"
 
 namespace quorate::sim {
 

@@ -9,7 +9,7 @@
 #include "group/thread/clients_feed.h"
 #include "group/thread/replication_feed.h"
 #include "io/mailbox.h"
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 

@@ -138,7 +138,8 @@ void World::start(Node node, bool move) {
         },
         scheduler_, alarm_hooks(node, life));
     Process& process = *machine.process;
-    network_.listen(life, node, process.endpoint, profile_.member.link_messages, profile_.beacon);
+    network_.listen(life, node, process.endpoint, profile_.member.link_messages,
+                    profile_.beacon ? 1 : 0);
     group::LoopOptions options = loop_options(node, process);
     options.level = machine.level;
     // A machine runs the first version, until it is started again.

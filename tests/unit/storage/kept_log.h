@@ -7,7 +7,7 @@
 #include "base/random.h"
 #include "storage/log_writer.h"
 #include "storage/recovery.h"
-#include "tests/sim/world/cut_folder.h"
+#include "testing/sim/cut_folder.h"
 
 namespace quorate::storage {
 

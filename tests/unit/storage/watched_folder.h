@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "storage/folder.h"
-#include "tests/sim/world/cut_folder.h"
+#include "testing/sim/cut_folder.h"
 
 namespace quorate::storage {
 

@@ -1,4 +1,4 @@
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 #include <cstdio>
 

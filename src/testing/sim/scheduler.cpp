@@ -1,4 +1,4 @@
-#include "tests/sim/world/scheduler.h"
+#include "testing/sim/scheduler.h"
 
 #include <algorithm>
 #include <utility>
@@ -18,16 +18,27 @@ void Scheduler::at(Nanos when, Action action) {
     due_.push({std::max(when, now_), next_order_++, slot});
 }
 
+bool Scheduler::step(Nanos end) {
+    if (due_.empty() || due_.top().when > end) return false;
+    const Due next = due_.top();
+    due_.pop();
+    now_ = next.when;
+    const Action action = std::exchange(actions_[next.slot], nullptr);
+    free_slots_.push_back(next.slot);
+    action();
+    return true;
+}
+
 void Scheduler::run_until(Nanos end) {
-    while (!due_.empty() && due_.top().when <= end) {
-        const Due next = due_.top();
-        due_.pop();
-        now_ = next.when;
-        const Action action = std::exchange(actions_[next.slot], nullptr);
-        free_slots_.push_back(next.slot);
-        action();
+    while (step(end)) {
     }
     now_ = end;
+}
+
+void Scheduler::clear() {
+    due_ = {};
+    free_slots_.clear();
+    std::exchange(actions_, {});
 }
 
 }  // namespace quorate::sim

@@ -1,4 +1,4 @@
-#include "tests/sim/world/cut_folder.h"
+#include "testing/sim/cut_folder.h"
 
 #include <algorithm>
 

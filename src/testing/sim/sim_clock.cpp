@@ -1,4 +1,4 @@
-#include "tests/sim/world/sim_clock.h"
+#include "testing/sim/sim_clock.h"
 
 #include <chrono>
 
@@ -7,10 +7,13 @@ namespace quorate::sim {
 namespace {
 constexpr int rate_bits = 20;
 constexpr Nanos vouched_for = std::chrono::minutes(1);
-constexpr Nanos horizon = std::chrono::hours(24);  // so that the products below stay in 63 bits
+constexpr Nanos horizon = std::chrono::hours(24 * 365 * 4);
 
+/// Multiplies in two parts, so that the products stay within 63 bits.
 Nanos scale(Nanos time, std::int64_t rate) {
-    return time + Nanos((time.count() * rate) >> rate_bits);
+    const std::int64_t high = time.count() >> rate_bits;
+    const std::int64_t low = time.count() & ((1 << rate_bits) - 1);
+    return time + Nanos(high * rate + ((low * rate) >> rate_bits));
 }
 
 /// The first time that scale() makes at least `scaled` of.
@@ -30,7 +33,14 @@ SimClock::SimClock(const Scheduler& scheduler, const Settings& settings)
       rate_(static_cast<std::int64_t>(settings.rate_error * (1 << rate_bits))) {}
 
 Nanos SimClock::local() const {
-    return scale(scheduler_.now(), rate_);
+    return local_at_change_ + scale(scheduler_.now() - rate_changed_at_, rate_);
+}
+
+void SimClock::set_rate_error(double error) {
+    local_at_change_ = local();
+    rate_changed_at_ = scheduler_.now();
+    settings_.rate_error = error;
+    rate_ = static_cast<std::int64_t>(error * (1 << rate_bits));
 }
 
 Nanos SimClock::awake() const {
@@ -65,7 +75,7 @@ std::optional<Nanos> SimClock::error_bound(ActionClock) {
 Nanos SimClock::when_local(Nanos local) const {
     if (local <= Nanos(0)) return Nanos(0);
     if (local >= horizon) return base::never;
-    return unscale(local, rate_);
+    return rate_changed_at_ + unscale(local - local_at_change_, rate_);
 }
 
 Nanos SimClock::when_monotonic(Nanos reading) const {

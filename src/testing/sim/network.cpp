@@ -1,4 +1,4 @@
-#include "tests/sim/world/network.h"
+#include "testing/sim/network.h"
 
 #include <algorithm>
 #include <utility>
@@ -10,18 +10,23 @@ using namespace std::chrono_literals;
 Network::Network(Scheduler& scheduler, std::uint64_t seed, Node nodes, Receive receive)
     : scheduler_(scheduler),
       random_(seed),
-      nodes_(nodes),
       receive_(std::move(receive)),
-      cuts_(nodes * nodes, 0),
-      answering_(nodes, 1),
-      refusing_(nodes, 0),
       processes_(1),
       connections_(1) {
     processes_[0].alive = false;
+    for (Node node = 0; node < nodes; ++node) add_node();
+}
+
+Node Network::add_node() {
+    cuts_.emplace_back();
+    for (std::vector<int>& row : cuts_) row.resize(cuts_.size());
+    answering_.push_back(1);
+    refusing_.push_back(0);
+    return static_cast<Node>(cuts_.size() - 1);
 }
 
 void Network::listen(Life life, Node node, std::string endpoint, std::size_t link_bound,
-                     bool beacon) {
+                     std::uint32_t beacon) {
     if (processes_.size() <= life) processes_.resize(life + 1);
     listeners_[endpoint] = life;
     homes_[endpoint] = node;
@@ -119,11 +124,12 @@ void Network::reply_to_probe(Life from, const std::string& endpoint,
 
 void Network::announce(Life from, Payload datagram) {
     const Process& sender = processes_[from];
-    if (!sender.beacon) return;
+    if (sender.beacon == 0) return;
     for (const auto& [endpoint, life] : listeners_) {
         const Life to = life;
-        if (to == from || !processes_[to].beacon || is_cut(sender.node, processes_[to].node) ||
-            !answering_[processes_[to].node] || random_.one_in(weather.beacon_loss_one_in)) {
+        if (to == from || processes_[to].beacon != sender.beacon ||
+            is_cut(sender.node, processes_[to].node) || !answering_[processes_[to].node] ||
+            random_.one_in(weather.beacon_loss_one_in)) {
             continue;
         }
         scheduler_.after(delay(), [this, to, datagram] {
@@ -133,11 +139,11 @@ void Network::announce(Life from, Payload datagram) {
 }
 
 void Network::cut(Node from, Node to) {
-    ++cuts_[from * nodes_ + to];
+    ++cuts_[from][to];
 }
 
 void Network::mend(Node from, Node to) {
-    int& count = cuts_[from * nodes_ + to];
+    int& count = cuts_[from][to];
     if (count == 0 || --count > 0) return;
     for (io::ConnectionId id = 1; id < connections_.size(); ++id) {
         Connection& connection = connections_[id];
@@ -168,8 +174,8 @@ void Network::refuse(Node node, bool refuses) {
 }
 
 void Network::mend_all() {
-    for (Node from = 0; from < nodes_; ++from) {
-        for (Node to = 0; to < nodes_; ++to) {
+    for (Node from = 0; from < cuts_.size(); ++from) {
+        for (Node to = 0; to < cuts_.size(); ++to) {
             while (is_cut(from, to)) mend(from, to);
         }
     }

@@ -4,7 +4,7 @@
 //   scheduler.after(5ms, [] { … });
 //   scheduler.run_until(60s);
 //
-// Single-threaded; time moves only in run_until().
+// Single-threaded; time moves only in step() and run_until().
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 #include <queue>
 #include <vector>
 
-#include "tests/sim/world/names.h"
+#include "testing/sim/names.h"
 
 namespace quorate::sim {
 
@@ -26,6 +26,10 @@ public:
     void after(Nanos delay, Action action) { at(now_ + delay, std::move(action)); }
     /// Runs everything up to and including `end`; then it is `end`.
     void run_until(Nanos end);
+    /// Runs the next action, and returns false if none is due by `end`. An action may call it too.
+    bool step(Nanos end);
+    /// Destroys all pending actions.
+    void clear();
 
 private:
     struct Due {

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tests/sim/world/network.h"
+#include "testing/sim/network.h"
 
 namespace quorate::sim {
 

@@ -1,4 +1,4 @@
-#include "tests/sim/world/sim_alarm.h"
+#include "testing/sim/sim_alarm.h"
 
 #include <algorithm>
 

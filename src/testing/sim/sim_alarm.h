@@ -8,15 +8,15 @@
 
 #include "io/alarm.h"
 #include "io/mailbox.h"
-#include "tests/sim/world/names.h"
-#include "tests/sim/world/scheduler.h"
-#include "tests/sim/world/sim_clock.h"
+#include "testing/sim/names.h"
+#include "testing/sim/scheduler.h"
+#include "testing/sim/sim_clock.h"
 
 namespace quorate::sim {
 
 class SimAlarm final : public io::Alarm {
 public:
-    /// What the World does for it.
+    /// What its owner does for it.
     struct Hooks {
         std::function<bool()> stopped;  ///< the process does not run now
         std::function<void(const io::AlarmSetting&, const io::ActionWoke&)> woke;
@@ -28,6 +28,7 @@ public:
 
     void set(io::AlarmSetting setting) override;
     bool cancel(PollId poll) override { return settings_->erase(poll) > 0; }
+    void cancel_all() { settings_->clear(); }
 
 private:
     using Settings = std::map<PollId, io::AlarmSetting>;

@@ -11,16 +11,23 @@
 #include <vector>
 
 #include "storage/log_writer.h"
-#include "tests/sim/world/cut_folder.h"
-#include "tests/sim/world/scheduler.h"
+#include "testing/sim/cut_folder.h"
+#include "testing/sim/scheduler.h"
 
 namespace quorate::sim {
+
+struct SimDiskSettings {
+    /// Small files, because the folder copies a file whenever it is synced.
+    storage::JournalLimits limits{.file_bytes = 32 * 1024, .entries_for_replays = 300};
+    bool stalls = true;  ///< whether some syncs take from 1 ms to 3 s
+};
 
 class SimDisk final : public io::LogStore {
 public:
     /// `owner`: of the folder's files. `written` is told what the loop is to be told.
     SimDisk(Scheduler& scheduler, CutFolder& folder, MemberId owner, std::uint64_t seed,
-            storage::LogState log_state, std::function<void(io::Written)> written);
+            storage::LogState log_state, std::function<void(io::Written)> written,
+            const SimDiskSettings& settings = {});
 
     void write(std::uint64_t number, Write write) override;
     void compact(std::shared_ptr<const raft::Snapshot> state) override;
@@ -45,6 +52,7 @@ private:
 
     Scheduler& scheduler_;
     CutFolder& folder_;
+    const bool stalls_;
     base::Random random_;
     storage::LogWriter log_writer_;
     const std::function<void(io::Written)> written_;

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "io/clock.h"
-#include "tests/sim/world/scheduler.h"
+#include "testing/sim/scheduler.h"
 
 namespace quorate::sim {
 
@@ -38,6 +38,9 @@ public:
     /// Simulated time at which Moment::elapsed reaches `reading`; clamped to [0, base::never].
     Nanos when_elapsed(Nanos reading) const;
 
+    /// Changes Settings::rate_error from now on, without a jump in any reading.
+    void set_rate_error(double error);
+    double rate_error() const { return settings_.rate_error; }
     void suspend();
     void wake();
     bool suspended() const { return suspended_; }
@@ -52,7 +55,9 @@ private:
 
     const Scheduler& scheduler_;
     Settings settings_;
-    std::int64_t rate_ = 0;  ///< in 2^-20
+    std::int64_t rate_ = 0;    ///< in 2^-20
+    Nanos rate_changed_at_{};  ///< in simulated time
+    Nanos local_at_change_{};
     bool suspended_ = false;
     Nanos suspended_at_{};
     Nanos slept_{};

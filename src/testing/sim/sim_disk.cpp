@@ -1,32 +1,29 @@
-#include "tests/sim/world/sim_disk.h"
+#include "testing/sim/sim_disk.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "tests/sim/rules/rule_broken.h"
+#include "base/check.h"
 
 namespace quorate::sim {
 
 using namespace std::chrono_literals;
 
-namespace {
-const storage::JournalLimits limits{.file_bytes = 32 * 1024, .entries_for_replays = 300};
-}
-
 SimDisk::SimDisk(Scheduler& scheduler, CutFolder& folder, MemberId owner, std::uint64_t seed,
-                 storage::LogState log_state, std::function<void(io::Written)> written)
+                 storage::LogState log_state, std::function<void(io::Written)> written,
+                 const SimDiskSettings& settings)
     : scheduler_(scheduler),
       folder_(folder),
+      stalls_(settings.stalls),
       random_(seed),
-      log_writer_(folder, owner, random_.next(), std::move(log_state), limits),
+      log_writer_(folder, owner, random_.next(), std::move(log_state), settings.limits),
       written_(std::move(written)) {
     (void)is_done(log_writer_.begin());
 }
 
 bool SimDisk::is_done(const Result<>& outcome) const {
-    if (!outcome && !folder_.is_off()) {
-        broken("a disk that works is written to", outcome.error().message);
-    }
+    QUORATE_CHECK(outcome || folder_.is_off(),
+                  "a write to a working disk must succeed: " + outcome.error().message);
     return outcome.ok();
 }
 
@@ -63,9 +60,9 @@ void SimDisk::compact(std::shared_ptr<const raft::Snapshot> state) {
 
 void SimDisk::plan_sync() {
     if (std::exchange(syncing_, true)) return;
-    const Nanos takes = random_.one_in(500)  ? random_.between(100ms, 3s)
-                        : random_.one_in(20) ? random_.between(1ms, 20ms)
-                                             : random_.between(50us, 300us);
+    const Nanos takes = stalls_ && random_.one_in(500)  ? random_.between(100ms, 3s)
+                        : stalls_ && random_.one_in(20) ? random_.between(1ms, 20ms)
+                                                        : random_.between(50us, 300us);
     scheduler_.after(std::max(takes, held_until_ - scheduler_.now()),
                      [alive = std::weak_ptr(alive_)] {
                          if (const auto disk = alive.lock()) (*disk)->sync();

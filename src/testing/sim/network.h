@@ -1,4 +1,4 @@
-// The simulated network between the machines of one World.
+// The simulated network between the machines of a test cluster, or of a World in tests/sim.
 //
 // Keeps what io::Transport promises (frames of one connection arrive in order or not at all, but
 // for signs of life) and nothing more: a link's next connection overtakes what is left on the last
@@ -19,7 +19,7 @@
 
 #include "base/random.h"
 #include "io/transport.h"
-#include "tests/sim/world/scheduler.h"
+#include "testing/sim/scheduler.h"
 
 namespace quorate::sim {
 
@@ -46,8 +46,13 @@ public:
 
     Network(Scheduler& scheduler, std::uint64_t seed, Node nodes, Receive receive);
 
+    /// Adds a machine that reaches all others, and returns its number.
+    Node add_node();
+
     // ---- processes ----
-    void listen(Life life, Node node, std::string endpoint, std::size_t link_bound, bool beacon);
+    /// A process receives the announcements of those with the same `beacon`; 0 turns it off.
+    void listen(Life life, Node node, std::string endpoint, std::size_t link_bound,
+                std::uint32_t beacon);
     /// The process is gone. `silently`: with its machine, so that nobody is told.
     void vanish(Life life, bool silently);
     /// Its machine has another address; connections from and to the former one lead nowhere, and
@@ -77,7 +82,7 @@ public:
     void cut(Node from, Node to);
     void mend(Node from, Node to);
     void mend_all();
-    bool is_cut(Node from, Node to) const { return cuts_[from * nodes_ + to] > 0; }
+    bool is_cut(Node from, Node to) const { return cuts_[from][to] > 0; }
     /// Its firewall resets every connection, old and new, though the process there lives.
     void refuse(Node node, bool refuses);
     /// Off or suspended: nothing there answers.
@@ -100,7 +105,7 @@ private:
         Node node = 0;
         std::string endpoint;
         std::size_t bound = 0;
-        bool beacon = false;
+        std::uint32_t beacon = 0;
         bool alive = true;
         std::unordered_map<std::string, Link> links;
     };
@@ -134,9 +139,8 @@ private:
 
     Scheduler& scheduler_;
     base::Random random_;
-    Node nodes_;
     Receive receive_;
-    std::vector<int> cuts_;
+    std::vector<std::vector<int>> cuts_;
     std::vector<char> answering_;
     std::vector<char> refusing_;
     std::vector<Process> processes_;  ///< by life

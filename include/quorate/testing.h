@@ -1,0 +1,217 @@
+// A simulated cluster for testing components against failures. Link quorate::testing (pkg-config:
+// quorate-testing) into tests only. docs/how-to/testing.md is the guide.
+//
+//   quorate::testing::Cluster cluster{{.seed = 7}};
+//   for (const char* name : {"a", "b", "c"}) (void)cluster.add({.component = name}).join_group("feeder", "A");
+//   quorate::Coordinator& first = cluster.run_until_leader();
+//   cluster.isolate(first);
+//   EXPECT_NE(&cluster.run_until_leader(), &first);
+//
+// Components get a real Coordinator and real Groups, and the real protocol code runs underneath.
+// The network, the clocks and the disks are simulated. One seed gives one run.
+//
+// Everything runs on the thread that created the Cluster. Virtual time advances only while that
+// thread waits: in a run_...() function, in Group::await(), or in Coordinator::dispatch() with a
+// timeout. Component code takes no virtual time.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <typeinfo>
+#include <utility>
+#include <vector>
+
+#include "quorate/quorate.h"
+
+namespace [[gnu::visibility("default")]] quorate {
+namespace testing {
+
+/// Thrown if an invariant is violated, if a Cluster function cannot reach its goal, or if the
+/// cluster is misused. The message ends with Cluster::report().
+class Failure : public std::runtime_error {
+public:
+    using std::runtime_error::runtime_error;
+};
+
+/// The behaviour of all links between hosts.
+struct NetworkConditions {
+    /// Each frame takes a random one-way delay in this range. At most 1 h.
+    Duration min_delay = std::chrono::microseconds(100);
+    Duration max_delay = std::chrono::microseconds(500);
+    std::uint32_t lose_one_in = 0;  ///< drops one of this many frames on average; 0 drops none
+};
+
+struct ClusterOptions {
+    /// Determines the whole run. If it is not set, each run has a random seed. The environment
+    /// variable QUORATE_TEST_SEED overrides it.
+    std::optional<std::uint64_t> seed = {};
+    NetworkConditions network = {};
+    /// The virtual time after which any wait throws Failure, so that an endless loop fails the test
+    /// instead of hanging it. At most one year.
+    Duration time_limit = std::chrono::hours(1);
+};
+
+/// The faults that Cluster::run_with_faults() chooses from.
+struct FaultOptions {
+    bool partitions = true;  ///< isolated hosts, two-way and one-way partitions
+    bool network = true;     ///< delay and loss
+    bool pauses = true;
+    bool hangs = true;
+    /// Crashes and power cuts, followed by a restart with the disk. They affect only hosts that
+    /// were added with a Program.
+    bool crashes = true;
+    bool clock_drift = true;  ///< within the bound that MemberOptions::clock_drift states
+    bool leader_transfers = true;
+    Duration interval = std::chrono::seconds(1);  ///< the mean time between two faults
+    Duration longest = std::chrono::seconds(3);   ///< the longest time that a fault lasts
+    std::size_t at_once = 2;                      ///< the maximum number of overlapping faults
+};
+
+/// What a restarted host finds in its data directories.
+enum class Disk : std::uint8_t { kept, erased };
+
+/// A host is named by its Coordinator. After a restart, the earlier Coordinators still name the
+/// same host.
+///
+/// Functions throw Failure on misuse, such as a call from another thread. An exception from a
+/// handler, task or condition passes through to the caller of the run_...() function.
+class Cluster {
+public:
+    using Hosts = std::vector<std::reference_wrapper<Coordinator>>;
+    /// Starts a host's software: it creates the components and their tasks, and returns.
+    using Program = std::function<void(Coordinator&)>;
+
+    explicit Cluster(ClusterOptions options = {});
+    /// Ends all hosts at once, and runs no handler. Prints report() to standard error if an
+    /// exception is propagating, or if a GoogleTest assertion has failed since the construction.
+    ~Cluster();
+    Cluster(const Cluster&) = delete;
+    Cluster& operator=(const Cluster&) = delete;
+
+    // ---- hosts and their components ----
+
+    /// Adds a host and returns its Coordinator, which is valid as long as the cluster. Members of a
+    /// group find each other, so the options for addresses, seeds, the beacon, security and
+    /// real-time scheduling are ignored. MemberOptions::data_dir names a directory on the host's
+    /// simulated disk. `program` runs now and after each restart.
+    Coordinator& add(CoordinatorOptions options = {}, Program program = {});
+    /// Constructs `Component(host, arguments...)` in the host's process. The component is destroyed
+    /// when that process ends.
+    template <class Component, class... Arguments>
+    Component& make(Coordinator& host, Arguments&&... arguments) {
+        auto component = std::make_shared<Component>(host, std::forward<Arguments>(arguments)...);
+        Component& made = *component;
+        keep(host, std::move(component), typeid(Component));
+        return made;
+    }
+    /// Returns the components of this type that make() has created in running or paused processes.
+    template <class Component>
+    std::vector<Component*> all() const {
+        std::vector<Component*> found;
+        for (void* each : kept(typeid(Component))) found.push_back(static_cast<Component*>(each));
+        return found;
+    }
+    /// Returns the latest Coordinator of each host, in the order of add().
+    Hosts hosts() const;
+
+    // ---- tasks ----
+
+    /// Calls `task` on the component's thread of `host` once per `period` of the host's clock,
+    /// until its process ends. Calls that fall into a pause or a hang are merged into one late call.
+    void every(Coordinator& host, Duration period, std::function<void()> task);
+    /// Calls `task` once per `period`, unaffected by faults. Use it for a model of the plant.
+    void every(Duration period, std::function<void()> task);
+    /// Calls `task` once after `delay`, for example to inject a fault while the test waits.
+    void after(Duration delay, std::function<void()> task);
+
+    // ---- running ----
+    // These functions dispatch each Coordinator as soon as it has events. Handlers and tasks must
+    // not call them.
+
+    /// Runs until `condition` is true, and checks it after every step. Returns false if `limit`
+    /// passes first.
+    [[nodiscard]] bool run_until(std::function<bool()> condition, Duration limit = std::chrono::seconds(30));
+    void run_for(Duration time);
+    /// Runs until a member holds the lease and reaches a quorum, and all members that it reaches
+    /// have joined and taken their seats. Returns that member's host. Throws Failure after `limit`.
+    /// `group` is TYPE.INSTANCE, and may be empty if the cluster has only one group.
+    Coordinator& run_until_leader(const std::string& group = {}, Duration limit = std::chrono::seconds(30));
+    /// Runs for `time` with random faults. Throws Failure as soon as `invariant` is false. Before it
+    /// returns, it ends the faults that are still active.
+    void run_with_faults(Duration time, std::function<bool()> invariant, const FaultOptions& faults = {});
+    /// From now on, checks `invariant` after every step, and throws Failure if it is false.
+    void add_invariant(std::string description, std::function<bool()> invariant);
+    /// Returns the virtual time since the cluster was created.
+    Duration now() const;
+
+    // ---- faults ----
+    // Handlers and tasks may call these functions too, except elect() and stop(), which run the
+    // cluster.
+
+    /// Blocks all traffic between `host` and the other hosts.
+    void isolate(Coordinator& host);
+    /// Blocks all traffic between the two sides.
+    void partition(const Hosts& one_side, const Hosts& other_side);
+    /// Blocks the traffic from `senders` to `receivers`.
+    void partition_one_way(const Hosts& senders, const Hosts& receivers);
+    /// Ends all partitions. As with TCP, frames that were blocked on an open connection then arrive.
+    void heal();
+    void set_network(const NetworkConditions& conditions);
+
+    /// Stops the whole process, as SIGSTOP does. Its clocks keep running.
+    void pause(Coordinator& host);
+    /// Stops only the component's thread: handlers and tasks wait, but its groups keep running.
+    void hang(Coordinator& host);
+    /// Ends a pause or a hang.
+    void resume(Coordinator& host);
+
+    /// Kills the process. Its peers see their connections close. Its Coordinator and Groups stay
+    /// valid, but their requests fail with the error `left`.
+    void crash(Coordinator& host);
+    /// Cuts the host's power. Its peers see only silence, and disk writes that were not synced may
+    /// be lost.
+    void power_off(Coordinator& host);
+    /// Shuts the process down cleanly, as destroying its Coordinator would. Returns when it has ended.
+    void stop(Coordinator& host);
+    /// Starts a new process on the host, runs its Program, and returns its new Coordinator. Kills
+    /// the previous process if that is still running.
+    Coordinator& restart(Coordinator& host, Disk disk = Disk::kept);
+
+    /// Makes all clocks of the host run fast by `rate`, from -0.5 to 0.5: 0.01 is 1% fast.
+    void set_clock_drift(Coordinator& host, double rate);
+    /// Steps the host's wall clock, on which timed actions run by default.
+    void step_clock(Coordinator& host, Duration by);
+
+    /// Transfers the leadership of `group` to `host`, and runs as run_until_leader() does. Throws
+    /// Failure if the host does not get the lease.
+    void elect(Coordinator& host, const std::string& group = {});
+
+    // ---- results ----
+
+    /// Returns the host whose member holds the lease of `group` now, or null if there is none.
+    Coordinator* leader(const std::string& group = {}) const;
+    std::uint64_t seed() const;
+    /// Adds a line to the timeline.
+    void note(std::string text);
+    /// Returns one line for each election, fault, vote and note. Keeps the last 10,000 lines. If the
+    /// environment variable QUORATE_TEST_TRACE is 1, each line is also printed to standard error.
+    std::string timeline() const;
+    /// Returns the end of the timeline, the seed, and instructions for replaying the run.
+    std::string report() const;
+
+private:
+    void keep(Coordinator& host, std::shared_ptr<void> component, const std::type_info& type);
+    std::vector<void*> kept(const std::type_info& type) const;
+
+    class Impl;
+    std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace testing
+}  // namespace quorate

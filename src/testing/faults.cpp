@@ -1,0 +1,253 @@
+#include "testing/faults.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "testing/leaders.h"
+#include "testing/worker.h"
+
+namespace quorate::kit {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+std::string names_of(const std::vector<Host*>& hosts) {
+    std::string names;
+    for (const Host* host : hosts) names += (names.empty() ? "" : ", ") + host->name();
+    return "{" + names + "}";
+}
+
+std::string describe(const Partition& partition) {
+    return (partition.both_ways ? "partition between " : "one-way partition from ") +
+           names_of(partition.senders) + (partition.both_ways ? " and " : " to ") +
+           names_of(partition.receivers);
+}
+
+void for_each_link(const Partition& partition, sim::Network& network,
+                   void (sim::Network::*change)(sim::Node, sim::Node)) {
+    for (const Host* sender : partition.senders) {
+        for (const Host* receiver : partition.receivers) {
+            (network.*change)(sender->node, receiver->node);
+            if (partition.both_ways) (network.*change)(receiver->node, sender->node);
+        }
+    }
+}
+
+/// One random schedule of faults. Scheduled actions refer to it weakly, so it ends with its owner.
+class RandomFaults : public std::enable_shared_from_this<RandomFaults> {
+public:
+    RandomFaults(Simulation& simulation, const testing::FaultOptions& options)
+        : simulation_(simulation), options_(options), random_(simulation.random().next()) {
+        // Partitions count twice, because they have three shapes.
+        const std::pair<bool, Inject> kinds[] = {
+            {options.partitions, &RandomFaults::partition},
+            {options.partitions, &RandomFaults::partition},
+            {options.network, &RandomFaults::degrade_network},
+            {options.pauses, &RandomFaults::pause},
+            {options.hangs, &RandomFaults::hang},
+            {options.crashes, &RandomFaults::crash},
+            {options.clock_drift, &RandomFaults::drift},
+            {options.leader_transfers, &RandomFaults::transfer}};
+        for (const auto& [enabled, inject] : kinds) {
+            if (enabled) kinds_.push_back(inject);
+        }
+    }
+
+    void schedule_next() {
+        if (kinds_.empty() || simulation_.hosts().empty()) return;
+        after(random_.between(1ns, 2 * options_.interval), [](RandomFaults& self) {
+            self.schedule_next();
+            if (self.active_.size() < self.options_.at_once) self.inject();
+        });
+    }
+    void end_all() {
+        while (!active_.empty()) end(active_.begin()->first);
+    }
+
+private:
+    using Undo = std::function<void()>;
+    /// Injects a fault and returns the function that ends it. Returns an empty function if the
+    /// fault needs no ending, or is not possible now.
+    using Inject = Undo (RandomFaults::*)();
+
+    void after(Nanos delay, std::function<void(RandomFaults&)> action) {
+        simulation_.scheduler().after(delay, [weak = weak_from_this(), action = std::move(action)] {
+            if (const auto self = weak.lock()) action(*self);
+        });
+    }
+    void inject() {
+        Undo undo = (this->*kinds_[random_.below(kinds_.size())])();
+        if (!undo) return;
+        active_[++injected_] = std::move(undo);
+        // Half of the faults are short, because races happen around the timeouts.
+        const Nanos longest = random_.one_in(2) ? options_.longest : options_.longest / 8;
+        after(random_.between(0ns, longest),
+              [fault = injected_](RandomFaults& self) { self.end(fault); });
+    }
+    void end(std::uint64_t fault) {
+        if (const auto active = active_.extract(fault)) active.mapped()();
+    }
+
+    /// Returns the lease holder of a random group, or null.
+    Worker* pick_leader() {
+        const std::vector<std::string>& groups = simulation_.groups();
+        if (groups.empty()) return nullptr;
+        return find_lease_holder(simulation_, groups[random_.below(groups.size())]);
+    }
+    /// Prefers leaders, whose faults matter most.
+    Host& pick_host() {
+        const Worker* const leader = random_.one_in(2) ? pick_leader() : nullptr;
+        if (leader != nullptr) return leader->process().host();
+        return simulation_.hosts()[random_.below(simulation_.hosts().size())];
+    }
+    /// Returns null if the chosen process has a fault already, or is blocked in a call.
+    Process* pick_process() {
+        Process& process = *pick_host().process;
+        const bool unavailable =
+            process.has_ended() || process.is_paused() || process.is_hung() || process.is_busy();
+        return unavailable ? nullptr : &process;
+    }
+
+    Undo partition() {
+        Partition partition = Partition::around(simulation_, pick_host());
+        if (random_.one_in(2)) {
+            // Move some hosts to the chosen host's side, and leave some connected to both sides.
+            for (Host* host : std::exchange(partition.receivers, {})) {
+                const std::uint64_t side = random_.below(4);
+                if (side == 0) partition.senders.push_back(host);
+                if (side >= 2) partition.receivers.push_back(host);
+            }
+        }
+        if (partition.receivers.empty()) return {};
+        partition.both_ways = !random_.one_in(3);
+        if (!partition.both_ways && random_.one_in(2)) partition.senders.swap(partition.receivers);
+        partition.begin(simulation_);
+        return [this, partition] { partition.end(simulation_); };
+    }
+    Undo degrade_network() {
+        if (std::exchange(degraded_, true)) return {};
+        const sim::Weather& weather = simulation_.network().weather;
+        const testing::NetworkConditions before{weather.delay_min, weather.delay_max,
+                                                static_cast<std::uint32_t>(weather.loss_one_in)};
+        const auto loss = static_cast<std::uint32_t>(random_.one_in(2) ? 3 + random_.below(30) : 0);
+        set_network(simulation_,
+                    {before.min_delay, before.max_delay + random_.between(0ms, 100ms), loss});
+        return [this, before] {
+            degraded_ = false;
+            set_network(simulation_, before);
+        };
+    }
+    Undo stall(const char* what, void (Process::*fault)()) {
+        Process* const process = pick_process();
+        if (process == nullptr) return {};
+        simulation_.timeline().add(process->host().name(), what);
+        (process->*fault)();
+        return [this, process] {
+            if (process->has_ended()) return;
+            simulation_.timeline().add(process->host().name(), "resumed");
+            process->resume();
+        };
+    }
+    Undo pause() { return stall("paused", &Process::pause); }
+    Undo hang() { return stall("hung", &Process::hang); }
+    Undo crash() {
+        Process* const process = pick_process();
+        if (process == nullptr || !process->host().program) return {};
+        Host& host = process->host();
+        random_.one_in(2) ? simulation_.power_off(host) : simulation_.end(host, "crashed");
+        return [this, &host] {
+            if (!host.process->has_ended()) return;  // the test has restarted it
+            simulation_.timeline().add(host.name(), "restarted");
+            simulation_.start(host);
+        };
+    }
+    Undo drift() {
+        Host& host = pick_host();
+        if (host.clock->rate_error() != 0) return {};
+        // The option bounds the difference between two clocks, so each may use half of it.
+        double bound = host.options.clock_drift;
+        for (const Host& each : simulation_.hosts()) {
+            for (const Worker* member : each.process->workers()) {
+                bound = std::min(bound, member->options().clock_drift);
+            }
+        }
+        simulation_.set_clock_drift(host, 0.99 * bound * (random_.unit() - 0.5));
+        return [this, &host] { simulation_.set_clock_drift(host, 0); };
+    }
+    Undo transfer() {
+        Worker* const leader = pick_leader();
+        const Host& host = simulation_.hosts()[random_.below(simulation_.hosts().size())];
+        const Worker* const successor = leader ? host.process->worker_of(leader->group()) : nullptr;
+        if (successor == nullptr || successor == leader) return {};
+        simulation_.timeline().add({}, "transfer the leadership to " + host.name());
+        leader->transfer_leadership(successor->loop().id());
+        return {};
+    }
+
+    Simulation& simulation_;
+    const testing::FaultOptions options_;
+    base::Random random_;
+    std::vector<Inject> kinds_;
+    std::map<std::uint64_t, Undo> active_;  ///< by the order of injection
+    std::uint64_t injected_ = 0;
+    bool degraded_ = false;
+};
+
+}  // namespace
+
+Partition Partition::around(Simulation& simulation, Host& host) {
+    Partition partition{{&host}, {}};
+    for (Host& other : simulation.hosts()) {
+        if (&other != &host) partition.receivers.push_back(&other);
+    }
+    return partition;
+}
+
+void Partition::begin(Simulation& simulation) const {
+    simulation.timeline().add({}, describe(*this));
+    for_each_link(*this, simulation.network(), &sim::Network::cut);
+}
+
+void Partition::end(Simulation& simulation) const {
+    simulation.timeline().add({}, "healed the " + describe(*this));
+    for_each_link(*this, simulation.network(), &sim::Network::mend);
+}
+
+void set_network(Simulation& simulation, const testing::NetworkConditions& conditions) {
+    const std::string delay =
+        format_time(conditions.min_delay) + " to " + format_time(conditions.max_delay);
+    if (conditions.min_delay < 0ns || conditions.max_delay < conditions.min_delay ||
+        conditions.max_delay > 1h) {
+        simulation.fail("invalid network delay of " + delay +
+                        ": expected 0 <= min_delay <= max_delay <= 1 h");
+    }
+    sim::Weather& weather = simulation.network().weather;
+    const bool changes = weather.delay_min != conditions.min_delay ||
+                         weather.delay_max != conditions.max_delay ||
+                         weather.loss_one_in != conditions.lose_one_in;
+    if (!changes) return;
+    weather.delay_min = conditions.min_delay;
+    weather.delay_max = conditions.max_delay;
+    weather.loss_one_in = weather.beacon_loss_one_in = conditions.lose_one_in;
+    const std::string loss =
+        conditions.lose_one_in == 0
+            ? "no loss"
+            : "1 of " + std::to_string(conditions.lose_one_in) + " frames lost";
+    simulation.timeline().add({}, "network delay " + delay + ", " + loss);
+}
+
+void run_with_faults(Simulation& simulation, Nanos time, Simulation::Condition invariant,
+                     const testing::FaultOptions& options) {
+    const auto faults = std::make_shared<RandomFaults>(simulation, options);
+    faults->schedule_next();
+    const auto violated = [&] { return !invariant(); };
+    if (simulation.run(violated, simulation.now() + time)) {
+        simulation.fail("violated the invariant of run_with_faults()");
+    }
+    faults->end_all();
+}
+
+}  // namespace quorate::kit

@@ -1,0 +1,176 @@
+#include "testing/host.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "testing/simulation.h"
+#include "testing/worker.h"
+
+namespace quorate::kit {
+
+Process::Process(Simulation& simulation, Host& host)
+    : simulation_(simulation),
+      host_(host),
+      // The process owns the Coordinator, so the pointer to the platform owns nothing.
+      coordinator_(CoordinatorInternals::make(host.options, {std::shared_ptr<void>(), this})) {}
+
+Process::~Process() {
+    release();
+    coordinator_.reset();
+}
+
+Worker* Process::worker_of(const std::string& group) const {
+    const auto found = std::ranges::find(workers_, group, &Worker::group);
+    return found != workers_.end() ? *found : nullptr;
+}
+
+// ---- the component's thread ----
+
+void Process::run_as_component(const std::function<void()>& code) {
+    const ScopedValue depth(depth_, depth_ + 1);
+    const ScopedValue since(busy_since_, std::min(busy_since_, host_.clock->monotonic()));
+    code();
+}
+
+void Process::serve() {
+    if (!may_run_component() || is_busy()) return;
+    if (internals().needs_dispatch()) {
+        run_as_component([this] { coordinator_->dispatch(); });
+        // Time advances between two dispatches, so that a component that always has more to do
+        // cannot stall the other hosts.
+        if (internals().needs_dispatch()) simulation_.request_step(std::chrono::microseconds(1));
+    }
+    // By index, because a task may add tasks.
+    for (std::size_t i = 0; i < tasks_.size() && may_run_component(); ++i) {
+        Task& task = tasks_[i];
+        if (!std::exchange(task.due, false)) continue;
+        const Nanos late = std::max(host_.clock->monotonic() - task.next, Nanos(0));
+        task.next += (late / task.period + 1) * task.period;
+        schedule(i);
+        run_as_component(task.run);
+    }
+}
+
+void Process::add_task(Nanos period, std::function<void()> task) {
+    tasks_.push_back({period, host_.clock->monotonic() + period, std::move(task)});
+    schedule(tasks_.size() - 1);
+}
+
+void Process::schedule(std::size_t task) {
+    simulation_.scheduler().at(host_.clock->when_monotonic(tasks_[task].next), [this, task] {
+        if (!has_ended()) tasks_[task].due = true;
+    });
+}
+
+void Process::keep(std::shared_ptr<void> component, const std::type_info& type) {
+    kept_.push_back({std::move(component), &type});
+}
+
+void Process::find_kept(const std::type_info& type, std::vector<void*>& found) const {
+    for (const Kept& each : kept_) {
+        if (*each.type == type) found.push_back(each.component.get());
+    }
+}
+
+Nanos Process::silent_since() const {
+    return std::min(hung_since_, busy_since_);
+}
+
+// ---- faults ----
+
+void Process::hang() {
+    hung_since_ = std::min(hung_since_, host_.clock->monotonic());
+}
+
+void Process::resume() {
+    paused_ = false;
+    hung_since_ = base::never;
+    for (Worker* worker : workers_) worker->wake();
+}
+
+void Process::begin_shutdown() {
+    resume();
+    for (const auto& group : internals().groups()) (void)coordinator_->stop_group(*group);
+    hang();
+}
+
+void Process::end(const std::string& how, bool silently) {
+    if (has_ended()) return;
+    ended_ = std::make_shared<const Error>(
+        Error{ErrorCode::left, "this process has ended, because host " + host_.name() + " " + how +
+                                   ": use the Coordinator that Cluster::restart() returns"});
+    while (!workers_.empty()) workers_.back()->stop(silently);
+    internals().crash(ended_);
+}
+
+bool Process::release() {
+    if (is_busy() || running_actuators > 0) return false;
+    tasks_.clear();
+    // In reverse order, because a later component may refer to an earlier one.
+    while (!kept_.empty()) kept_.pop_back();
+    internals().free_workers();
+    return true;
+}
+
+// ---- group::Platform ----
+
+Result<std::uint64_t> Process::random_seed() {
+    return simulation_.random().next();
+}
+
+Result<std::unique_ptr<group::GroupRunner>> Process::start(group::LoopOptions options,
+                                                           const group::ComponentSide& component) {
+    auto worker = std::make_unique<Worker>(*this, options, component);
+    if (auto started = worker->start(std::move(options)); !started) return started.error();
+    workers_.push_back(worker.get());
+    return std::unique_ptr<group::GroupRunner>(std::move(worker));
+}
+
+group::Woken Process::wait(group::WakeFlag& flag, Nanos deadline) {
+    group::Woken woken{};
+    run_as_component([&] { woken = block([&flag] { return flag.is_raised(); }, deadline); });
+    return woken;
+}
+
+group::Woken Process::wait(group::WakeSet& flags, Nanos deadline) {
+    // Waiting inside dispatch() counts as a sign of life for MemberOptions::component_timeout.
+    busy_since_ = base::never;
+    const group::Woken woken = block([&flags] { return flags.any_raised(); }, deadline);
+    if (depth_ > 0) busy_since_ = host_.clock->monotonic();
+    return woken;
+}
+
+/// Runs the rest of the cluster, while this process's own handlers and tasks wait.
+group::Woken Process::block(const std::function<bool()>& is_ready, Nanos deadline) {
+    const auto ends = [&] {
+        if (has_ended()) return true;
+        if (may_run_component()) return is_ready();
+        simulation_.fail("host " + host_.name() +
+                         " is paused or hung, so it cannot wait in await() or dispatch(): call "
+                         "Cluster::resume() first");
+    };
+    if (!simulation_.wait(ends, host_.clock->when_monotonic(deadline))) {
+        return group::Woken::timeout;
+    }
+    return has_ended() ? group::Woken::interrupted : group::Woken::ready;
+}
+
+std::shared_ptr<const Error> Process::check_request() {
+    if (simulation_.time().is_own_thread()) return ended_;
+    return std::make_shared<const Error>(Error{ErrorCode::bad_argument, wrong_thread_message});
+}
+
+void Process::check_dispatch() {
+    simulation_.check_thread();
+    if (ended_) simulation_.fail("cannot dispatch events: " + ended_->message);
+    simulation_.time().count_poll();
+}
+
+void Process::check_descriptor() {
+    simulation_.check_thread();
+    simulation_.fail(
+        "descriptor() is not available in a Cluster, where waiting for it would stop all hosts: "
+        "leave the component's event loop out of the test, because the Cluster dispatches events");
+}
+
+}  // namespace quorate::kit

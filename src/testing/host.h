@@ -1,0 +1,136 @@
+// A simulated host, and the process that runs on it. A Process is the Platform of one Coordinator.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <typeinfo>
+#include <vector>
+
+#include "group/component/coordinator_impl.h"
+#include "group/thread/platform.h"
+#include "testing/sim/cut_folder.h"
+#include "testing/sim/sim_clock.h"
+
+namespace quorate::kit {
+
+using base::Nanos;
+
+class Process;
+class Simulation;
+class Worker;
+
+/// The part of a host that survives a restart.
+struct Host {
+    struct Directory {
+        std::string group;
+        MemberId owner;
+        sim::CutFolder folder;
+    };
+
+    sim::Node node = 0;
+    CoordinatorOptions options;
+    std::function<void(Coordinator&)> program;
+    std::shared_ptr<sim::SimClock> clock;
+    /// The same clock as components read it. It detects misuse, and may outlive the cluster.
+    std::shared_ptr<io::Clock> component_clock;
+    std::map<std::string, Directory> directories;  ///< by MemberOptions::data_dir
+    Process* process = nullptr;                    ///< the latest one, which may have ended
+
+    const std::string& name() const { return options.component; }
+};
+
+class Process final : public group::Platform {
+public:
+    Process(Simulation& simulation, Host& host);
+    /// The process must have ended.
+    ~Process() override;
+
+    Simulation& simulation() const { return simulation_; }
+    Host& host() const { return host_; }
+    Coordinator& coordinator() const { return *coordinator_; }
+    /// Returns the workers of the groups that this process is in.
+    const std::vector<Worker*>& workers() const { return workers_; }
+    Worker* worker_of(const std::string& group) const;
+    void remove(const Worker& worker) { std::erase(workers_, &worker); }
+
+    // ---- the component's thread ----
+    /// Calls `code` as the component's thread, which is then busy until the call returns.
+    void run_as_component(const std::function<void()>& code);
+    /// Runs the handlers of pending events, and the tasks that are due, if the thread is free.
+    void serve();
+    void add_task(Nanos period, std::function<void()> task);
+    void keep(std::shared_ptr<void> component, const std::type_info& type);
+    void find_kept(const std::type_info& type, std::vector<void*>& found) const;
+    /// Returns whether a call into the component's code or its Coordinator is on the stack.
+    bool is_busy() const { return depth_ > 0 || internals().is_dispatching(); }
+    /// Implements io::Mailbox::component_silent_since().
+    Nanos silent_since() const;
+
+    // ---- faults ----
+    bool has_ended() const { return ended_ != nullptr; }
+    bool is_paused() const { return paused_; }
+    bool is_hung() const { return hung_since_ != base::never; }
+    void pause() { paused_ = true; }
+    void hang();
+    void resume();
+    /// Asks all groups to stop, and runs no more component code.
+    void begin_shutdown();
+    /// Ends the process. `how` completes the sentence "host X ...". With `silently`, its peers get
+    /// no notification.
+    void end(const std::string& how, bool silently);
+    /// Destroys the components and workers of an ended process. Returns false, and does nothing, if
+    /// they are still in use further up the stack.
+    bool release();
+    /// Keeps release() from freeing an actuator while it runs.
+    int running_actuators = 0;
+
+    // ---- group::Platform ----
+    std::shared_ptr<io::Clock> clock() const override { return host_.component_clock; }
+    Result<std::uint64_t> random_seed() override;
+    Result<std::unique_ptr<group::GroupRunner>> start(
+        group::LoopOptions options, const group::ComponentSide& component) override;
+    group::Woken wait(group::WakeFlag& flag, Nanos deadline) override;
+    group::Woken wait(group::WakeSet& flags, Nanos deadline) override;
+    group::Descriptors descriptors() const override { return group::Descriptors::none; }
+    std::shared_ptr<const Error> check_request() override;
+    void check_dispatch() override;
+    void check_descriptor() override;
+
+private:
+    struct Task {
+        Nanos period{};
+        Nanos next{};  ///< on the host's monotonic clock
+        std::function<void()> run;
+        bool due = false;
+    };
+    struct Kept {
+        std::shared_ptr<void> component;
+        const std::type_info* type = nullptr;
+    };
+
+    CoordinatorInternals::Impl& internals() const {
+        return CoordinatorInternals::of(*coordinator_);
+    }
+    bool may_run_component() const { return !has_ended() && !paused_ && !is_hung(); }
+    void schedule(std::size_t task);
+    group::Woken block(const std::function<bool()>& is_ready, Nanos deadline);
+
+    Simulation& simulation_;
+    Host& host_;
+    std::shared_ptr<const Error> ended_;  ///< the error for all calls; null while the process lives
+    bool paused_ = false;
+    Nanos hung_since_ = base::never;
+    int depth_ = 0;  ///< the number of nested run_as_component() calls
+    /// When the component's thread last left dispatch(), if it is busy and not waiting there.
+    Nanos busy_since_ = base::never;
+    std::vector<Worker*> workers_;
+    std::deque<Task> tasks_;
+    std::vector<Kept> kept_;
+    std::unique_ptr<Coordinator> coordinator_;
+};
+
+}  // namespace quorate::kit
