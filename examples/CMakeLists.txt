@@ -1,4 +1,4 @@
-# Small programs for users to copy from. Each is one file and uses only the library's public headers.
+# Small programs for users to copy from. They use only the library's public headers.
 # A copy of this folder is a standalone project that builds the programs against an installed Quorate.
 cmake_minimum_required(VERSION 3.25)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
@@ -26,4 +26,15 @@ foreach(source ${examples})
 endforeach()
 if(Boost_FOUND)
   target_link_libraries(example_coroutines PRIVATE Boost::headers)
+endif()
+
+# Tests of two examples in a simulated cluster. Within Quorate's own build, tests/kit builds them.
+if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+  find_package(GTest QUIET)
+  if(GTest_FOUND)
+    add_executable(example_tests tests/consensus_test.cpp tests/standby_test.cpp)
+    target_link_libraries(example_tests PRIVATE quorate::testing GTest::gtest_main)
+  else()
+    message(STATUS "The examples' tests are not built: they need GoogleTest (libgtest-dev)")
+  endif()
 endif()

@@ -1,7 +1,8 @@
 // consensus: each member has a file, and votes yes when it holds the same as the leader's. The
 // leader asks every second; only if all say yes, the files are taken for equal. Shows
 // request_vote() with Voting::consensus, send_vote(), and that a vote is decided also when a member
-// dies in the middle of it: who is gone without a vote can't have said yes.
+// dies in the middle of it: who is gone without a vote can't have said yes. The component itself
+// is in consensus.h.
 //
 // To try it, in three terminals:
 //   echo 'set point 0.8' | tee /tmp/anna.txt /tmp/bert.txt /tmp/carl.txt
@@ -10,7 +11,7 @@
 //   build/release/bin/examples/consensus carl /tmp/carl.txt
 // Change a file, and see the decisions change; change it back; kill -9 one of the three.
 // The beacon brings them together, or seeds do: consensus bert bert.txt tcp://127.0.0.1:40123
-#include <quorate/quorate.h>
+#include "consensus.h"
 
 #include <chrono>
 #include <csignal>
@@ -20,68 +21,16 @@
 #include <iterator>
 
 using namespace std::chrono_literals;
-using Clock = std::chrono::steady_clock;
 
 namespace {
 
 volatile std::sig_atomic_t stopping = 0;
 
-/// Nothing if there is no such file. Topics are at most 64 KiB: a larger file's hash would do.
+/// Nothing if there is no such file.
 std::optional<std::string> content_of(const std::string& path) {
     std::ifstream file(path, std::ios::binary);
     if (!file) return std::nullopt;
     return std::string(std::istreambuf_iterator<char>(file), {});
-}
-
-/// Asks again a second after the last decision, as long as this member leads.
-struct Asking {
-    bool waits = false;  ///< for a decision
-    Clock::time_point next = Clock::now();
-
-    void go_on() {
-        waits = false;
-        next = Clock::now() + 1s;
-    }
-    void ask(quorate::Group& group, const std::string& path) {
-        if (waits || Clock::now() < next || !group.am_leader()) return;
-        const std::string topic = content_of(path).value_or("");
-        std::cout << "asking: do all files hold these " << topic.size() << " bytes?\n";
-        // The result callback runs exactly once, also if the request fails later.
-        const auto asked =
-            group.request_vote(topic, {.kind = quorate::Voting::consensus, .timeout = 5s}, {},
-                               [this](const quorate::VoteResult&) { go_on(); });
-        if (!asked) std::cout << "cannot request a vote: " << asked.error().message << '\n';
-        if (!asked) return go_on();
-        waits = true;
-    }
-};
-
-void listen(quorate::Group& group, const std::string& path) {
-    group.on_leader_elected([](const quorate::LeaderElected& elected) {
-        std::cout << elected.name << " leads, term " << elected.term << '\n';
-    });
-    group.on_vote_request([&group, path](const quorate::VoteRequest& request) {
-        const bool same = content_of(path) == request.topic;
-        const auto sent = group.send_vote(request.poll, same);
-        if (!sent) std::cout << "cannot vote: " << sent.error().message << '\n';
-        if (sent) std::cout << "voting " << (same ? "yes\n" : "no\n");
-    });
-    // The same decisions in the same order at all members, whoever asked; each with its place in
-    // the log. (A vote that is lost with its whole group has none.)
-    group.on_vote_result([](const quorate::VoteResult& result) {
-        if (result.error) return;  // this member's request failed, which is no decision
-        std::cout << "decision " << result.index << ": " << to_string(result.outcome) << ", "
-                  << result.yes_votes << " yes and " << result.no_votes << " no of "
-                  << result.electorate << '\n';
-    });
-    // Votes and questions that were taken, and failed later: the leader was lost, for instance.
-    group.on_request_done([](const quorate::RequestDone& done) {
-        if (done.error) std::cout << "request failed: " << done.error->message << '\n';
-    });
-    group.on_refused([](const quorate::Refused& refused) {
-        std::cerr << refused.reason << '\n';
-        stopping = 1;
-    });
 }
 
 }  // namespace
@@ -105,12 +54,16 @@ int main(int argc, char** argv) {
         std::cerr << joined.error().message << '\n';
         return EXIT_FAILURE;
     }
-    Asking asking;
     std::cout << arguments[0] << " listens at " << joined->status().endpoint << '\n';
-    listen(*joined, arguments[1]);
+    joined->on_refused([](const quorate::Refused& refused) {
+        std::cerr << refused.reason << '\n';
+        stopping = 1;
+    });
+    consensus::FileComparison comparison(
+        coordinator, *joined, [&] { return content_of(arguments[1]); }, std::cout);
     while (stopping == 0) {
         coordinator.dispatch(50ms);
-        asking.ask(*joined, arguments[1]);
+        comparison.poll();
     }
     std::cout << "leaving\n";  // which the coordinator does at its end
 }
