@@ -1,7 +1,8 @@
 # Defines the Debian packages. `cpack -G DEB` in the build folder packages what is already built. The target `packages`
 # first builds exactly the files that the packages contain.
 #   libquorate0      libquorate.so.0 and libquorate_observe.so.0
-#   libquorate-dev   the headers, libquorate_testing.so.0, and the package files for CMake and pkg-config
+#   libquorate-dev   the headers, and the package files for CMake and pkg-config
+#   libquorate-testing0  libquorate_testing.so.0; only libquorate-dev depends on it
 #   quorate          the executable with its systemd units, alert rules, tab completion and manual pages
 #   python3-quorate  the Python package, if it is built; it contains its own copy of the library
 #   quorate-doc      the manual and the examples
@@ -29,7 +30,7 @@ quorate_describe_libraries(${folder} shared ${libdir} /usr)
 install(TARGETS ${libraries} EXPORT quoratePackageTargets
         LIBRARY DESTINATION ${libdir} COMPONENT library NAMELINK_COMPONENT development EXCLUDE_FROM_ALL)
 install(TARGETS quorate_testing_shared EXPORT quoratePackageTargets
-        LIBRARY DESTINATION ${libdir} COMPONENT development EXCLUDE_FROM_ALL)
+        LIBRARY DESTINATION ${libdir} COMPONENT testing NAMELINK_COMPONENT development EXCLUDE_FROM_ALL)
 install(EXPORT quoratePackageTargets NAMESPACE quorate:: FILE quorateTargets.cmake DESTINATION ${libdir}/cmake/quorate
         COMPONENT development EXCLUDE_FROM_ALL)
 install(FILES ${folder}/quorateConfig.cmake ${folder}/quorateConfigVersion.cmake DESTINATION ${libdir}/cmake/quorate
@@ -91,7 +92,10 @@ set(CPACK_COMPONENTS_ALL "")
 quorate_package(library ${library_package} libs "Raft-based coordination for real-time components"
                 "This package contains the shared libraries.")
 quorate_package(development libquorate-dev libdevel "Raft-based coordination for real-time components (headers)"
-                "This package contains the development files and the test kit.")
+                "This package contains the development files.")
+set(testing_package libquorate-testing${PROJECT_VERSION_MAJOR})
+quorate_package(testing ${testing_package} libs "Raft-based coordination for real-time components (test kit)"
+                "This package contains the simulated cluster for testing components.")
 quorate_package(command quorate net "Raft-based coordination for real-time components (command)"
                 "This package contains the quorate command, which runs a group member from a\nshell or as a service, and inspects running groups.")
 # A source installation must stay below its prefix, so only the package contains these.
@@ -101,7 +105,9 @@ install(FILES ${PROJECT_SOURCE_DIR}/packaging/command/needrestart.conf DESTINATI
 set(CPACK_DEBIAN_COMMAND_PACKAGE_CONTROL_EXTRA conffiles postinst prerm postrm)
 list(TRANSFORM CPACK_DEBIAN_COMMAND_PACKAGE_CONTROL_EXTRA PREPEND ${PROJECT_SOURCE_DIR}/packaging/command/)
 set(same_version "(= ${PROJECT_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE})")
-set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "${library_package} ${same_version}, libcapnp-dev")
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS
+    "${library_package} ${same_version}, ${testing_package} ${same_version}, libcapnp-dev")
+set(CPACK_DEBIAN_TESTING_PACKAGE_DEPENDS "${library_package} ${same_version}")
 if(ensemble)
   set(ensemble_package libquorate-ensemble${PROJECT_VERSION_MAJOR})
   quorate_package(ensemble ${ensemble_package} libs "Quorate's registry and lock API on a ZooKeeper ensemble"
@@ -135,7 +141,7 @@ endif()
 # A dpkg trigger runs ldconfig. Naming a postinst and a postrm script stops CPack from generating its own scripts for
 # that. The named scripts deliberately do not exist, and CPack warns about them.
 file(WRITE ${folder}/triggers "activate-noawait ldconfig\n")
-foreach(prefix IN ITEMS LIBRARY DEVELOPMENT ENSEMBLE)
+foreach(prefix IN ITEMS LIBRARY TESTING ENSEMBLE)
   set(CPACK_DEBIAN_${prefix}_PACKAGE_CONTROL_EXTRA ${folder}/triggers ${folder}/none/postinst ${folder}/none/postrm)
 endforeach()
 set(CPACK_DEBIAN_COMMAND_PACKAGE_SUGGESTS "bash-completion, quorate-doc")

@@ -8,7 +8,8 @@ from machines import SOURCES, Machine, output_of
 CORE = {"libc6", "libstdc++6", "libzmq5", "libsodium23", "libssl3", "libcapnp-0.9.2"}
 NEEDS = {
     "libquorate0": CORE,
-    "libquorate-dev": {"libquorate0", "libcapnp-dev"},
+    "libquorate-dev": {"libquorate0", "libquorate-testing0", "libcapnp-dev"},
+    "libquorate-testing0": {"libquorate0"},
     "libquorate-ensemble0": {"libquorate0", "libzookeeper-mt2"},
     "libquorate-ensemble-dev": {"libquorate-ensemble0", "libquorate-dev"},
     "quorate": CORE | {"libboost-program-options1.74.0"},

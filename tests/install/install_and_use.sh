@@ -12,6 +12,7 @@ cmake -S "$here/component" -B "$room/build" -G Ninja -DCMAKE_PREFIX_PATH="$room/
 cmake --build "$room/build"
 "$room/build/component"
 "$room/build/observed"
+"$room/build/simulated"
 if [ -e "$room/build/on_an_ensemble" ]; then "$room/build/on_an_ensemble"; fi
 "$room/build/host" "$room/build/libplugin.so"
 "$room/prefix/bin/quorate" --version

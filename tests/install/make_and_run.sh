@@ -6,8 +6,9 @@ here=$(cd "$(dirname "$0")" && pwd)
 folder=$1
 shift
 mkdir "$folder"
-cp "$here/makefile/Makefile" "$here/component/observed.cpp" "$folder"
+cp "$here/makefile/Makefile" "$here/component/observed.cpp" "$here/component/simulated.cpp" "$folder"
 awk '/^```cpp$/ { inside = 1; next } /^```$/ && inside { exit } inside' "$here/../../README.md" >"$folder/relay.cpp"
 make -C "$folder" "$@"
 "$folder/observed"
+"$folder/simulated"
 "$here/run_relays.sh" "$folder/relay"

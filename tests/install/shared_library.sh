@@ -16,6 +16,7 @@ cmake -S "$source/tests/install/component" -B "$room/build" -G Ninja -DCMAKE_PRE
 cmake --build "$room/build"
 "$room/build/component"
 "$room/build/observed"
+"$room/build/simulated"
 if [ -e "$room/build/on_an_ensemble" ]; then "$room/build/on_an_ensemble"; fi
 "$room/build/host" "$room/build/libplugin.so"
 PKG_CONFIG_PATH=$(dirname "$(find "$room/prefix" -name quorate.pc)")
