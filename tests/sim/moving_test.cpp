@@ -158,5 +158,33 @@ TEST(MovingLeader, IsFollowedByALaggingObserverWithoutDataDirectory) {
     EXPECT_EQ(world.process(MovingWorld::observer)->applied(), sender.applied());
 }
 
+TEST(MovingLeader, ReadmitsAnObserverWithoutDataDirectoryThatDeclaredItDead) {
+    MovingWorld group(Sort::durable, false, false);
+    World& world = group.world();
+    const Node leader = 1;
+    const auto elect = [&] {
+        world.submit(*world.process(world.leader().value()),
+                     io::TransferLeadership{0, world.process(leader)->loop->id()});
+        group.run_for(1s);
+    };
+    elect();
+    world.network().weather.hold_when_cut = false;
+    world.kill(leader);
+    group.run_for(1s);
+    for (Node node = 0; node < MovingWorld::observer; ++node) {
+        world.network().cut(node, MovingWorld::observer);
+        world.network().cut(MovingWorld::observer, node);
+    }
+    group.run_for(3s);
+    world.start(leader, true);
+    group.run_for(20s);
+    elect();
+    group.run_for(60s);
+    world.network().mend_all();
+    group.run_for(10s);
+    ASSERT_EQ(world.leader(), leader);
+    group.expect_all_together();
+}
+
 }  // namespace
 }  // namespace quorate::sim

@@ -108,8 +108,8 @@ void Introductions::announce_move() {
     }
 }
 
-/// Returns whether a member reports a new endpoint without having restarted. The frame may be stale
-/// or forged, so the caller must verify the endpoint with a Hello.
+/// Returns whether a member reports a new endpoint, and is not known to have restarted. The frame
+/// may be stale or forged, so the caller must verify the endpoint with a Hello.
 bool Introductions::reports_new_endpoint(const wire::Header& from,
                                          const wire::Introduction& self) const {
     // A member without a data directory does not filter frames by run (FrameSender::run_of()).

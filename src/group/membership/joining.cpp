@@ -112,9 +112,10 @@ void Joining::send_request() {
     }
     target_->asked_there = asked;
     if (inside) {
-        // If no request was sent, a durable member sends a Hello instead. The leader may have been
-        // declared dead and then restarted elsewhere, and its HelloReply will revive it.
-        if (!asked && context_.run > 0) peers_.greet(target_->endpoint, context_.now());
+        // If no request was sent, a member of a durable group sends a Hello instead. The leader may
+        // have been declared dead and then restarted elsewhere, and its HelloReply will revive it.
+        if (!asked && context_.options.spec.durable)
+            peers_.greet(target_->endpoint, context_.now());
         return;
     }
     for (const auto& [id, peer] : peers_.all()) {
