@@ -39,7 +39,15 @@ TEST_F(Rejoin, KeepsItsIncarnationWhileItReplaysConfigurationsOfDeadVoters) {
     };
     // At this speed the member has the founders' configuration for 600 ms.
     world_.network().weather.per_byte = 1us;
-    restart(follower);
+    world_.kill(follower);
+    run_for(1s);
+    world_.start(follower);
+    run_for(300ms);
+    const Node leader = world_.leader().value();
+    world_.network().cut(leader, follower);
+    run_for(400ms);
+    world_.network().mend_all();
+    run_for(5s);
     EXPECT_EQ(resets, 0);
     EXPECT_TRUE(world_.process(follower)->loop->raft() != nullptr &&
                 world_.process(follower)->loop->raft()->is_voter());

@@ -63,8 +63,8 @@ public:
     // ---- the quorum ----
     bool has_quorum() const { return seen_.has_quorum; }
     /// Returns whether the voters that have not been declared dead could form a quorum. Also
-    /// returns true while this member catches up with a leader that it hears. This member must be
-    /// in an incarnation.
+    /// returns true while this member has not joined, and has heard a leader recently. This member
+    /// must be in an incarnation.
     bool is_possible() const;
     /// Reevaluates the quorum and notifies the component of a change. Returns the reason if the
     /// incarnation must be abandoned, otherwise nullopt.
