@@ -64,8 +64,10 @@ private:
     Context& context_;
     const AskLeader ask_leader_;
     std::vector<Waiting> waiting_;  ///< The pending requests, in order of arrival.
-    std::uint64_t round_ = 0;       ///< The number of the last query sent to the leader.
-    std::uint64_t answered_ = 0;    ///< The number of the last query that the leader answered.
+    /// The number of the last query sent to the leader. Its high bits are this member's run, so
+    /// that a late reply to a query from before a restart cannot complete a new sync.
+    std::uint64_t round_ = context_.run << 40;
+    std::uint64_t answered_ = round_;  ///< The number of the last query that the leader answered.
     Nanos ask_again_at_ = base::never;
     bool synced_ = false;
     std::uint64_t stale_round_ = 0;  ///< The last query that was sent before invalidate().

@@ -53,6 +53,25 @@ TEST(Syncs, AnAnswerIsNoneForWhoCameBehindItsQuestion) {
     EXPECT_EQ(requests_of(here.told<RequestDone>()), std::vector<RequestId>{2});
 }
 
+TEST(Syncs, IgnoresAReplyToAQueryFromBeforeARestart) {
+    Syncing here;
+    const auto start_and_ask = [&](std::uint64_t run) {
+        here.context.run = run;
+        Syncs syncs(here.context, [&](std::uint64_t round) { here.asked.push_back(round); });
+        syncs.ask(1);
+        syncs.on_turn();
+        return syncs;
+    };
+    start_and_ask(1);
+    Syncs restarted = start_and_ask(2);
+    restarted.answered(here.asked[0], 16);
+    restarted.applied(16);
+    EXPECT_TRUE(here.told<RequestDone>().empty());
+    restarted.answered(here.asked[1], 19);
+    restarted.applied(19);
+    EXPECT_EQ(here.told<RequestDone>().size(), 1u);
+}
+
 TEST(Syncs, AskAgainWhereNoAnswerComes) {
     Syncing here;
     here.syncs.ask(1);
