@@ -7,19 +7,14 @@
 #pragma once
 
 #include <chrono>
-#include <memory>
-#include <utility>
+#include <cstdint>
 
 #include "quorate/spec.h"
 
 namespace [[gnu::visibility("default")]] quorate {
 
-namespace io {
-class Clock;
-}
-
-/// A copyable handle that may outlive its Coordinator. Reading it takes no lock and allocates
-/// nothing. Any thread may read it.
+/// A plain value that may outlive its Coordinator. Any thread may read the machine's clocks through
+/// it, without a lock or an allocation.
 class HostClock {
 public:
     HostClock() = default;  ///< Refers to this machine's clocks.
@@ -32,11 +27,11 @@ public:
     Duration uptime() const;
 
 private:
-    friend class Coordinator;
-    friend class Registry;
-    explicit HostClock(std::shared_ptr<io::Clock> clock) : clock_(std::move(clock)) {}
+    friend struct CoordinatorInternals;
 
-    std::shared_ptr<io::Clock> clock_;  ///< null for this machine's clocks
+    /// Reads the clock of the simulated host `host_`. Null for this machine.
+    Duration (*simulated_)(std::uint64_t host) = nullptr;
+    std::uint64_t host_ = 0;
 };
 
 }  // namespace quorate

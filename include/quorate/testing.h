@@ -48,8 +48,8 @@ struct NetworkConditions {
 };
 
 struct ClusterOptions {
-    /// Determines the whole run. If it is not set, each run has a random seed. The environment
-    /// variable QUORATE_TEST_SEED overrides it.
+    /// Determines the whole run. If it is not set, each run has a random seed, which is printed to
+    /// standard error. The environment variable QUORATE_TEST_SEED overrides it.
     std::optional<std::uint64_t> seed = {};
     NetworkConditions network = {};
     /// The virtual time after which any wait throws Failure, so that an endless loop fails the test
@@ -73,7 +73,7 @@ struct FaultOptions {
     std::size_t at_once = 2;                      ///< the maximum number of overlapping faults
 };
 
-/// What a restarted host finds in its data directories.
+/// Whether a restarted host keeps its data directories.
 enum class Disk : std::uint8_t { kept, erased };
 
 /// A host is named by its Coordinator. After a restart, the earlier Coordinators still name the
@@ -99,10 +99,12 @@ public:
     /// Adds a host and returns its Coordinator, which is valid as long as the cluster. Members of a
     /// group find each other, so the options for addresses, seeds, the beacon, security and
     /// real-time scheduling are ignored. MemberOptions::data_dir names a directory on the host's
-    /// simulated disk. `program` runs now and after each restart.
+    /// simulated disk. `program` runs now and after each restart. If it blocks until other hosts
+    /// exist, call add() from after(0s, ...) for each host.
     Coordinator& add(CoordinatorOptions options = {}, Program program = {});
     /// Constructs `Component(host, arguments...)` in the host's process. The component is destroyed
-    /// when that process ends.
+    /// when that process ends: by stop() while its groups still run, and otherwise afterwards, when
+    /// its requests fail. Unlike after a real crash, its destructor always runs.
     template <class Component, class... Arguments>
     Component& make(Coordinator& host, Arguments&&... arguments) {
         auto component = std::make_shared<Component>(host, std::forward<Arguments>(arguments)...);
@@ -131,15 +133,16 @@ public:
     void after(Duration delay, std::function<void()> task);
 
     // ---- running ----
-    // These functions dispatch each Coordinator as soon as it has events. Handlers and tasks must
-    // not call them.
+    // These functions dispatch each Coordinator as soon as it has events or a newer registry.
+    // Handlers and tasks must not call them. Conditions and invariants must not wait at all.
 
-    /// Runs until `condition` is true, and checks it after every step. Returns false if `limit`
-    /// passes first.
+    /// Runs until `condition` is true, and returns false if `limit` passes first. The condition is
+    /// checked after every step, except while a handler or task blocks in await() or dispatch().
     [[nodiscard]] bool run_until(std::function<bool()> condition, Duration limit = std::chrono::seconds(30));
     void run_for(Duration time);
     /// Runs until a member holds the lease and reaches a quorum, and all members that it reaches
-    /// have joined and taken their seats. Returns that member's host. Throws Failure after `limit`.
+    /// have joined and taken their seats. Gives a member of higher priority time to take over.
+    /// Returns the leader's host. Throws Failure after `limit`.
     /// `group` is TYPE.INSTANCE, and may be empty if the cluster has only one group.
     Coordinator& run_until_leader(const std::string& group = {}, Duration limit = std::chrono::seconds(30));
     /// Runs for `time` with random faults. Throws Failure as soon as `invariant` is false. Before it
@@ -154,7 +157,7 @@ public:
     // Handlers and tasks may call these functions too, except elect() and stop(), which run the
     // cluster.
 
-    /// Blocks all traffic between `host` and the other hosts.
+    /// Blocks all traffic between `host` and the other hosts that exist now.
     void isolate(Coordinator& host);
     /// Blocks all traffic between the two sides.
     void partition(const Hosts& one_side, const Hosts& other_side);
@@ -164,6 +167,9 @@ public:
     void heal();
     void set_network(const NetworkConditions& conditions);
 
+    // While a host is in a handler, a task or a blocking call, the next three take effect only after
+    // that call and the dispatch() around it have returned.
+
     /// Stops the whole process, as SIGSTOP does. Its clocks keep running.
     void pause(Coordinator& host);
     /// Stops only the component's thread: handlers and tasks wait, but its groups keep running.
@@ -172,7 +178,8 @@ public:
     void resume(Coordinator& host);
 
     /// Kills the process. Its peers see their connections close. Its Coordinator and Groups stay
-    /// valid, but their requests fail with the error `left`.
+    /// valid, but their requests fail with the error `left`. If one of its own callbacks calls
+    /// crash(), that callback is the last.
     void crash(Coordinator& host);
     /// Cuts the host's power. Its peers see only silence, and disk writes that were not synced may
     /// be lost.

@@ -59,6 +59,11 @@ public:
                       environment("QUORATE_TEST_TRACE") == "1") {
         check_time("time_limit", options.time_limit, Duration(1));
         kit::set_network(simulation_, options.network);
+        // An abort prints no report, and a random seed would then be lost.
+        if (!options.seed || environment("QUORATE_TEST_TRACE") == "1") {
+            std::fprintf(stderr, "QUORATE_TEST_SEED=%s\n",
+                         std::to_string(simulation_.seed()).c_str());
+        }
     }
     ~Impl() {
         const bool misused = simulation_.time().take_misuse();
@@ -100,9 +105,6 @@ public:
         }
         return process;
     }
-    void record(const kit::Process& process, std::string text) {
-        simulation_.timeline().add(process.host().name(), std::move(text));
-    }
     void partition(const Hosts& senders, const Hosts& receivers, bool both_ways) {
         kit::Partition partition{{}, {}, both_ways};
         for (const Coordinator& each : senders) partition.senders.push_back(&host(each));
@@ -117,7 +119,12 @@ public:
     /// Schedules the next call only after a call has returned, so that calls never nest.
     void repeat(Duration next, Duration period, std::shared_ptr<std::function<void()>> task) {
         simulation_.scheduler().at(next, [this, next, period, task = std::move(task)] {
-            (*task)();
+            try {
+                (*task)();
+            } catch (...) {
+                repeat(next + period, period, task);
+                throw;
+            }
             repeat(next + period, period, task);
         });
     }
@@ -198,7 +205,9 @@ bool Cluster::run_until(std::function<bool()> condition, Duration limit) {
     limit = std::min(limit, one_year);
     impl_->check_time("limit", limit);
     impl_->check_function("condition", condition);
-    return simulation.run(condition, simulation.now() + limit);
+    if (simulation.run(condition, simulation.now() + limit)) return true;
+    simulation.timeline().add({}, "run_until() timed out after " + kit::format_time(limit));
+    return false;
 }
 
 void Cluster::run_for(Duration time) {
@@ -262,21 +271,15 @@ void Cluster::set_network(const NetworkConditions& conditions) {
 }
 
 void Cluster::pause(Coordinator& host) {
-    kit::Process& process = impl_->running(host, "pause");
-    impl_->record(process, "paused");
-    process.pause();
+    impl_->running(host, "pause").pause();
 }
 
 void Cluster::hang(Coordinator& host) {
-    kit::Process& process = impl_->running(host, "hang");
-    impl_->record(process, "hung");
-    process.hang();
+    impl_->running(host, "hang").hang();
 }
 
 void Cluster::resume(Coordinator& host) {
-    kit::Process& process = impl_->running(host, "resume");
-    impl_->record(process, "resumed");
-    process.resume();
+    impl_->running(host, "resume").resume();
 }
 
 void Cluster::crash(Coordinator& host) {
@@ -291,7 +294,6 @@ void Cluster::stop(Coordinator& host) {
     kit::Simulation& simulation = impl_->simulation();
     kit::Process& process = impl_->running(host, "stop");
     simulation.run([] { return true; }, simulation.now());  // fails if the caller may not wait
-    impl_->record(process, "is shutting down");
     process.begin_shutdown();
     simulation.run([&] { return process.workers().empty(); }, base::never);
     if (!process.has_ended()) simulation.end(process.host(), "was stopped");
@@ -301,6 +303,8 @@ Coordinator& Cluster::restart(Coordinator& host, Disk disk) {
     kit::Simulation& simulation = impl_->simulation();
     kit::Host& restarted = impl_->host(host);
     simulation.end(restarted, "crashed");
+    // A component's destructor may have restarted the host already.
+    if (!restarted.process->has_ended()) return restarted.process->coordinator();
     if (disk == Disk::erased) restarted.directories.clear();
     simulation.timeline().add(restarted.name(),
                               disk == Disk::erased ? "restarted with an empty disk" : "restarted");

@@ -103,11 +103,10 @@ private:
         if (leader != nullptr) return leader->process().host();
         return simulation_.hosts()[random_.below(simulation_.hosts().size())];
     }
-    /// Returns null if the chosen process has a fault already, or is blocked in a call.
+    /// Returns null if the chosen process has a fault already.
     Process* pick_process() {
         Process& process = *pick_host().process;
-        const bool unavailable =
-            process.has_ended() || process.is_paused() || process.is_hung() || process.is_busy();
+        const bool unavailable = process.has_ended() || process.is_paused() || process.is_hung();
         return unavailable ? nullptr : &process;
     }
 
@@ -140,28 +139,31 @@ private:
             set_network(simulation_, before);
         };
     }
-    Undo stall(const char* what, void (Process::*fault)()) {
+    Undo stall(void (Process::*fault)()) {
         Process* const process = pick_process();
         if (process == nullptr) return {};
-        simulation_.timeline().add(process->host().name(), what);
         (process->*fault)();
-        return [this, process] {
-            if (process->has_ended()) return;
-            simulation_.timeline().add(process->host().name(), "resumed");
-            process->resume();
-        };
+        return [process] { process->resume(); };
     }
-    Undo pause() { return stall("paused", &Process::pause); }
-    Undo hang() { return stall("hung", &Process::hang); }
+    Undo pause() { return stall(&Process::pause); }
+    Undo hang() { return stall(&Process::hang); }
     Undo crash() {
         Process* const process = pick_process();
         if (process == nullptr || !process->host().program) return {};
-        Host& host = process->host();
-        random_.one_in(2) ? simulation_.power_off(host) : simulation_.end(host, "crashed");
-        return [this, &host] {
-            if (!host.process->has_ended()) return;  // the test has restarted it
-            simulation_.timeline().add(host.name(), "restarted");
-            simulation_.start(host);
+        // Not inside a blocking call, because the component's code would continue after the crash.
+        process->when_idle([process, cuts_power = random_.one_in(2)] {
+            if (process->has_ended()) return;
+            Simulation& simulation = process->simulation();
+            cuts_power ? simulation.power_off(process->host())
+                       : simulation.end(process->host(), "crashed");
+        });
+        return [process] {
+            process->when_idle([process] {
+                Host& host = process->host();
+                if (!host.process->has_ended()) return;  // the test has restarted it
+                process->simulation().timeline().add(host.name(), "restarted");
+                process->simulation().start(host);
+            });
         };
     }
     Undo drift() {
@@ -175,7 +177,11 @@ private:
             }
         }
         simulation_.set_clock_drift(host, 0.99 * bound * (random_.unit() - 0.5));
-        return [this, &host] { simulation_.set_clock_drift(host, 0); };
+        const auto offset = [this, &host] { return host.clock->realtime() - simulation_.now(); };
+        return [this, &host, offset, before = offset()] {
+            simulation_.set_clock_drift(host, 0);
+            host.clock->step_realtime(before - offset());  // as a time service would
+        };
     }
     Undo transfer() {
         Worker* const leader = pick_leader();
@@ -243,10 +249,15 @@ void run_with_faults(Simulation& simulation, Nanos time, Simulation::Condition i
                      const testing::FaultOptions& options) {
     const auto faults = std::make_shared<RandomFaults>(simulation, options);
     faults->schedule_next();
-    const auto violated = [&] { return !invariant(); };
-    if (simulation.run(violated, simulation.now() + time)) {
-        simulation.fail("violated the invariant of run_with_faults()");
-    }
+    struct Checked {
+        std::list<Simulation::Invariant>& all;
+        std::list<Simulation::Invariant>::iterator own;
+        ~Checked() { all.erase(own); }
+    };
+    auto& all = simulation.invariants();
+    const Checked checked{
+        all, all.insert(all.end(), {"the invariant of run_with_faults()", std::move(invariant)})};
+    simulation.run([] { return false; }, simulation.now() + time);
     faults->end_all();
 }
 

@@ -33,9 +33,12 @@ void Process::run_as_component(const std::function<void()>& code) {
 }
 
 void Process::serve() {
-    if (!may_run_component() || is_busy()) return;
+    if (is_busy()) return;
+    run_deferred();
+    if (!may_run_component()) return;
     if (internals().needs_dispatch()) {
         run_as_component([this] { coordinator_->dispatch(); });
+        run_deferred();
         // Time advances between two dispatches, so that a component that always has more to do
         // cannot stall the other hosts.
         if (internals().needs_dispatch()) simulation_.request_step(std::chrono::microseconds(1));
@@ -48,7 +51,18 @@ void Process::serve() {
         task.next += (late / task.period + 1) * task.period;
         schedule(i);
         run_as_component(task.run);
+        run_deferred();
     }
+}
+
+void Process::when_idle(std::function<void()> action) {
+    deferred_.push_back(std::move(action));
+    if (has_ended() || !is_busy()) run_deferred();
+}
+
+void Process::run_deferred() {
+    if (deferred_.empty()) return;
+    for (const auto& action : std::exchange(deferred_, {})) action();
 }
 
 void Process::add_task(Nanos period, std::function<void()> task) {
@@ -58,7 +72,7 @@ void Process::add_task(Nanos period, std::function<void()> task) {
 
 void Process::schedule(std::size_t task) {
     simulation_.scheduler().at(host_.clock->when_monotonic(tasks_[task].next), [this, task] {
-        if (!has_ended()) tasks_[task].due = true;
+        if (task < tasks_.size()) tasks_[task].due = true;
     });
 }
 
@@ -78,20 +92,38 @@ Nanos Process::silent_since() const {
 
 // ---- faults ----
 
+void Process::pause() {
+    when_idle([this] {
+        if (has_ended()) return;
+        simulation_.timeline().add(host_.name(), "paused");
+        paused_ = true;
+    });
+}
+
 void Process::hang() {
-    hung_since_ = std::min(hung_since_, host_.clock->monotonic());
+    when_idle([this] {
+        if (has_ended()) return;
+        simulation_.timeline().add(host_.name(), "hung");
+        hung_since_ = std::min(hung_since_, host_.clock->monotonic());
+    });
 }
 
 void Process::resume() {
-    paused_ = false;
-    hung_since_ = base::never;
-    for (Worker* worker : workers_) worker->wake();
+    when_idle([this] {
+        if (has_ended() || may_run_component()) return;
+        simulation_.timeline().add(host_.name(), "resumed");
+        paused_ = false;
+        hung_since_ = base::never;
+        for (Worker* worker : workers_) worker->wake();
+    });
 }
 
 void Process::begin_shutdown() {
     resume();
+    simulation_.timeline().add(host_.name(), "is shutting down");
+    run_as_component([this] { destroy_components(); });
     for (const auto& group : internals().groups()) (void)coordinator_->stop_group(*group);
-    hang();
+    hung_since_ = host_.clock->monotonic();
 }
 
 void Process::end(const std::string& how, bool silently) {
@@ -101,15 +133,26 @@ void Process::end(const std::string& how, bool silently) {
                                    ": use the Coordinator that Cluster::restart() returns"});
     while (!workers_.empty()) workers_.back()->stop(silently);
     internals().crash(ended_);
+    // Deferred actions no longer need to wait, but must not run inside this call.
+    if (!deferred_.empty()) simulation_.scheduler().after({}, [this] { run_deferred(); });
 }
 
 bool Process::release() {
     if (is_busy() || running_actuators > 0) return false;
-    tasks_.clear();
-    // In reverse order, because a later component may refer to an earlier one.
-    while (!kept_.empty()) kept_.pop_back();
-    internals().free_workers();
+    const ScopedValue releasing(releasing_, true);
+    destroy_components();
+    internals().free_state();
     return true;
+}
+
+void Process::destroy_components() {
+    std::exchange(tasks_, {});
+    // In reverse order, because a later component may refer to an earlier one. Each is removed
+    // before it is destroyed, because its destructor may call the cluster.
+    while (!kept_.empty()) {
+        const Kept last = std::move(kept_.back());
+        kept_.pop_back();
+    }
 }
 
 // ---- group::Platform ----
@@ -133,7 +176,7 @@ group::Woken Process::wait(group::WakeFlag& flag, Nanos deadline) {
 }
 
 group::Woken Process::wait(group::WakeSet& flags, Nanos deadline) {
-    // Waiting inside dispatch() counts as a sign of life for MemberOptions::component_timeout.
+    // Waiting inside dispatch() resets MemberOptions::component_timeout.
     busy_since_ = base::never;
     const group::Woken woken = block([&flags] { return flags.any_raised(); }, deadline);
     if (depth_ > 0) busy_since_ = host_.clock->monotonic();
@@ -142,13 +185,13 @@ group::Woken Process::wait(group::WakeSet& flags, Nanos deadline) {
 
 /// Runs the rest of the cluster, while this process's own handlers and tasks wait.
 group::Woken Process::block(const std::function<bool()>& is_ready, Nanos deadline) {
-    const auto ends = [&] {
-        if (has_ended()) return true;
-        if (may_run_component()) return is_ready();
+    if (has_ended()) return group::Woken::interrupted;
+    if (!may_run_component()) {
         simulation_.fail("host " + host_.name() +
                          " is paused or hung, so it cannot wait in await() or dispatch(): call "
                          "Cluster::resume() first");
-    };
+    }
+    const auto ends = [&] { return has_ended() || is_ready(); };
     if (!simulation_.wait(ends, host_.clock->when_monotonic(deadline))) {
         return group::Woken::timeout;
     }
@@ -162,7 +205,8 @@ std::shared_ptr<const Error> Process::check_request() {
 
 void Process::check_dispatch() {
     simulation_.check_thread();
-    if (ended_) simulation_.fail("cannot dispatch events: " + ended_->message);
+    // A destructor must not throw, so it finds no events instead.
+    if (ended_ && !releasing_) simulation_.fail("cannot dispatch events: " + ended_->message);
     simulation_.time().count_poll();
 }
 

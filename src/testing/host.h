@@ -14,6 +14,7 @@
 #include "group/thread/platform.h"
 #include "testing/sim/cut_folder.h"
 #include "testing/sim/sim_clock.h"
+#include "testing/virtual_time.h"
 
 namespace quorate::kit {
 
@@ -34,11 +35,10 @@ struct Host {
     sim::Node node = 0;
     CoordinatorOptions options;
     std::function<void(Coordinator&)> program;
-    std::shared_ptr<sim::SimClock> clock;
-    /// The same clock as components read it. It detects misuse, and may outlive the cluster.
-    std::shared_ptr<io::Clock> component_clock;
-    std::map<std::string, Directory> directories;  ///< by MemberOptions::data_dir
-    Process* process = nullptr;                    ///< the latest one, which may have ended
+    std::unique_ptr<sim::SimClock> clock;
+    std::unique_ptr<ComponentClock> component_clock;  ///< `clock`, with checks for misuse
+    std::map<std::string, Directory> directories;     ///< by MemberOptions::data_dir
+    Process* process = nullptr;                       ///< the latest one, which may have ended
 
     const std::string& name() const { return options.component; }
 };
@@ -66,7 +66,10 @@ public:
     void keep(std::shared_ptr<void> component, const std::type_info& type);
     void find_kept(const std::type_info& type, std::vector<void*>& found) const;
     /// Returns whether a call into the component's code or its Coordinator is on the stack.
-    bool is_busy() const { return depth_ > 0 || internals().is_dispatching(); }
+    bool is_busy() const { return depth_ > 0 || internals().is_in_call(); }
+    /// Calls `action` now if the process is not busy or has ended, and otherwise as soon as it is
+    /// no longer busy.
+    void when_idle(std::function<void()> action);
     /// Implements io::Mailbox::component_silent_since().
     Nanos silent_since() const;
 
@@ -74,13 +77,14 @@ public:
     bool has_ended() const { return ended_ != nullptr; }
     bool is_paused() const { return paused_; }
     bool is_hung() const { return hung_since_ != base::never; }
-    void pause() { paused_ = true; }
+    /// These three take effect when_idle(), so a process is never suspended inside a call.
+    void pause();
     void hang();
     void resume();
-    /// Asks all groups to stop, and runs no more component code.
+    /// Destroys the components, asks all groups to stop, and runs no more component code.
     void begin_shutdown();
-    /// Ends the process. `how` completes the sentence "host X ...". With `silently`, its peers get
-    /// no notification.
+    /// Ends the process. `how`, such as "crashed", goes into the error message for later calls.
+    /// With `silently`, its peers get no notification.
     void end(const std::string& how, bool silently);
     /// Destroys the components and workers of an ended process. Returns false, and does nothing, if
     /// they are still in use further up the stack.
@@ -89,7 +93,8 @@ public:
     int running_actuators = 0;
 
     // ---- group::Platform ----
-    std::shared_ptr<io::Clock> clock() const override { return host_.component_clock; }
+    io::Clock& clock() const override { return *host_.component_clock; }
+    HostClock host_clock() const override { return host_.component_clock->handle(); }
     Result<std::uint64_t> random_seed() override;
     Result<std::unique_ptr<group::GroupRunner>> start(
         group::LoopOptions options, const group::ComponentSide& component) override;
@@ -117,11 +122,14 @@ private:
     }
     bool may_run_component() const { return !has_ended() && !paused_ && !is_hung(); }
     void schedule(std::size_t task);
+    void run_deferred();
+    void destroy_components();
     group::Woken block(const std::function<bool()>& is_ready, Nanos deadline);
 
     Simulation& simulation_;
     Host& host_;
     std::shared_ptr<const Error> ended_;  ///< the error for all calls; null while the process lives
+    bool releasing_ = false;              ///< true while the destructors of an ended process run
     bool paused_ = false;
     Nanos hung_since_ = base::never;
     int depth_ = 0;  ///< the number of nested run_as_component() calls
@@ -130,6 +138,7 @@ private:
     std::vector<Worker*> workers_;
     std::deque<Task> tasks_;
     std::vector<Kept> kept_;
+    std::vector<std::function<void()>> deferred_;  ///< by when_idle()
     std::unique_ptr<Coordinator> coordinator_;
 };
 

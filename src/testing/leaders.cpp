@@ -15,6 +15,7 @@ bool is_settled(Simulation& simulation, const Worker& leader) {
     if (leader.process().is_paused() || raft.change_in_progress()) return false;
     const sim::Node here = leader.process().host().node;
     const std::size_t members = leader.loop().machine()->roster().size();
+    const bool is_full = leader.loop().machine()->deployed() >= leader.loop().machine()->places();
     std::size_t candidates = 0;
     std::size_t voters = 0;
     for (const Host& host : simulation.hosts()) {
@@ -25,6 +26,7 @@ bool is_settled(Simulation& simulation, const Worker& leader) {
             continue;
         }
         const group::GroupLoop& loop = member->loop();
+        if (is_full && member->options().waits_for_place && loop.raft() == nullptr) continue;
         const bool follows = loop.raft() != nullptr &&
                              loop.raft()->leader() == leader.loop().id() &&
                              loop.machine()->find_member(loop.id()) != nullptr &&
@@ -39,6 +41,13 @@ bool is_settled(Simulation& simulation, const Worker& leader) {
     const bool seat_is_pending =
         voters < std::min(candidates, seats) && (filled < seats || candidates <= seats);
     return voters > filled / 2 && !seat_is_pending;
+}
+
+bool has_highest_priority(Simulation& simulation, const Worker& leader) {
+    return std::ranges::none_of(simulation.hosts(), [&](const Host& host) {
+        const Worker* const member = host.process->worker_of(leader.group());
+        return member != nullptr && member->options().priority > leader.options().priority;
+    });
 }
 
 }  // namespace
@@ -65,9 +74,14 @@ Worker* find_lease_holder(Simulation& simulation, const std::string& group) {
 
 Worker& run_until_leader(Simulation& simulation, const std::string& group, Nanos limit) {
     Worker* leader = nullptr;
+    Nanos settled_at = base::never;
     const auto has_leader = [&] {
         leader = find_lease_holder(simulation, group);
-        return leader != nullptr && is_settled(simulation, *leader);
+        if (leader == nullptr || !is_settled(simulation, *leader)) return false;
+        settled_at = std::min(settled_at, simulation.now());
+        // A member of higher priority usually takes over soon, but it may be unable to.
+        return has_highest_priority(simulation, *leader) ||
+               simulation.now() >= settled_at + 4 * leader->loop().timing().election_max;
     };
     if (!simulation.run(has_leader, simulation.now() + limit)) {
         simulation.fail("the group " + group + " has no stable leader after " + format_time(limit) +

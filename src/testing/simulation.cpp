@@ -13,21 +13,18 @@ Simulation::Simulation(std::uint64_t seed, Nanos time_limit, bool trace)
     : seed_(seed),
       time_limit_(time_limit),
       random_(seed),
-      network_(time_->scheduler, random_.next(), 0,
+      network_(time_.scheduler, random_.next(), 0,
                [this](sim::Life life, io::TransportEvent event) {
                    if (Worker* const receiver = worker(life)) receiver->receive(std::move(event));
                }),
-      timeline_(time_->scheduler, trace) {
-    time_->fail = [this](const std::string& message) { fail(message); };
-}
+      timeline_(time_.scheduler, trace) {}
 
 Simulation::~Simulation() {
-    time_->fail = nullptr;
     // A component may refer to the Coordinator of another host, so all components go first.
     for (const auto& process : processes_) process->end("was destroyed with its Cluster", true);
     for (const auto& process : processes_) process->release();
-    // Tasks own the test's objects, and must not live on in a clock that outlives the cluster.
-    time_->scheduler.clear();
+    // Tasks and invariants may own objects whose destructors use a Coordinator.
+    time_.scheduler.clear();
     invariants_.clear();
     processes_.clear();
 }
@@ -42,16 +39,18 @@ Host& Simulation::add_host(CoordinatorOptions options, std::function<void(Coordi
     host.program = std::move(program);
     // Hosts have booted at different times, as real ones have. Their wall clocks agree.
     const Nanos uptime = random_.between(10s, 100'000s);
-    host.clock = std::make_shared<sim::SimClock>(
+    host.clock = std::make_unique<sim::SimClock>(
         scheduler(), sim::SimClock::Settings{uptime, uptime, uptime, sim::SimClock::epoch});
-    host.component_clock = std::make_shared<ComponentClock>(time_, host.clock);
+    host.component_clock = std::make_unique<ComponentClock>(time_, *host.clock);
     return host;
 }
 
 Process& Simulation::process_of(const Coordinator& coordinator) {
-    const auto found = std::ranges::find_if(
-        processes_, [&](const auto& process) { return &process->coordinator() == &coordinator; });
-    if (found == processes_.end()) fail("this Coordinator does not belong to this Cluster");
+    // From the end, where the running processes are.
+    const auto found =
+        std::find_if(processes_.rbegin(), processes_.rend(),
+                     [&](const auto& process) { return &process->coordinator() == &coordinator; });
+    if (found == processes_.rend()) fail("this Coordinator does not belong to this Cluster");
     return **found;
 }
 
@@ -122,9 +121,26 @@ bool Simulation::run(const Condition& done, Nanos end) {
 bool Simulation::wait(const Condition& done, Nanos end) {
     check_caller();
     if (cannot_wait_ != nullptr) fail(std::string(cannot_wait_) + " must not wait");
+    const bool nested = running_;
     const ScopedValue running(running_, true);
+    while (true) {
+        try {
+            const bool result = run_steps([&] { return done() || (!nested && escaped_); }, end);
+            if (nested || !escaped_) return result;
+        } catch (const testing::Failure&) {
+            if (!escaped_) escaped_ = std::current_exception();
+            if (nested) throw;  // the waiting component may be the cause, such as an endless loop
+        } catch (...) {
+            if (!escaped_) escaped_ = std::current_exception();
+        }
+        if (!nested) std::rethrow_exception(std::exchange(escaped_, nullptr));
+    }
+}
+
+bool Simulation::run_steps(const Condition& done, Nanos end) {
     const Nanos last = std::min(end, time_limit_);
     do {
+        time_.count_poll();
         serve_components();
         if (check(done)) return true;
         for (const Host& host : hosts_) {
@@ -148,7 +164,7 @@ void Simulation::serve_components() {
 
 /// Checks the invariants, and then returns `done()`.
 bool Simulation::check(const Condition& done) {
-    if (time_->take_misuse()) fail(wrong_thread_message);
+    if (time_.take_misuse()) fail(wrong_thread_message);
     const auto no_waiting = forbid_waiting("a condition or an invariant");
     for (const Invariant& invariant : invariants_) {
         if (!invariant.holds()) fail("violated " + invariant.description);
@@ -160,12 +176,12 @@ bool Simulation::check(const Condition& done) {
 
 void Simulation::check_thread() {
     // Without a report, because reading the timeline from this thread would be a data race.
-    if (!time_->is_own_thread()) throw testing::Failure(wrong_thread_message);
+    if (!time_.is_own_thread()) throw testing::Failure(wrong_thread_message);
 }
 
 void Simulation::check_caller() {
     check_thread();
-    if (time_->take_misuse()) fail(wrong_thread_message);
+    if (time_.take_misuse()) fail(wrong_thread_message);
     if (in_protocol_) fail("a log sink must not call the Cluster or wait");
 }
 

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <exception>
 #include <functional>
 #include <list>
 #include <memory>
@@ -54,9 +55,9 @@ public:
     Simulation& operator=(const Simulation&) = delete;
 
     std::uint64_t seed() const { return seed_; }
-    Nanos now() const { return time_->scheduler.now(); }
-    VirtualTime& time() { return *time_; }
-    sim::Scheduler& scheduler() { return time_->scheduler; }
+    Nanos now() const { return time_.scheduler.now(); }
+    VirtualTime& time() { return time_; }
+    sim::Scheduler& scheduler() { return time_.scheduler; }
     sim::Network& network() { return network_; }
     base::Random& random() { return random_; }
     Timeline& timeline() { return timeline_; }
@@ -69,7 +70,7 @@ public:
     Process& process_of(const Coordinator& coordinator);
     /// Starts a process on `host`, whose previous process must have ended, and runs its program.
     Process& start(Host& host);
-    /// Ends the host's process. `how` completes the sentence "host X ...".
+    /// Ends the host's process. `how`, such as "crashed", goes into the timeline.
     void end(Host& host, const std::string& how, bool silently = false);
     void power_off(Host& host);
     void set_clock_drift(Host& host, double rate);
@@ -114,11 +115,12 @@ public:
 private:
     void serve_components();
     bool check(const Condition& done);
+    bool run_steps(const Condition& done, Nanos end);
 
     const std::uint64_t seed_;
     const Nanos time_limit_;
     base::Random random_;
-    const std::shared_ptr<VirtualTime> time_ = std::make_shared<VirtualTime>();
+    VirtualTime time_{[this](const std::string& message) { fail(message); }};
     sim::Network network_;
     Timeline timeline_;
     std::vector<std::string> groups_;
@@ -129,6 +131,9 @@ private:
     std::vector<Process*> unreleased_;  ///< ended processes that were still on the stack
     std::list<Invariant> invariants_;
 
+    /// The first exception that was thrown inside a nested wait. The outermost wait throws it, so
+    /// that the component that happened to be waiting cannot swallow it.
+    std::exception_ptr escaped_;
     bool running_ = false;
     bool in_protocol_ = false;
     const char* cannot_wait_ = nullptr;

@@ -1,15 +1,16 @@
 // The time of one simulated cluster, and the checks that make its misuse an error instead of a data
-// race or a hang. Clocks that components hold share it, so it may outlive the cluster.
+// race or a hang.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
 
+#include "quorate/host_clock.h"
 #include "testing/sim/scheduler.h"
 #include "testing/sim/sim_clock.h"
 
@@ -21,35 +22,24 @@ inline constexpr const char* wrong_thread_message =
 
 class VirtualTime {
 public:
+    /// `fail` throws Failure with the given message.
+    explicit VirtualTime(std::function<void(const std::string&)> fail) : fail_(std::move(fail)) {}
+
     sim::Scheduler scheduler;
-    /// Throws Failure with this message. Empty once the cluster is being destroyed.
-    std::function<void(const std::string&)> fail;
 
     /// Returns whether the caller is on the cluster's thread, and records the misuse if it is not.
     /// Any thread may call it.
-    bool is_own_thread() {
-        if (std::this_thread::get_id() == thread_) return true;
-        misused_ = true;
-        return false;
-    }
+    bool is_own_thread();
     /// Returns whether another thread has made a call since the last check.
     bool take_misuse() {
         return misused_.load(std::memory_order_relaxed) && misused_.exchange(false);
     }
-
     /// Counts a call that a busy-waiting loop would make, and fails if time has stood still for too
     /// many of them.
-    void count_poll() {
-        constexpr std::uint32_t most_polls = 10'000'000;
-        if (std::exchange(polled_at_, scheduler.now()) != scheduler.now()) polls_ = 0;
-        if (++polls_ < most_polls || !fail) return;
-        polls_ = 0;
-        fail(
-            "a loop is busy-waiting, but virtual time advances only while the thread waits: use "
-            "Cluster::run_until(), or dispatch() with a timeout");
-    }
+    void count_poll();
 
 private:
+    const std::function<void(const std::string&)> fail_;
     const std::thread::id thread_ = std::this_thread::get_id();
     std::atomic<bool> misused_{false};
     base::Nanos polled_at_{};
@@ -60,27 +50,29 @@ private:
 /// expired, and does not touch the simulation.
 class ComponentClock final : public io::Clock {
 public:
-    ComponentClock(std::shared_ptr<VirtualTime> time, std::shared_ptr<sim::SimClock> clock)
-        : time_(std::move(time)), clock_(std::move(clock)) {}
+    ComponentClock(VirtualTime& time, sim::SimClock& clock);
+    ~ComponentClock() override;
+    ComponentClock(const ComponentClock&) = delete;
+    ComponentClock& operator=(const ComponentClock&) = delete;
 
-    base::Moment now() override {
-        return may_read() ? clock_->now() : base::Moment{.elapsed = base::never};
-    }
-    base::Nanos realtime() override { return may_read() ? clock_->realtime() : base::Nanos(0); }
+    /// Returns a handle to this clock. Once this clock is destroyed, the handle reads the far
+    /// future.
+    HostClock handle() const;
+
+    base::Moment now() override;
+    base::Nanos realtime() override { return may_read() ? clock_.realtime() : base::Nanos(0); }
     base::Nanos action_time(ActionClock) override { return realtime(); }
     std::optional<base::Nanos> error_bound(ActionClock clock) override {
-        return may_read() ? clock_->error_bound(clock) : std::nullopt;
+        return may_read() ? clock_.error_bound(clock) : std::nullopt;
     }
 
 private:
-    bool may_read() {
-        if (!time_->is_own_thread()) return false;
-        time_->count_poll();
-        return true;
-    }
+    static Duration read_by_id(std::uint64_t id);
+    bool may_read();
 
-    const std::shared_ptr<VirtualTime> time_;
-    const std::shared_ptr<sim::SimClock> clock_;
+    VirtualTime& time_;
+    sim::SimClock& clock_;
+    std::uint64_t id_ = 0;
 };
 
 }  // namespace quorate::kit

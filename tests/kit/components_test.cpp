@@ -45,6 +45,13 @@ TEST_F(KitComponents, DispatchWaitsInVirtualTime) {
     EXPECT_LT(cluster_.now() - start, 12s + 1ms);
 }
 
+TEST_F(KitComponents, RegistryReadsFollowTheGroupWithoutAWatch) {
+    at_a_.registry().create("/x");
+    EXPECT_TRUE(cluster_.run_until([&] { return at_b_.registry().find("/x").exists(); }, 100ms));
+    EXPECT_FALSE(cluster_.run_until([&] { return at_b_.registry().find("/y").exists(); }, 2s));
+    EXPECT_TRUE(contains(cluster_.timeline(), "run_until() timed out after 2 s"));
+}
+
 TEST_F(KitComponents, PulledEventsWaitForTheComponent) {
     at_b_.pull_events();
     at_a_.send("kept");
@@ -195,16 +202,36 @@ TEST(Kit, RunsAGroupWithMoreMembersThanSeats) {
     EXPECT_NE(&cluster.run_until_leader(), &first);
 }
 
-TEST(Kit, HostClockOutlivesTheCluster) {
+TEST(Kit, HostClockCoversDaysAndOutlivesTheCluster) {
+    static_assert(std::is_trivially_copyable_v<Lease>);
     HostClock clock;
-    std::chrono::steady_clock::time_point start;
     {
-        Cluster cluster{{.time_limit = 100h}};
+        Cluster cluster{{.seed = 1, .time_limit = 100h}};
         clock = cluster.add().host_clock();
-        start = clock.now();
+        const auto start = clock.now();
         cluster.run_for(50h);
+        EXPECT_EQ(clock.now() - start, 50h);
     }
-    EXPECT_EQ(clock.now() - start, 50h);
+    EXPECT_GT(clock.uptime(), 100'000h) << "every lease has expired";
+}
+
+TEST(Kit, RunUntilLeaderWaitsForThePreferredMemberButNotForASpare) {
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+        Cluster cluster{{.seed = seed}};
+        const auto add = [&](std::uint8_t priority) {
+            const MemberOptions options{
+                .priority = priority, .data_dir = "d", .waits_for_place = true};
+            Coordinator& host = cluster.add();
+            EXPECT_TRUE(host.join_group("feeder", "A", {.durable = true}, options));
+            return &host;
+        };
+        add(0);
+        const Coordinator* const preferred = add(1);
+        add(0);
+        EXPECT_EQ(&cluster.run_until_leader(), preferred);
+        add(0);
+        EXPECT_EQ(&cluster.run_until_leader(), preferred);
+    }
 }
 
 }  // namespace

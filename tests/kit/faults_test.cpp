@@ -1,4 +1,6 @@
 // Each fault has the effect that its real counterpart has.
+#include <algorithm>
+
 #include "tests/kit/three_hosts.h"
 
 namespace quorate::testing {

@@ -21,7 +21,6 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <utility>
 
 #include "quorate/registry.h"
 
@@ -61,7 +60,7 @@ public:
 private:
     class Taking;
     Lease(HostClock clock, Duration until, std::uint64_t token)
-        : clock_(std::move(clock)), until_(until), token_(token) {}
+        : clock_(clock), until_(until), token_(token) {}
 
     HostClock clock_;
     Duration until_{};  ///< the expiry time, as HostClock::uptime()

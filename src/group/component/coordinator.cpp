@@ -175,7 +175,7 @@ std::size_t Coordinator::Impl::dispatch(Duration timeout, std::size_t max_events
 
     std::size_t handled = dispatch_all(max_events);
     if (handled > 0 || max_events == 0 || timeout <= Duration::zero()) return handled;
-    const base::Nanos now = platform_->clock()->monotonic();
+    const base::Nanos now = platform_->clock().monotonic();
     const base::Nanos deadline = timeout >= base::never - now ? base::never : now + timeout;
     while (handled == 0 && !pulled_events_wait()) {
         for (const auto& group : groups_) group->impl_->show_life(true);
@@ -225,8 +225,14 @@ void Coordinator::Impl::crash(const std::shared_ptr<const Error>& error) {
     for (const auto& group : groups_) group->impl_->crash(error);
 }
 
-void Coordinator::Impl::free_workers() {
-    for (const auto& group : groups_) group->impl_->close();
+bool Coordinator::Impl::is_in_call() const {
+    return dispatching_ || std::any_of(groups_.begin(), groups_.end(), [](const auto& group) {
+               return group->impl_->is_in_call();
+           });
+}
+
+void Coordinator::Impl::free_state() {
+    for (const auto& group : groups_) group->impl_->free_state();
 }
 
 Coordinator::Coordinator(CoordinatorOptions options)
@@ -269,7 +275,7 @@ std::size_t Coordinator::dispatch(Duration timeout, std::size_t max_events) {
     return impl_->in_child() ? 0 : impl_->dispatch(timeout, max_events);
 }
 HostClock Coordinator::host_clock() const {
-    return HostClock(impl_->platform().clock());
+    return impl_->platform().host_clock();
 }
 int Coordinator::descriptor() const {
     impl_->platform().check_descriptor();

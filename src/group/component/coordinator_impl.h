@@ -34,14 +34,14 @@ public:
 
     // ---- for a simulated host ----
     const std::vector<std::unique_ptr<Group>>& groups() const { return groups_; }
-    bool is_dispatching() const { return dispatching_; }
+    /// Returns whether dispatch(), await() or next_event() is on the stack.
+    bool is_in_call() const;
     /// Returns whether dispatch() may have something to do.
     bool needs_dispatch() const;
     /// Calls Group::Impl::crash() on every group.
     void crash(const std::shared_ptr<const Error>& error);
-    /// Frees the workers after crash(). No call on the Coordinator or its groups may be in
-    /// progress.
-    void free_workers();
+    /// Calls Group::Impl::free_state() on every group. is_in_call() must be false.
+    void free_state();
 
     bool serves(const Group& group) const { return served_.contains(&group); }
     /// Adds a server for `group`. Returns false if the kernel refuses to watch another descriptor.
@@ -74,6 +74,12 @@ struct QUORATE_HIDDEN CoordinatorInternals {
             new Coordinator({}, std::make_unique<Impl>(std::move(options), std::move(platform))));
     }
     static Impl& of(const Coordinator& coordinator) { return *coordinator.impl_; }
+    static HostClock simulated_clock(Duration (*read)(std::uint64_t), std::uint64_t host) {
+        HostClock clock;
+        clock.simulated_ = read;
+        clock.host_ = host;
+        return clock;
+    }
 };
 
 }  // namespace quorate

@@ -40,7 +40,7 @@ Result<> Group::Impl::join(group::LoopOptions options) {
     published_.set_lease(base::long_ago);
     published_.session().show(0, base::long_ago);
     published_.set_commit(0);
-    published_.set_silent_since(clock_->monotonic());
+    published_.set_silent_since(clock_.monotonic());
     published_.group_time().set({});
     const GroupSpec spec = options.spec;
     const MemberOptions member = options.member;
@@ -72,12 +72,21 @@ void Group::Impl::crash(std::shared_ptr<const Error> error) {
     published_.set_lease(base::long_ago);
     published_.session().show(0, base::long_ago);
     published_.set_status({});
+    replicas_.stop_all();
+}
+
+void Group::Impl::free_state() {
+    close();
+    published_.replication().reset();
+    published_.registry().show({});
+    published_.registry().latest();
+    published_.registry().release_unused();
 }
 
 void Group::Impl::show_life(bool waits) {
     // No lock: only this thread writes the options.
     if (options_.component_timeout == Duration::zero()) return;
-    published_.set_silent_since(waits ? base::never : clock_->monotonic());
+    published_.set_silent_since(waits ? base::never : clock_.monotonic());
 }
 
 std::size_t Group::Impl::dispatch(std::size_t& budget) {
@@ -99,7 +108,7 @@ std::size_t Group::Impl::dispatch(std::size_t& budget) {
         ++handled;
         --budget;
         taken->run_callback();
-        handlers_.run(taken->event());
+        if (!crashed_) handlers_.run(taken->event());
     }
     if (budget > 0 && replicas_.has_backlog()) handled += run_replicas(budget, budget);
     return handled;
@@ -107,10 +116,12 @@ std::size_t Group::Impl::dispatch(std::size_t& budget) {
 
 std::optional<Event> Group::Impl::next_event() {
     platform_.check_dispatch();
+    if (crashed_) return std::nullopt;
+    const CountedCall call(*this);
     if (pending_.empty()) collect();
     // In the middle of many events, all look now and then: there may be many of them, too.
     constexpr base::Nanos between_looks = std::chrono::milliseconds(10);
-    const base::Nanos now = clock_->monotonic();
+    const base::Nanos now = clock_.monotonic();
     if (not_told_ || pending_.empty() || now >= told_at_ + between_looks) {
         not_told_ = false;
         told_at_ = now;
@@ -266,8 +277,9 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
         }
     }
     const base::Nanos deadline =
-        clock_->monotonic() + std::min<base::Nanos>(timeout, std::chrono::hours(24));
+        clock_.monotonic() + std::min<base::Nanos>(timeout, std::chrono::hours(24));
     group::EventBatch* searched = nullptr;
+    const CountedCall call(*this);
     const ShowAtEnd show_at_end{*this};  // no sooner: this call sleeps on that flag
     while (true) {
         collect();
@@ -291,7 +303,7 @@ Result<RequestDone> Group::Impl::await(const Request& request, Duration timeout)
             take_completion(*request, {});
             return left_before_done();
         }
-        if (replicas_.has_work() && clock_->monotonic() < deadline) continue;
+        if (replicas_.has_work() && clock_.monotonic() < deadline) continue;
         const group::Woken woken = platform_.wait(events_wait_, deadline);
         if (woken == group::Woken::timeout) {
             return Error{ErrorCode::unknown_outcome,

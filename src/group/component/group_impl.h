@@ -104,8 +104,10 @@ public:
     /// Simulates the end of the process: the group loses its lease and its session, delivers no
     /// more events, and refuses requests with `error`. A handler may call it.
     void crash(std::shared_ptr<const Error> error);
-    /// Frees the worker, which must have ended, and the outstanding requests.
-    void close();
+    /// Frees the worker, the outstanding requests and the replicated data after crash().
+    void free_state();
+    /// Returns whether await() or next_event() is on the stack. They run the component's callbacks.
+    bool is_in_call() const { return calls_ > 0; }
 
     // ---- for the Coordinator; component's thread ----
     Result<> join(group::LoopOptions options);
@@ -124,8 +126,10 @@ public:
     std::optional<Error> find_why_never(const std::string& what = "registry") const;
     /// Whether next_event() has something for a component that pulls.
     bool pulled_events_wait();
-    /// Returns whether dispatch() may have something to do.
-    bool needs_dispatch() const { return !pulled_ && events_wait_.is_raised(); }
+    /// Returns whether dispatch() may run a callback, or change what Registry::find() returns.
+    bool needs_dispatch() {
+        return !pulled_ && (events_wait_.is_raised() || published_.registry().has_newer());
+    }
 
     // ---- requests; any thread ----
     /// Returns an error if the group is not joined, too many requests are outstanding, or the
@@ -177,7 +181,7 @@ public:
     /// From the spec that it was joined with; size and timing may also be those agreed on since.
     std::optional<std::string> find_difference_in(GroupSpec spec) const;
     const std::string& name() const { return name_; }
-    const std::shared_ptr<io::Clock>& clock() const { return clock_; }
+    HostClock host_clock() const { return platform_.host_clock(); }
 
     // ---- events; component's thread ----
     group::EventHandlers& handlers() { return handlers_; }
@@ -220,7 +224,13 @@ private:
     };
     std::optional<Answered> take_completion(RequestId request, PollId poll);
     VoteCallback take_vote_callback(RequestId request);
+    void close();
     void show_pending();
+    struct CountedCall {
+        explicit CountedCall(Impl& impl) : calls(++impl.calls_) {}
+        ~CountedCall() { --calls; }
+        int& calls;
+    };
     struct ShowAtEnd {  ///< also when a handler throws
         Impl& impl;
         ~ShowAtEnd() { impl.show_pending(); }
@@ -240,7 +250,7 @@ private:
     const io::ForkWatch fork_;
     const std::string name_;
     group::Platform& platform_;
-    const std::shared_ptr<io::Clock> clock_ = platform_.clock();
+    io::Clock& clock_ = platform_.clock();
     /// Only crash() changes these two, and a simulated host has only one thread.
     std::shared_ptr<const Error> outside_;
     bool crashed_ = false;
@@ -273,6 +283,7 @@ private:
     bool not_told_ = false;  ///< some came since the registry was followed
     base::Nanos told_at_ = base::long_ago;
     bool pulled_ = false;
+    int calls_ = 0;                ///< the number of CountedCalls
     bool serves_clients_ = false;  ///< the worker is to tell what happens
     const std::shared_ptr<Link> link_ = std::make_shared<Link>(this);
     group::Replicas replicas_{replica_backend()};
@@ -295,7 +306,7 @@ private:
              },
          .never = [this] { return find_why_never(); },
          .is_defunct = [this] { return is_defunct(); },
-         .clock = clock_}};
+         .clock = host_clock()}};
 };
 
 }  // namespace quorate

@@ -16,13 +16,13 @@ std::optional<FencingToken> Group::Impl::fencing_token() const {
     // summary() has already read `lease_until`, and the clock must be read after it. In the
     // opposite order, a thread preempted between the two reads could take an expired lease for a
     // valid one.
-    if (clock_->elapsed() >= now.lease_until) return std::nullopt;
+    if (clock_.elapsed() >= now.lease_until) return std::nullopt;
     return FencingToken{now.epoch, now.term};
 }
 
 group::ActionTime Group::Impl::action_clock() const {
     const ClockOptions options = in_child() ? ClockOptions{} : clock_options_.load();
-    return {options.clock, {options.error, published_.group_time(), *clock_}};
+    return {options.clock, {options.error, published_.group_time(), clock_}};
 }
 
 GroupStatus Group::Impl::status() const {
@@ -31,8 +31,8 @@ GroupStatus Group::Impl::status() const {
     status.commit_index = std::max(status.commit_index, published_.commit_index());
     // Read steady_clock first, so that a preemption between the two clock readings can only shorten
     // the reported lease.
-    const std::chrono::steady_clock::time_point now(clock_->monotonic());
-    const base::Nanos elapsed = clock_->elapsed();
+    const std::chrono::steady_clock::time_point now(clock_.monotonic());
+    const base::Nanos elapsed = clock_.elapsed();
     status.lease = elapsed < until && status.state == State::leader;
     // Leases use an unslewed clock, whereas a time service may slew steady_clock by up to 10%. So
     // only 90% of the remaining time is reported.

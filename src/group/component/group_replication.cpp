@@ -25,7 +25,7 @@ group::ReplicaBackend Group::Impl::replica_backend() {
                     return "member " + (found != status->members.end() ? '"' + found->name + '"'
                                                                        : id.hex().substr(0, 8));
                 },
-            .monotonic = [this] { return clock_->monotonic(); }};
+            .monotonic = [this] { return clock_.monotonic(); }};
 }
 
 void Group::Impl::wake_worker() {

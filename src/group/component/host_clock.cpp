@@ -5,12 +5,12 @@
 namespace quorate {
 
 std::chrono::steady_clock::time_point HostClock::now() const {
-    return std::chrono::steady_clock::time_point(clock_ ? clock_->monotonic()
-                                                        : group::read_monotonic());
+    return std::chrono::steady_clock::time_point(simulated_ ? simulated_(host_)
+                                                            : group::read_monotonic());
 }
 
 Duration HostClock::uptime() const {
-    return clock_ ? clock_->elapsed() : group::read_elapsed();
+    return simulated_ ? simulated_(host_) : group::read_elapsed();
 }
 
 }  // namespace quorate

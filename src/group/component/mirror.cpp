@@ -13,7 +13,7 @@ namespace quorate {
 class QUORATE_HIDDEN Mirror::Impl {
 public:
     Impl(Group::Impl& group, const std::string& name, std::size_t capacity)
-        : link_(group.link()), clock_(group.clock()) {
+        : link_(group.link()), clock_(group.host_clock()) {
         if (!base::is_identifier(name)) {
             rejection_ = Error{ErrorCode::bad_argument,
                                "invalid mirror name \"" + name +
@@ -49,7 +49,7 @@ public:
             const std::optional<FencingToken> token = group->fencing_token();
             if (!token) return false;
             channel_->own.store(
-                {{*token, channel_->last_sequence() + 1}, clock_->elapsed(), state.size()},
+                {{*token, channel_->last_sequence() + 1}, clock_.uptime(), state.size()},
                 state.data());
         }
         channel_->rejected_bytes.store(0, std::memory_order_relaxed);
@@ -64,7 +64,7 @@ public:
         if (!block) return std::nullopt;
         return MirrorInfo{static_cast<std::size_t>(block->size), block->version.token,
                           block->version.sequence,
-                          std::max(clock_->elapsed() - block->published, Duration::zero())};
+                          std::max(clock_.uptime() - block->published, Duration::zero())};
     }
 
     std::optional<Error> problem() const {
@@ -83,7 +83,7 @@ public:
 
 private:
     const std::shared_ptr<const Group::Impl::Link> link_;
-    const std::shared_ptr<io::Clock> clock_;
+    const HostClock clock_;
     std::shared_ptr<io::MirrorChannel> channel_;  ///< null if an argument was invalid
     std::optional<Error> rejection_;
     io::Mutex publish_mutex_;

@@ -241,7 +241,7 @@ View Registry::watch_session(std::function<void(Session)> handler) {
     return impl_.watch_session(std::move(handler));
 }
 HostClock Registry::host_clock() const {
-    return HostClock(impl_.backend()->clock);
+    return impl_.backend()->clock;
 }
 Session Registry::session() const {
     return impl_.session();
@@ -424,7 +424,7 @@ std::size_t Registry::Impl::notify_session(Session now) {
     std::size_t handled = 0;
     // Views that a handler adds are notified in the next dispatch.
     const std::size_t count = session_views_.size();
-    for (std::size_t i = 0; i < count; ++i) {
+    for (std::size_t i = 0; i < count && !backend_->is_defunct(); ++i) {
         const auto view = session_views_[i].lock();  // the handler may destroy its own view
         if (!view || std::exchange(view->notified_session, now) == now) continue;
         ++handled;
@@ -444,9 +444,11 @@ std::size_t Registry::Impl::run_all_listeners() {
     backend_->later.clear();
     backend_->later_at = base::never;
     // Iterate by index, because a handler may append to these vectors.
-    for (std::size_t i = 0; i < kept_.size(); ++i) std::shared_ptr(kept_[i])->recheck();
+    for (std::size_t i = 0; i < kept_.size() && !backend_->is_defunct(); ++i) {
+        std::shared_ptr(kept_[i])->recheck();
+    }
     std::size_t handled = 0;
-    for (std::size_t i = 0; i < listeners_.size(); ++i) {
+    for (std::size_t i = 0; i < listeners_.size() && !backend_->is_defunct(); ++i) {
         if (const auto listener = listeners_[i].lock()) handled += listener->recheck();
     }
     checked_tree_ = read;
@@ -465,6 +467,7 @@ std::size_t Registry::Impl::run_due_listeners() {
     const std::uint64_t before = std::exchange(checked_tree_, not_by_all);
     std::size_t handled = 0;
     for (const auto& each : due) {
+        if (backend_->is_defunct()) break;
         if (const auto listener = each.lock()) handled += listener->recheck();
     }
     checked_tree_ = before;
@@ -488,7 +491,7 @@ std::size_t Registry::Impl::notify_views() {
     group::LatestValue<registry::Tree>& shown = published_.registry();
     if (next_ == 0 && !fresh_ && shown.last_notified() == shown.now()) return 0;
     std::size_t handled = 0;
-    while (next_ < views_.size()) {
+    while (next_ < views_.size() && !backend_->is_defunct()) {
         const auto view = views_[next_++].lock();  // the handler may destroy its own view
         if (view && notify_view(*view)) ++handled;
     }

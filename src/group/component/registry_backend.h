@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "group/thread/published.h"
-#include "group/thread/system_clock.h"
 #include "quorate/events.h"
 #include "quorate/group.h"
+#include "quorate/host_clock.h"
 #include "registry/changes.h"
 
 namespace quorate::group {
@@ -41,9 +41,11 @@ struct RegistryBackend {
     std::function<std::optional<Error>()> never;
     /// Returns true in a forked child of the member's process, and after a simulated crash.
     std::function<bool()> is_defunct;
-    std::shared_ptr<io::Clock> clock = shared_machine_clock();
-    std::function<base::Nanos()> monotonic = [clock = clock] { return clock->monotonic(); };
-    std::function<base::Nanos()> elapsed = [clock = clock] { return clock->elapsed(); };
+    HostClock clock = {};
+    std::function<base::Nanos()> monotonic = [clock = clock] {
+        return clock.now().time_since_epoch();
+    };
+    std::function<base::Nanos()> elapsed = [clock = clock] { return clock.uptime(); };
     bool open = true;
     mutable std::uint64_t contenders = 0;  ///< the number of Locks created so far
 

@@ -28,7 +28,7 @@ std::optional<Error> check_replicated_options(const ReplicatedOptions& options) 
 }  // namespace
 
 /// A handler may own its Replicated, whose destructor then calls remove().
-Replicas::~Replicas() {
+void Replicas::stop_all() {
     for (const auto& replica : std::exchange(replicas_, {})) replica->stop();
 }
 

@@ -16,7 +16,7 @@ namespace quorate::group {
 class Replicas {
 public:
     explicit Replicas(ReplicaBackend backend) : backend_(std::move(backend)) {}
-    ~Replicas();
+    ~Replicas() { stop_all(); }
     Replicas(const Replicas&) = delete;
     Replicas& operator=(const Replicas&) = delete;
 
@@ -24,6 +24,8 @@ public:
     std::shared_ptr<MachineReplica> add(std::string name, StateMachine& machine,
                                         const ReplicatedOptions& options);
     void remove(MachineReplica& replica);
+    /// Removes all replicas. None of them calls its machine or its handlers again.
+    void stop_all();
     bool empty() const { return replicas_.empty(); }
 
     /// Switches to the worker's latest view, advances the replicas within `budget`, and runs their

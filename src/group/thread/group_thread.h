@@ -105,7 +105,8 @@ private:
 /// The real machine: each group runs on a GroupThread.
 class SystemPlatform final : public Platform {
 public:
-    std::shared_ptr<io::Clock> clock() const override { return shared_machine_clock(); }
+    io::Clock& clock() const override { return machine_clock(); }
+    HostClock host_clock() const override { return {}; }
     Result<std::uint64_t> random_seed() override;
     Result<std::unique_ptr<GroupRunner>> start(LoopOptions options,
                                                const ComponentSide& component) override {

@@ -12,6 +12,7 @@
 #include "group/thread/published.h"
 #include "group/thread/wake_up.h"
 #include "io/clock.h"
+#include "quorate/host_clock.h"
 #include "quorate/result.h"
 
 namespace quorate::group {
@@ -34,7 +35,9 @@ class Platform {
 public:
     virtual ~Platform() = default;
 
-    virtual std::shared_ptr<io::Clock> clock() const = 0;
+    virtual io::Clock& clock() const = 0;
+    /// Returns the same clock as a value that may outlive the platform.
+    virtual HostClock host_clock() const = 0;
     /// Returns the seed from which a member generates its ids and timeouts.
     virtual Result<std::uint64_t> random_seed() = 0;
     virtual Result<std::unique_ptr<GroupRunner>> start(LoopOptions options,

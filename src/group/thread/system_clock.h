@@ -8,7 +8,6 @@
 #include <sys/timex.h>
 
 #include <atomic>
-#include <memory>
 #include <optional>
 
 #include "base/time.h"
@@ -84,9 +83,5 @@ public:
 
 /// Returns the machine's clocks. They are never destroyed, so threads may read them during exit.
 io::Clock& machine_clock();
-/// Returns machine_clock() as a pointer that owns nothing.
-inline std::shared_ptr<io::Clock> shared_machine_clock() {
-    return {std::shared_ptr<void>(), &machine_clock()};
-}
 
 }  // namespace quorate::group

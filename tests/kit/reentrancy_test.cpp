@@ -1,0 +1,139 @@
+// Faults and failures that happen while a component's code is on the stack.
+#include "tests/kit/three_hosts.h"
+
+namespace quorate::testing {
+namespace {
+
+using KitReentrancy = ThreeHosts;
+
+/// Calls a function for each command that it applies.
+struct CallingMachine final : StateMachine {
+    CallingMachine(Coordinator& host, std::function<void()> function)
+        : call(std::move(function)), replicated(*host.get_group("feeder", "A"), "m", *this) {}
+    std::string apply(std::string_view, const CommandInfo&) override {
+        call();
+        return reply;
+    }
+    std::string snapshot() const override { return {}; }
+    void restore(std::string_view) override {}
+
+    std::function<void()> call;
+    std::string reply = "read after the call";
+    Replicated replicated;
+};
+
+struct CallsWhenDestroyed {
+    CallsWhenDestroyed(Coordinator&, std::function<void()> function) : call(std::move(function)) {}
+    ~CallsWhenDestroyed() { call(); }
+    std::function<void()> call;
+};
+
+TEST_F(KitReentrancy, CrashFromApplyInsideAwaitAppliesNoFurtherCommand) {
+    int applied = 0;
+    auto& machine = cluster_.make<CallingMachine>(b_, [&] {
+        ++applied;
+        cluster_.crash(b_);
+    });
+    ASSERT_TRUE(cluster_.run_until([&] { return machine.replicated.is_current(); }));
+    for (int i = 0; i < 9; ++i) machine.replicated.submit("x");
+    EXPECT_EQ(at_b_.await(machine.replicated.submit("x")).error().code, ErrorCode::left);
+    cluster_.run_for(1s);
+    EXPECT_EQ(applied, 1);
+}
+
+TEST_F(KitReentrancy, CrashFromAWatchOrACompletionIsTheLastCallback) {
+    int calls = 0;
+    const auto crash_b = [&](const Change&) {
+        ++calls;
+        cluster_.crash(b_);
+    };
+    const View first = at_b_.registry().watch("/", crash_b);
+    const View second = at_b_.registry().watch("/", crash_b);
+    at_c_.on_request_done([&](const RequestDone&) { ++calls; });
+    at_c_.send("x", [&](const RequestDone&) { cluster_.crash(c_); });
+    cluster_.run_for(1s);
+    EXPECT_EQ(calls, 1);
+}
+
+TEST_F(KitReentrancy, StopLetsADestructorFinishItsRequests) {
+    cluster_.make<CallsWhenDestroyed>(
+        b_, [&] { EXPECT_TRUE(at_b_.await(at_b_.registry().create("/goodbye"))); });
+    cluster_.stop(b_);
+    EXPECT_TRUE(cluster_.run_until([&] { return at_a_.registry().find("/goodbye").exists(); }));
+}
+
+TEST_F(KitReentrancy, DestructorMayDispatchOrRestartAfterACrash) {
+    cluster_.make<CallsWhenDestroyed>(b_, [&] {
+        EXPECT_EQ(b_.dispatch(1s), 0u);
+        cluster_.restart(b_);
+    });
+    cluster_.make<CallsWhenDestroyed>(c_, [&c = c_] { EXPECT_EQ(c.dispatch(1s), 0u); });
+    cluster_.restart(b_);
+    cluster_.run_until_leader();
+    EXPECT_EQ(at_a_.size(), 3u);
+}
+
+TEST_F(KitReentrancy, InvariantIsCheckedWhileATaskBlocks) {
+    bool safe = true;
+    cluster_.every(b_, 1s, [&] {
+        safe = false;
+        b_.dispatch(1ms);
+        safe = true;
+    });
+    const auto run = [&] { cluster_.run_with_faults(10s, [&] { return safe; }); };
+    EXPECT_TRUE(contains(failure_of(run), "violated the invariant"));
+}
+
+TEST_F(KitReentrancy, WaitingComponentCannotSwallowTheExceptionOfAnother) {
+    cluster_.every(c_, 1s, [&] {
+        try {
+            (void)at_c_.await(at_c_.ask(at_a_.id(), "throw"));
+        } catch (const std::exception&) {
+            ADD_FAILURE() << "the exception reached another host";
+        }
+    });
+    at_a_.on_question([](const Question&) { throw std::logic_error("from a"); });
+    EXPECT_THROW(cluster_.run_for(10s), std::logic_error);
+}
+
+TEST_F(KitReentrancy, PauseDuringABlockingTaskBeginsWhenTheTaskReturns) {
+    int cycles = 0;
+    cluster_.every(b_, 1s, [&] {
+        (void)at_b_.await(at_b_.ask(at_a_.id(), "no answer", 500ms));
+        ++cycles;
+    });
+    cluster_.after(1200ms, [&] { cluster_.pause(b_); });
+    cluster_.run_for(5s);
+    EXPECT_EQ(cycles, 1);
+}
+
+TEST_F(KitReentrancy, GlobalTaskContinuesAfterAnException) {
+    int calls = 0;
+    cluster_.every(1s, [&] {
+        if (++calls == 1) throw std::logic_error("once");
+    });
+    EXPECT_THROW(cluster_.run_for(5s), std::logic_error);
+    cluster_.run_for(2s);
+    EXPECT_EQ(calls, 3);
+}
+
+TEST(KitBlockingTasks, AreCrashedByRandomFaultsWhichLeaveNoClockOffset) {
+    Cluster cluster{{.seed = 1}};
+    int starts = 0;
+    for (int i = 0; i < 3; ++i) {
+        cluster.add({}, [&](Coordinator& host) {
+            ++starts;
+            (void)host.join_group("feeder", "A");
+            cluster.every(host, 10ms, [&host] { host.dispatch(10ms); });
+        });
+    }
+    cluster.run_with_faults(100s, [] { return true; });
+    EXPECT_GT(starts, 3 + 5);
+    EXPECT_TRUE(contains(cluster.timeline(), "clock drift"));
+    for (const Coordinator& host : cluster.hosts()) {
+        EXPECT_EQ(host.get_group("feeder", "A")->action_time_error(), 0ns);
+    }
+}
+
+}  // namespace
+}  // namespace quorate::testing
