@@ -1,4 +1,4 @@
-// Timed actions in the library: the actuator, and what is refused at once.
+// Timed actions in the library: the actuator and its thread.
 #include <algorithm>
 #include <atomic>
 #include <future>
@@ -87,21 +87,6 @@ TEST(Actions, are_fired_at_the_moment_and_not_before) {
         }
     }
     EXPECT_LT(closest, 5us);
-}
-
-TEST(Actions, that_make_no_sense_are_refused_at_once) {
-    Room room(3, [](CoordinatorOptions& options) { options.clock = ActionClock::monotonic; });
-    Group& group = room[0].group;
-    const Duration now = group.action_time();
-    const auto refused = [&](Duration at, ActionOptions options) {
-        const Request asked = group.request_action("x", at, options);
-        return !asked && asked.error().code == ErrorCode::bad_argument;
-    };
-    EXPECT_TRUE(refused(now + 500ms, {.timeout = 1s})) << "before the vote ends";
-    EXPECT_TRUE(refused(now + 10s, {.timeout = 0s}));
-    EXPECT_TRUE(refused(now + 10s, {.tolerance = 0s}));
-    EXPECT_TRUE(refused(now + 10s, {.margin = -1ns}));
-    EXPECT_FALSE(group.cancel_action(PollId{}));
 }
 
 TEST(Actions, that_nothing_can_wake_up_for_are_missed_and_the_group_goes_on) {

@@ -11,27 +11,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(Adverts, are_found_without_a_quorum_and_go_with_their_member) {
-    GroupSpec spec = spec_of(1);
-    spec.kind = Kind::default_kind;
-    Member light("light", spec);
-    ASSERT_TRUE(await({&light}, [&] { return !light.endpoint.empty() && light.joined; }));
-    ASSERT_TRUE(advertise(light.group, "kitchen/light", "10.0.0.7:80"));
-    ASSERT_TRUE(advertise(light.group, "hall/light", "10.0.0.7:81"));
-    Member lamp("lamp", spec, {light.endpoint});
-    ASSERT_TRUE(
-        await({&light, &lamp}, [&] { return discover(lamp.group, "kitchen/light").has_value(); }));
-    EXPECT_EQ(discover(lamp.group, "kitchen/light")->address, "10.0.0.7:80");
-    ASSERT_TRUE(await({&light, &lamp}, [&] { return discover_all(lamp.group).size() == 2; }));
-    EXPECT_EQ(discover_group(lamp.group, "hall").size(), 1u);
-    EXPECT_TRUE(discover_group(lamp.group, "hall", "/", {"hall/light"}).empty());
-    ASSERT_TRUE(advertise(light.group, "hall/light", ""));
-    EXPECT_TRUE(await({&light, &lamp}, [&] { return !discover(lamp.group, "hall/light"); }));
-    EXPECT_FALSE(discover(lamp.coordinator, lamp.group, "cellar/light", 1ms));
-    light.coordinator.leave_group(light.group);
-    EXPECT_TRUE(await({&light, &lamp}, [&] { return discover_all(lamp.group).empty(); }));
-}
-
 TEST(Adverts, are_waited_for) {
     GroupSpec spec = spec_of(1);
     spec.kind = Kind::default_kind;
@@ -47,25 +26,6 @@ TEST(Adverts, are_waited_for) {
     EXPECT_EQ(discover_group(lamp.group, "cellar", ".").size(), 1u);
     EXPECT_TRUE(discover_group(lamp.group, "cellar").empty()) << "the separator is another one";
     EXPECT_TRUE(discover_group(lamp.group, "cell", ".").empty());
-}
-
-TEST(Properties, have_bounds) {
-    Room room(1);
-    Group& group = room[0].group;
-    const std::string longest(64, 'n');
-    EXPECT_EQ(group.set_property(longest + "n", "x").error().code, ErrorCode::bad_argument);
-    EXPECT_EQ(group.set_property("n", std::string(1025, 'x')).error().code,
-              ErrorCode::bad_argument);
-    ASSERT_TRUE(group.await(group.set_property(longest, std::string(1024, 'x'))));
-    for (int i = 1; i < 16; ++i) {
-        ASSERT_TRUE(group.await(group.set_property("n" + std::to_string(i), "x")));
-    }
-    const auto refused = group.await(group.set_property("one more", "x"));
-    ASSERT_FALSE(refused);
-    EXPECT_EQ(refused.error().code, ErrorCode::too_large);
-    EXPECT_TRUE(group.await(group.set_property("n1", "another value")));
-    ASSERT_TRUE(group.await(group.set_property("n1", "")));
-    EXPECT_TRUE(group.await(group.set_property("one more", "x")));
 }
 
 TEST(Properties, are_agreed_on_in_a_coordinated_group) {

@@ -1,13 +1,11 @@
 // On what the registry's tests run: one suite for a group, for Apache's server and for `quorate
 // serve`. These tests are compiled twice: here, and for an ensemble (tests/integration/ensemble).
+// In tests/api, the group runs on the test kit.
 #pragma once
 
 #ifdef QUORATE_TESTS_ON_AN_ENSEMBLE
 
 #include "tests/integration/ensemble/members.h"
-
-/// What an ensemble can't do, and why.
-#define ONLY_ON_A_GROUP(why) GTEST_SKIP() << "on an ensemble: " << (why)
 
 namespace quorate::testing {
 /// Who says that she is Ann, and as whom access lists know her: "ann:ann", by its digest.
@@ -21,9 +19,11 @@ constexpr int by_engine(int /*on_a_group*/, int on_an_ensemble) {
 
 #else
 
+#ifdef QUORATE_TESTS_ON_THE_KIT
+#include "tests/api/room.h"
+#else
 #include "members.h"
-
-#define ONLY_ON_A_GROUP(why) static_assert(true, why)
+#endif
 
 namespace quorate::testing {
 inline const std::string ann = "name:ann";

@@ -16,11 +16,9 @@ struct Timed {
     explicit Timed(Member& member) {
         member.group.on_vote_request(
             [&member](const VoteRequest& e) { EXPECT_TRUE(member.group.send_vote(e.poll, true)); });
-        member.group.on_vote_result([this](const VoteResult& e) { agreed += e.yes() ? 1 : 0; });
         member.group.on_action_due([this](const ActionDue& e) { due.push_back(e); });
         member.group.on_action_missed([this](const ActionMissed& e) { missed.push_back(e); });
     }
-    int agreed = 0;
     std::vector<ActionDue> due;
     std::vector<ActionMissed> missed;
 };
@@ -63,34 +61,6 @@ TEST(GroupTime, is_told_alike_by_all_members_and_times_their_actions) {
         EXPECT_EQ(one->due[0].scheduled, at);
         EXPECT_GE(one->due[0].lateness(), 0ns);
     }
-}
-
-TEST(GroupTime, goes_on_when_its_leader_has_left) {
-    Room room(3, by_the_groups_clock);
-    std::vector<std::unique_ptr<Timed>> acting;
-    for (Member* member : room.pointers()) acting.push_back(std::make_unique<Timed>(*member));
-    Member& leader = room.leader();
-    Member& follower = room.follower();
-    ASSERT_TRUE(room.await([&] { return knows_time(follower); }));
-    Group& group = follower.group;
-    const auto asked = group.await(group.request_action("close breaker 7", group.action_time() + 4s,
-                                                        {.timeout = 2s, .tolerance = 1s}));
-    ASSERT_TRUE(asked) << asked.error().message;
-    ASSERT_TRUE(room.await([&] {
-        return std::all_of(acting.begin(), acting.end(),
-                           [](const auto& one) { return one->agreed == 1; });
-    }));
-    const Duration before = group.action_time();
-    ASSERT_TRUE(leader.coordinator.leave_group(leader.group));
-    ASSERT_TRUE(room.await([&] {
-        const MemberId now = group.leader();
-        return leader.left && now && now != leader.group.id();
-    }));
-    EXPECT_GE(group.action_time(), before);
-    ASSERT_TRUE(room.await([&] {
-        return std::count_if(acting.begin(), acting.end(),
-                             [](const auto& one) { return one->due.size() == 1; }) == 2;
-    }));
 }
 
 TEST(GroupTime, takes_no_stated_error) {

@@ -98,21 +98,6 @@ TEST(Mirror, ContinuesItsSequenceWhenThePublisherRecreatesIt) {
     }
 }
 
-TEST(Mirror, ServesALateJoinerAfterThePublisherHasGone) {
-    MirrorGroup plant;
-    Mirror standby = plant.open(plant.second);
-    {
-        Mirror active = plant.open(plant.first);
-        ASSERT_TRUE(publish_words(active, 7));
-        ASSERT_TRUE(plant.await([&] { return read_words(standby) == 7; }));
-    }
-    plant.stop(plant.first);
-    plant.start(plant.first);
-    const Mirror late = plant.open(plant.first);
-    EXPECT_TRUE(plant.await([&] { return read_words(late) == 7; }));
-    EXPECT_EQ(late.info()->token, standby.info()->token);
-}
-
 TEST(Mirror, NeverShowsATornOrOlderBlockToConcurrentReaders) {
     MirrorGroup plant;
     Mirror active = plant.open(plant.first);

@@ -1,4 +1,5 @@
-// Replicated state machines whose user code misbehaves.
+// Replicated state machines whose user code misbehaves, on real threads. The other cases are in
+// tests/api/replicated_faults_test.cpp.
 #include <gtest/gtest.h>
 #include <poll.h>
 
@@ -52,94 +53,6 @@ TEST(ReplicatedFaults, ReportsDivergenceAndRestoresTheMinority) {
     }
 }
 
-TEST(ReplicatedFaults, ReportsADifferentInitialStateBeforeAnyCommand) {
-    TableGroup plant(3);
-    plant.start_all();
-    plant.add_replica(0).table.sums["preset"] = 1;
-    int snapshots = 0;
-    plant[0].table.before_snapshot = [&] { ++snapshots; };
-    ASSERT_TRUE(plant.await([&] { return snapshots == 2; }));
-    plant.add_replica(1);
-    ASSERT_TRUE(plant.await_agreement());
-    EXPECT_TRUE(plant[0].has_error(ErrorCode::diverged) || plant[1].has_error(ErrorCode::diverged));
-}
-
-TEST(ReplicatedFaults, IgnoresUnequalBytesIfSnapshotsAreNotCompared) {
-    TableGroup plant(3);
-    plant.start_replicas({.snapshot_interval = 20ms, .compare_snapshots = false});
-    plant[1].table.padding = 5;
-    await_checkpoints(plant);
-    for (std::size_t i = 0; i < 3; ++i) EXPECT_TRUE(plant[i].errors.empty());
-}
-
-TEST(ReplicatedFaults, RestoresTheOnlyReplicaWhoseApplyThrew) {
-    TableGroup plant(3);
-    plant.start_replicas(quick_checks);
-    await_checkpoints(plant);
-    plant[1].table.before_apply = throw_on_poison;
-    EXPECT_EQ(plant.submit(0, "poison 7").data.view(), "7");
-    ASSERT_TRUE(plant.await_agreement());
-    EXPECT_EQ(plant[1].table.sum("poison"), 7);
-    EXPECT_TRUE(plant[1].has_error(ErrorCode::machine_failed, "apply() threw"));
-    EXPECT_TRUE(plant[1].has_error(ErrorCode::machine_failed, "cannot digest it"));
-    EXPECT_FALSE(plant[1].replicated.problem());
-    EXPECT_TRUE(plant[0].errors.empty());
-    EXPECT_EQ(plant[0].table.restores, 0);
-}
-
-TEST(ReplicatedFaults, ContinuesAfterACommandForWhichAllReplicasThrew) {
-    TableGroup plant(3);
-    plant.start_replicas();
-    for (std::size_t i = 0; i < 3; ++i) plant[i].table.before_apply = throw_on_poison;
-    const RequestDone done = plant.submit(0, "poison 7");
-    ASSERT_TRUE(done.error);
-    EXPECT_EQ(done.error->code, ErrorCode::machine_failed);
-    EXPECT_EQ(plant.submit(1, "a 1").data.view(), "1");
-    ASSERT_TRUE(plant.await_agreement());
-    EXPECT_FALSE(plant[2].table.sums.contains("poison"));
-}
-
-TEST(ReplicatedFaults, DoesNotLetALoneFaultyReplicaOverwriteAnAcknowledgedCommand) {
-    TableGroup plant(3);
-    plant.start_all();
-    plant.add_replica(0);
-    plant.add_replica(1).table.before_apply = throw_on_poison;
-    ASSERT_TRUE(plant.await_agreement());
-    plant.host(1).hung = true;
-    ASSERT_TRUE(plant.submit(0, "poison 7").ok());
-    plant.host(0).replica.reset();
-    plant.host(1).hung = false;
-    int snapshots = 0;
-    plant[1].table.before_snapshot = [&] { ++snapshots; };
-    ASSERT_TRUE(plant.await([&] { return snapshots >= 3; }));
-    EXPECT_FALSE(plant[1].replicated.is_current());
-    const RequestDone sync = plant.outcome_of(
-        [&](Completion done) { return plant[1].replicated.sync(std::move(done)); });
-    EXPECT_EQ(sync.error->code, ErrorCode::machine_failed);
-    plant.add_replica(2);
-    ASSERT_TRUE(plant.await_agreement());
-    EXPECT_EQ(plant[1].table.sum("poison"), 7);
-}
-
-TEST(ReplicatedFaults, ALoneReplicaUndoesATransientExceptionByReplaying) {
-    TableGroup plant(1);
-    plant.start_all();
-    // The first command is submitted before the replica attaches, and so creates the machine.
-    SumTable& table = plant.add_replica(0).table;
-    table.before_apply = [&table, first = true](std::string_view) mutable {
-        if (!std::exchange(first, false)) return;
-        table.sums["half-applied"] = 1;
-        throw std::bad_alloc();
-    };
-    EXPECT_EQ(plant.submit(0, "a 1").error->code, ErrorCode::machine_failed);
-    ASSERT_TRUE(plant.await_agreement());
-    EXPECT_EQ(table.sums, (std::map<std::string, std::int64_t>{{"a", 1}}));
-    table.before_apply = throw_on_poison;
-    EXPECT_EQ(plant.submit(0, "poison 1").error->code, ErrorCode::machine_failed);
-    ASSERT_TRUE(plant.await_agreement());
-    EXPECT_EQ(plant.submit(0, "a 1").data.view(), "2");
-}
-
 TEST(ReplicatedFaults, AwaitReturnsRepliesWhileALoneReplicaKeepsThrowing) {
     TableGroup plant(1);
     plant.start_replicas();
@@ -155,22 +68,6 @@ TEST(ReplicatedFaults, AwaitReturnsRepliesWhileALoneReplicaKeepsThrowing) {
     EXPECT_LT(table.infos.size(), 20'000u) << "snapshots keep the replays short";
 }
 
-TEST(ReplicatedFaults, DoesNotLetOneReplicaOutvoteTwoSlowOnes) {
-    TableGroup plant(3);
-    plant.start_replicas(quick_checks);
-    await_checkpoints(plant);
-    plant.host(1).hung = plant.host(2).hung = true;
-    plant[0].table.before_apply = [&](std::string_view) { plant[0].table.sums["noise"] = 1; };
-    ASSERT_TRUE(plant.submit(0, "a 1").ok());
-    // The pause under test: well over the time after which a majority would stop waiting.
-    const auto end = std::chrono::steady_clock::now() + 2s;
-    ASSERT_TRUE(plant.await([&] { return std::chrono::steady_clock::now() > end; }));
-    plant.host(1).hung = plant.host(2).hung = false;
-    ASSERT_TRUE(plant.await([&] { return plant[0].has_error(ErrorCode::diverged); }));
-    ASSERT_TRUE(plant.await_agreement());
-    EXPECT_FALSE(plant[1].table.sums.contains("noise"));
-}
-
 TEST(ReplicatedFaults, WakesASleepingComponentToRetryARestore) {
     TableGroup plant(1);
     plant.start_replicas({.snapshot_after_bytes = 1000});
@@ -184,59 +81,6 @@ TEST(ReplicatedFaults, WakesASleepingComponentToRetryARestore) {
         plant.host(0).coordinator.dispatch();
     }
     EXPECT_EQ(next.table.sum("a"), 1000);
-}
-
-TEST(ReplicatedFaults, StopsAReplicaUntilItsRestoreAcceptsASnapshot) {
-    TableGroup plant(3);
-    plant.start_all();
-    plant.add_replica(0, {.snapshot_after_bytes = 1000});
-    plant.submit_many(0, "a 1", 1000);
-    TableReplica& late = plant.add_replica(1);
-    late.table.before_restore = [] { throw std::invalid_argument("unknown format"); };
-    ASSERT_TRUE(plant.await([&] { return !late.errors.empty(); }));
-    EXPECT_TRUE(late.has_error(ErrorCode::machine_failed, "restore() rejected the snapshot"));
-    EXPECT_TRUE(late.has_error(ErrorCode::machine_failed, "unknown format"));
-    EXPECT_EQ(plant.submit(1, "a 1").error->code, ErrorCode::machine_failed);
-    plant.submit_many(0, "a 1", 100);
-    EXPECT_FALSE(late.replicated.is_current());
-    EXPECT_TRUE(late.table.infos.empty());
-    late.table.before_restore = nullptr;
-    ASSERT_TRUE(plant.await_agreement());
-    EXPECT_EQ(late.table.sum("a"), 1100);
-    EXPECT_TRUE(plant[0].errors.empty());
-}
-
-TEST(ReplicatedFaults, RejectsCommandsAtTheLimitWhileNoSnapshotSucceeds) {
-    TableGroup plant(1);
-    plant.start_replicas();
-    plant[0].table.before_snapshot = [] { throw 7; };
-    std::string command = "a 1";
-    command.resize(1 << 20, ' ');
-    RequestDone done;
-    for (int i = 0; i < 70 && done.ok(); ++i) done = plant.submit(0, command);
-    ASSERT_TRUE(done.error);
-    EXPECT_EQ(done.error->code, ErrorCode::would_block);
-    EXPECT_EQ(plant[0].table.sum("a"), 64);
-    EXPECT_TRUE(plant[0].has_error(ErrorCode::machine_failed, "snapshot() threw"));
-    EXPECT_TRUE(plant[0].replicated.is_current());
-    plant[0].table.before_snapshot = nullptr;
-    EXPECT_TRUE(plant.await([&] { return plant.submit(0, "a 1").data.view() == "65"; }));
-}
-
-TEST(ReplicatedFaults, ReportsAStateOverTheLimitAndKeepsTheCommands) {
-    TableGroup plant(3);
-    plant.start_all();
-    plant.add_replica(0, quick_checks);
-    ASSERT_TRUE(plant.submit(0, "a 1").ok());
-    plant[0].table.padding = max_snapshot_bytes;
-    EXPECT_TRUE(plant.await([&] {
-        return plant[0].has_error(ErrorCode::too_large, "exceeds the limit of 512 MiB") ||
-               !plant.submit(0, "a 1").ok();
-    }));
-    EXPECT_TRUE(plant[0].has_error(ErrorCode::too_large));
-    plant[0].table.padding = 0;
-    plant.add_replica(1);
-    EXPECT_TRUE(plant.await_agreement());
 }
 
 }  // namespace

@@ -1,81 +1,20 @@
-// A replicated table, and a group whose members run replicas of it.
+// A group on real threads and sockets whose members run replicas of a table.
 #pragma once
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <sstream>
 #include <stdexcept>
 #include <string>
 #include <vector>
 
 #include "members.h"
+#include "sum_table.h"
 
 namespace quorate::testing {
-
-/// Applies "KEY VALUE" by adding VALUE to KEY, and replies with the sum. Adding makes a lost or
-/// repeated command visible.
-struct SumTable : StateMachine {
-    std::string apply(std::string_view command, const CommandInfo& info) override {
-        infos.push_back(info);
-        if (before_apply) before_apply(command);
-        std::istringstream words{std::string(command.substr(0, 64))};
-        std::string key;
-        std::int64_t value = 0;
-        words >> key >> value;
-        return std::to_string(sums[key] += value);
-    }
-    std::string snapshot() const override {
-        if (before_snapshot) before_snapshot();
-        std::string text;
-        for (const auto& [key, sum] : sums) text += key + " " + std::to_string(sum) + "\n";
-        return text.append(padding, ' ');
-    }
-    void restore(std::string_view snapshot) override {
-        if (before_restore) before_restore();
-        ++restores;
-        sums.clear();
-        std::istringstream lines{std::string(snapshot)};
-        std::int64_t sum = 0;
-        for (std::string key; lines >> key >> sum;) sums[key] = sum;
-    }
-
-    /// Returns 0 for a missing key, without inserting it: that would make the replicas diverge.
-    std::int64_t sum(const std::string& key) const { return sums.contains(key) ? sums.at(key) : 0; }
-
-    std::map<std::string, std::int64_t> sums;
-    std::size_t padding = 0;  ///< the number of spaces that follow the state in a snapshot
-    std::vector<CommandInfo> infos;
-    int restores = 0;
-    std::function<void(std::string_view)> before_apply;
-    std::function<void()> before_snapshot;
-    std::function<void()> before_restore;
-};
-
-/// A replica of the machine "table", and what its handlers have received.
-struct TableReplica {
-    explicit TableReplica(Group& its_group, const ReplicatedOptions& options = {},
-                          const std::string& name = "table")
-        : group(its_group), replicated(its_group, name, table, options) {
-        replicated.on_current([this](bool current) { changes.push_back(current); });
-        replicated.on_error([this](const Error& error) { errors.push_back(error); });
-    }
-    bool has_error(ErrorCode code, const std::string& part = {}) const {
-        return std::any_of(errors.begin(), errors.end(), [&](const Error& error) {
-            return error.code == code && error.message.find(part) != std::string::npos;
-        });
-    }
-
-    Group& group;
-    SumTable table;
-    Replicated replicated;
-    std::vector<bool> changes;
-    std::vector<Error> errors;
-};
 
 /// Members that can be stopped and started one by one. Each may run a TableReplica.
 class TableGroup {

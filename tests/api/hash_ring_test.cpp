@@ -3,8 +3,8 @@
 
 #include <map>
 
-#include "members.h"
 #include "quorate/recipes/servers.h"
+#include "room.h"
 
 namespace quorate::testing {
 namespace {
@@ -21,7 +21,7 @@ std::map<std::string, std::string> owners_in(const HashRing& ring) {
 }
 
 /// Waits until that many are there, for this one.
-bool await_members(const Room& room, const HashRing& ring, std::size_t count) {
+bool await_members(Room& room, const HashRing& ring, std::size_t count) {
     return room.await([&] { return ring.owners_of("", 100).size() == count; });
 }
 
