@@ -52,9 +52,6 @@ public:
         CoordinatorOptions options{.component = "member-" + std::to_string(members_.size())};
         if (adjust) adjust(options);
         Coordinator& host = cluster.add(options);
-        // Registry::find() returns the state as of the last dispatch, and a change that no view
-        // watches causes no dispatch.
-        cluster.every(host, 1ms, [&host] { host.dispatch(); });
         return members_.emplace_back(host, spec);
     }
     Member& operator[](std::size_t i) { return members_.at(i); }
