@@ -40,6 +40,20 @@ def _recorded(name: str, data: bytes) -> str:
     return f"{name},sha256={digest},{len(data)}\n"
 
 
+def platform_tag(abi: str, kernel: str) -> str:
+    """Returns the wheel's platform tag for an interpreter with the SOABI `abi`, on a kernel for the machine `kernel`.
+
+    The interpreter decides, because a 64-bit kernel also runs 32-bit systems. An ABI name such as
+    cpython-311-arm-linux-gnueabihf does not include the ARM version, so that comes from the kernel, up to ARMv7.
+    """
+    found = re.search(r"(\w+)-linux", abi)
+    machine = found[1] if found else kernel
+    if machine == "arm":
+        machine = kernel if re.match("armv[4-6]", kernel) else "armv7l"
+    as_in_uname = {"i386": "i686", "mips64el": "mips64", "powerpc64": "ppc64", "powerpc64le": "ppc64le"}
+    return f"linux_{as_in_uname.get(machine, machine)}"
+
+
 def build_wheel(
     wheel_directory: str, config_settings: dict[str, str] | None = None, metadata_directory: str | None = None
 ) -> str:
@@ -48,7 +62,7 @@ def build_wheel(
     The config setting `build-dir` selects the CMake build directory. An existing build in it is reused.
     """
     python = f"cp{sys.version_info.major}{sys.version_info.minor}"
-    tag = f"{python}-{python}{sys.abiflags}-{re.sub(r'[-.]', '_', sysconfig.get_platform())}"
+    tag = f"{python}-{python}{sys.abiflags}-{platform_tag(str(sysconfig.get_config_var('SOABI')), os.uname().machine)}"
     with tempfile.TemporaryDirectory() as room:
         folder = Path(room, "installed")
         _install_into(folder, Path((config_settings or {}).get("build-dir") or Path(room, "build")))
