@@ -9,6 +9,9 @@
 Names match the C++ API, except that `await` is `wait` and `from` is `from_`. Times are in seconds. Data and topics are
 returned as bytes. Failures raise Error. The fields of an options object may be passed as keyword arguments. Any thread
 may make any call, except from an actuator (see Group.set_actuator()).
+
+Coordinator(background=True) dispatches on a thread of its own. With asyncio, `await` a request, and use `async with` on
+a Lock and `async for` on a group or a watch. Client offers the registry with blocking calls, as kazoo and zc.zk do.
 """
 
 # This file is a template and is never imported. python/generate produces quorate/__init__.py from it by adding the
@@ -17,20 +20,28 @@ may make any call, except from an actuator (see Group.set_actuator()).
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 import math
 import os
-import threading
+import sys
 import time
 import weakref
 from abc import ABC, abstractmethod
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
+from collections import deque
+from collections.abc import AsyncIterator, Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import partial
-from typing import TYPE_CHECKING, Any, ClassVar, Final, NoReturn, Optional, TypeAlias, TypeVar, Union, overload
+from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, NoReturn, Optional, TypeAlias, TypeVar, Union, overload
 
 from . import _native
+from . import _failures, _green, _properties
+from ._client import Children as Children, Client as Client, Properties as Properties, Stat as Stat
+from ._dispatcher import SHORT_SLEEP, Dispatcher, supervise
+from ._events import Events
+from ._values import predicate as _predicate
+from ._watch import Watch as Watch, merge_changes
 
 if TYPE_CHECKING:
     from _typeshed import ReadableBuffer, WriteableBuffer
@@ -40,11 +51,6 @@ __version__: str = _native.version
 _T = TypeVar("_T")
 _ObjectT = TypeVar("_ObjectT", bound="_Object")
 _IdT = TypeVar("_IdT", bound="Id")
-
-# The longest single sleep, in seconds. It bounds the time to notice that another thread has closed the Coordinator.
-_LONGEST_SLEEP = 0.1
-# The polling interval, in seconds, for waits that the Coordinator's descriptor cannot signal.
-_SHORT_SLEEP = 0.005
 
 
 def _with(kind: Callable[..., _T], given: _T | None, fields: dict[str, Any]) -> _T:
@@ -67,21 +73,22 @@ def _call_overload(functions: Sequence[Callable[..., Any]], given: Sequence[Any]
     raise TypeError("the arguments match no overload of this function: " + "; ".join(problems))
 
 
-async def _readable(descriptor: int, longest: float) -> None:
-    import asyncio  # imported lazily: it is the slowest import here, and most programs do not need it
+def _check_function(function: object, name: str) -> None:
+    """Rejects a handler that is wrapped before C++ sees it. None is accepted."""
+    if function is not None and not callable(function):
+        raise TypeError(f"{name} must be a function, not {type(function).__name__}")
 
-    loop = asyncio.get_running_loop()
-    woken = asyncio.Event()
-    # Use a duplicate: the Coordinator may be closed during the wait, and another task may wait on the same descriptor.
-    own = os.dup(descriptor)
-    timer = loop.call_later(longest, woken.set)
-    try:
-        loop.add_reader(own, woken.set)
-        await woken.wait()
-    finally:
-        timer.cancel()
-        loop.remove_reader(own)
-        os.close(own)
+
+def _check_type(value: object, kind: type, name: str) -> None:
+    if not isinstance(value, kind):
+        raise TypeError(f"{name} must be {kind.__name__}, not {type(value).__name__}")
+
+
+def _check_path(path: str) -> None:
+    """Raises bad_argument if no node can have `path`. As in C++, reads tolerate a trailing slash."""
+    text = os.fsdecode(path)
+    if problem := Transaction().check(text if text == "/" else text.removesuffix("/")).problem():
+        raise Error(problem.code, f'"{text}": {problem.message}')
 
 
 class Error(Exception):
@@ -103,12 +110,99 @@ class Error(Exception):
     def __str__(self) -> str:
         return f"{self.code}: {self.message}"
 
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Error) and self.args == other.args
+
+    def __hash__(self) -> int:
+        return hash(self.args)
+
 
 class Request(int):
-    """The id of an accepted request. RequestDone reports the same id, and Group.wait() waits for the outcome."""
+    """The id of an accepted request. RequestDone reports the same id.
+
+    `await request` and Group.wait() return the RequestDone, or raise the request's error. Cancelling the wait does not
+    cancel the request, which can be awaited again. A failure that the program never receives is logged.
+    """
+
+    _group: Group
+    _vote_results: list[VoteResult] | None = None  # for a vote or an action: empty until the result has arrived
+    _departure = 0  # for leave_group() and stop_group(): the value of Outcomes.departures once the member has left
+
+    def __await__(self) -> Generator[Any, None, RequestDone]:
+        return self._outcome().__await__()
+
+    async def _outcome(self) -> RequestDone:
+        dispatcher = self._group._coordinator._dispatcher
+        if self._departure:  # This request has no callback in C++, and cannot fail.
+            await dispatcher.until_async(lambda: self._group._outcomes.departures >= self._departure)
+            return RequestDone(int(self))
+        outcome: RequestDone = await dispatcher.until_async(partial(_native.known_outcome, self))
+        if outcome.error:
+            raise outcome.error
+        return outcome
+
+    async def result(self) -> VoteResult:
+        """Waits until the vote of this request_vote() or request_action() has ended, and returns its result.
+
+        Raises Error if the request fails, or if this member leaves before the vote ends.
+        """
+        if (results := self._vote_results) is None:
+            raise TypeError("only request_vote() and request_action() have a result: use `await request`")
+        await self
+        result = (await self._group._coordinator._dispatcher.until_async(lambda: results))[0]
+        if result.error:
+            raise result.error
+        return result
+
+    def __eq__(self, other: object) -> bool:
+        # Each group numbers its own requests, and asyncio.gather() awaits equal arguments only once.
+        if isinstance(other, Request) and vars(other).get("_group") is not vars(self).get("_group"):
+            return False
+        return int(self) == other
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return hash(int(self))
 
     def __reduce__(self) -> tuple[Any, ...]:
         return int, (int(self),)
+
+
+class Pending(Generic[_T]):
+    """The outcome of update(), add() or remove_all(). Use `await` or wait(). An unread failure is logged."""
+
+    def __init__(self, registry: Registry, function: str, done: Callable[[Any], object] | None) -> None:
+        _check_type(registry, Registry, "registry")
+        _check_function(done, "done")
+        self._dispatcher = registry._group._coordinator._dispatcher
+        source = registry._group._outcomes.source(function)
+        # Empty, or one tuple of the value, the error and the report of that error.
+        self._outcome: list[tuple[_T, Error | None, _failures.Unread | None]] = []
+        outcome = self._outcome
+
+        def complete(value: Any) -> object:  # C++ holds this function, so it must not refer to the Coordinator
+            error = value if isinstance(value, Error) else getattr(value, "error", None)
+            outcome.append((value, error, _failures.Unread(source, error) if error and not done else None))
+            return done(value) if done else None
+
+        self._complete = complete
+
+    def __await__(self) -> Generator[Any, None, _T]:
+        yield from self._dispatcher.until_async(lambda: self._outcome).__await__()
+        return self.wait(0)
+
+    def wait(self, timeout: float = math.inf) -> _T:
+        """Dispatches until the outcome is known, and returns it. Raises its error, or unknown_outcome on timeout."""
+        if not self._dispatcher.until(lambda: self._outcome, timeout):
+            raise Error(ErrorCode.unknown_outcome, f"no outcome within {timeout} s: the change may still be applied")
+        value, error, report = self._outcome[0]
+        if report:
+            report.cancel()
+        if error:
+            raise error
+        return value
 
 
 class Id(str):
@@ -165,16 +259,38 @@ class Coordinator(_Closing):
     """A component's entry point. It owns one Group for each joined group, and runs their handlers in dispatch().
 
     Closing the Coordinator leaves all its groups and closes every object that depends on them. It is closed by close(),
-    at the end of a `with` block, and at interpreter exit.
+    at the end of a `with` block, and at interpreter exit, after all atexit functions.
     """
 
-    def __init__(self, options: CoordinatorOptions | None = None, **fields: Any) -> None:
+    _dispatcher: Dispatcher
+    _groups: dict[str, Group]
+
+    def __init__(self, options: CoordinatorOptions | None = None, *, background: bool = False, **fields: Any) -> None:
+        """Creates a Coordinator. Keyword arguments set the fields of CoordinatorOptions.
+
+        `background` has the effect of dispatch_in_background(). Without it, the program must dispatch: a RuntimeWarning
+        is issued once if events wait for seconds.
+        """
+        if not getattr(sys, "_is_gil_enabled", lambda: True)():
+            raise Error(ErrorCode.not_permitted, "quorate needs the GIL: do not set PYTHON_GIL=0 or -X gil=0")
         options = _with(CoordinatorOptions, options, fields)
         _native.Coordinator_Coordinator(self, options)
+        self._set_up(options)
+        supervise(self._dispatcher)
+        if background:
+            self.dispatch_in_background()
+
+    def _set_up(self, options: CoordinatorOptions) -> None:
         self._member = options.member()
-        self._groups: dict[str, Group] = {}
-        self._pulled: set[str] = set()
-        self._longest_sleep = _LONGEST_SLEEP
+        self._groups = {}
+        self._dispatcher = Dispatcher(self)
+
+    def close(self) -> None:
+        """Leaves all groups, and closes every object that depends on them.
+
+        First waits up to 1 s for registry writes that are outstanding and have no callback, and logs those that fail.
+        """
+        self._dispatcher.close()
 
     def join_group(
         self,
@@ -195,15 +311,25 @@ class Coordinator(_Closing):
         """
         agreed = {name: fields.pop(name) for name in list(fields) if name in GroupSpec.__dataclass_fields__}
         options = _with(MemberOptions, options or self._member, fields)
-        joined: Group = _native.Coordinator_join_group_2(self, type, instance, _with(GroupSpec, spec, agreed), options)
-        joined._coordinator = self
-        joined._name = f"{type}.{instance}"
-        if options.component_timeout:
-            # Each wake-up of dispatch() resets the component timeout, so wake up well before it expires.
-            self._longest_sleep = min(self._longest_sleep, options.component_timeout / 4)
-        joined = self._groups.setdefault(joined._name, joined)
-        joined._received_left = False
+        spec, dispatcher = _with(GroupSpec, spec, agreed), self._dispatcher
+        with dispatcher.joining():
+            made: Group = _native.Coordinator_join_group_2(self, type, instance, spec, options)
+            made._set_up(self, f"{type}.{instance}", options)
+            joined = self._groups.setdefault(made._name, made)
+            if joined is made:
+                joined.on_refused(None)
+                joined.on_left(None)
+            joined._events.received_left, joined._outcomes.refusal = False, None
+            if options.component_timeout:
+                # Each wake-up of dispatch() resets the component timeout, so wake up well before it expires.
+                dispatcher.longest_sleep = min(dispatcher.longest_sleep, options.component_timeout / 4)
         return joined
+
+    def leave_group(self, group: Group) -> Request:
+        return _leave(lambda: _native.Coordinator_leave_group(self, group), group)
+
+    def stop_group(self, group: Group) -> Request:
+        return _leave(lambda: _native.Coordinator_stop_group(self, group), group)
 
     def get_group(self, type: str, instance: str) -> Group | None:
         return _native.Coordinator_get_group(self, type, instance) and self._groups.get(f"{type}.{instance}")
@@ -217,28 +343,40 @@ class Coordinator(_Closing):
         caller, and the remaining events stay queued for the next call. Each call outside a handler resets the
         component_timeout watchdog.
         """
-        return _native.dispatch(self, timeout, max_events, self._longest_sleep, bool(self._pulled))
+        return self._dispatcher.dispatch(timeout, max_events)
+
+    def dispatch_in_background(self) -> None:
+        """Runs the handlers on a daemon thread until the Coordinator is closed. Their exceptions are logged.
+
+        An event without a handler is dropped, so the thread pauses for 50 ms after each join_group(). To be certain of
+        receiving a group's first events, call this function only after setting the handlers.
+        """
+        self.descriptor()  # raises Error if the Coordinator is closed
+        self._dispatcher.start_thread()
 
     async def dispatch_forever(self) -> None:
         """Runs the handlers on the asyncio event loop until the Coordinator is closed."""
-        import asyncio
+        import asyncio  # imported lazily: it is the slowest import here, and most programs do not need it
 
-        while not _native.has_ended(self):
-            await _readable(self.descriptor(), self._longest_sleep)
-            if not _native.has_ended(self) and not self.dispatch() and self._pulled:
-                await asyncio.sleep(_SHORT_SLEEP)  # the descriptor stays readable until the program pulls the events
+        from ._asyncio import readable
 
-    def _dispatch_until(self, condition: Callable[[], object], wait: float) -> bool:
-        deadline = time.monotonic() + wait
-        while not condition():
-            if _native.is_in_handler(self):
-                raise Error(ErrorCode.bad_argument, "cannot wait inside a handler: it would block event dispatch")
-            left = deadline - time.monotonic()
-            # Sleep only briefly, because another thread may dispatch the event that makes the condition true.
-            _native.dispatch(self, min(left, _SHORT_SLEEP), None, self._longest_sleep, True)
-            if left <= 0:
-                return bool(condition())
-        return True
+        dispatcher = self._dispatcher
+        dispatcher.forever_tasks += 1
+        try:
+            while not dispatcher.has_ended():
+                await readable(self.descriptor(), dispatcher.longest_sleep)
+                if not dispatcher.has_ended() and not self.dispatch() and dispatcher.pulled:
+                    await asyncio.sleep(SHORT_SLEEP)  # the descriptor stays readable until the events are pulled
+        finally:
+            dispatcher.forever_tasks -= 1
+
+
+def _leave(submit: Callable[[], Request], group: Group) -> Request:
+    _check_type(group, Group, "group")
+    departure = group._outcomes.departures + 1
+    request = submit()
+    request._group, request._departure = group, departure
+    return request
 
 
 class Group(_Object):
@@ -247,13 +385,20 @@ class Group(_Object):
     A request method returns the request's id immediately, or raises Error: would_block (too many requests are
     outstanding; dispatch and retry), too_large, bad_argument or left. The outcome arrives as a RequestDone within 5 s,
     or for ask() within its own timeout. It is passed to the `done` callback and the on_request_done() handler, or
-    returned by wait(). Receive events through handlers or with `async for event in group`.
+    returned by wait() or `await`. Receive events through handlers or with `async for event in group`.
     """
 
     _coordinator: Coordinator
     _name: str
-    _received_left: bool
+    _events: Events
+    _outcomes: _failures.Outcomes
     _registry: Registry | None = None
+
+    def _set_up(self, coordinator: Coordinator, name: str, options: MemberOptions) -> None:
+        self._coordinator, self._name = coordinator, name
+        self._group = self  # every object that submits requests has this attribute
+        self._events = Events(self, lambda: _native.Group_next_event(self), options.mailbox_events)
+        self._outcomes = _failures.Outcomes(name, options.mailbox_commands)
 
     def __repr__(self) -> str:
         return f"<quorate.Group {self._name}>"
@@ -275,9 +420,78 @@ class Group(_Object):
         for dispatch(), but state machines and the handlers of a Replicated do run. The request's `done` callback is
         called only if a dispatch() delivers the outcome first.
         """
-        if getattr(request, "_asked", self) is not self:
+        if getattr(request, "_group", self) is not self:
             raise Error(ErrorCode.bad_argument, f"request {request} belongs to another group, not to {self._name}")
-        return _native.wait(self, request, timeout)
+        try:
+            if _green.is_active():
+                return self._wait_cooperatively(request, timeout)
+            return _native.wait(self, request, timeout)
+        except Error as error:
+            if getattr(request, "_departure", 0) and _failures.is_already_delivered(error):
+                return RequestDone(int(request))
+            raise
+
+    def _wait_cooperatively(self, request: int, timeout: float) -> RequestDone:
+        deadline = time.monotonic() + timeout
+        while not (outcome := _native.poll_outcome(self, request)):
+            if not time.monotonic() < deadline:
+                return _native.wait(self, request, 0)  # raises the error for a timeout
+            _green.sleep(_green.PAUSE)
+        if outcome.error:
+            raise outcome.error
+        return outcome
+
+    def request_vote(
+        self,
+        topic: bytes | str,
+        options: VoteOptions | None = None,
+        done: Callable[[RequestDone], object] | None = None,
+        on_result: Callable[[VoteResult], object] | None = None,
+        **fields: Any,
+    ) -> Request:
+        options = _with(VoteOptions, options, fields)
+        return self._vote(lambda *calls: _native.Group_request_vote(self, topic, options, *calls), done, on_result)
+
+    def request_action(
+        self,
+        topic: bytes | str,
+        at: float,
+        options: ActionOptions | None = None,
+        done: Callable[[RequestDone], object] | None = None,
+        on_result: Callable[[VoteResult], object] | None = None,
+        **fields: Any,
+    ) -> Request:
+        given = _with(ActionOptions, options, fields)
+        return self._vote(lambda *calls: _native.Group_request_action(self, topic, at, given, *calls), done, on_result)
+
+    def _vote(
+        self,
+        submit: Callable[..., Request],
+        done: Callable[[RequestDone], object] | None,
+        on_result: Callable[[VoteResult], object] | None,
+    ) -> Request:
+        _check_function(on_result, "on_result")
+        if on_result and done is None:
+            done = id  # `on_result` receives a failure, so any callback will do to keep it out of the log
+        results: list[VoteResult] = []
+        request = submit(done, self._events.votes.callback(results, on_result))
+        request._vote_results = results
+        return request
+
+    def on_vote_result(self, handler: Callable[[VoteResult], object] | None) -> None:
+        _check_function(handler, "handler")
+        _native.Group_on_vote_result(self, None if handler is None else self._events.votes.filtering(handler))
+
+    def on_request_done(self, handler: Callable[[RequestDone], object] | None) -> None:
+        _native.Group_on_request_done(self, handler)
+        self._outcomes.has_handler = handler is not None
+
+    def on_left(self, handler: Callable[[Left], object] | None) -> None:
+        _check_function(handler, "handler")
+        _native.Group_on_left(self, partial(self._outcomes.on_left, handler))
+
+    def on_refused(self, handler: Callable[[Refused], object] | None) -> None:
+        _native.Group_on_refused(self, self._outcomes.on_refused if handler is None else handler)
 
     def set_actuator(self, actuator: Callable[[ActionDue], object] | None) -> None:
         """Sets the function that runs at the scheduled time of an agreed action, even if no thread is dispatching.
@@ -291,38 +505,16 @@ class Group(_Object):
 
     def pull_events(self) -> None:
         _native.Group_pull_events(self)
-        self._coordinator._pulled.add(self._name)
+        self._coordinator._dispatcher.pulled[self._name] = self
+        self._outcomes.are_pulled = True
+
+    def next_event(self) -> Event | None:
+        return self._events.next()
 
     def __aiter__(self) -> AsyncIterator[Event]:
         """Iterates over this group's events. Iteration ends after the Left event or when the Coordinator is closed."""
         self.pull_events()
-        return _Events(self)
-
-
-class _Events(AsyncIterator["Event"]):
-    """Iterates over a group's events.
-
-    This is not an async generator, because cancelling one wait (on a timeout, for example) would end a generator
-    permanently.
-    """
-
-    def __init__(self, group: Group) -> None:
-        self._group = group
-        self._in_a_row = 0
-
-    async def __anext__(self) -> Event:
-        group = self._group
-        while not _native.has_ended(group) and not group._received_left:
-            if self._in_a_row == 0:
-                _native.deliver_log(group)
-            self._in_a_row += 1
-            # After 255 events in a row, fall through to the `await` below, so that other asyncio tasks can run.
-            if self._in_a_row < 256 and (event := group.next_event()):
-                group._received_left = isinstance(event, Left)
-                return event
-            self._in_a_row = 0
-            await _readable(group.descriptor(), _LONGEST_SLEEP)
-        raise StopAsyncIteration
+        return self._events
 
 
 class Registry(_Object):
@@ -332,20 +524,61 @@ class Registry(_Object):
         """Returns the node at `path` from this member's local copy. The result is false if the node does not exist.
 
         The copy includes this member's own changes once their outcome has been reported. It may lag slightly behind
-        other members' changes; to be sure of seeing them, wait for Group.sync() first.
+        other members' changes; to be sure of seeing them, wait for Group.sync() first. Raises bad_argument if `path` is
+        invalid, for example if it lacks the leading slash.
         """
+        node = self._find(path)
+        if not node:
+            _check_path(path)
+        return node
+
+    def _find(self, path: str) -> Node:
         node: Node = _native.Registry_find(self, path)
         return node._at(self, path)
 
+    @overload
+    def watch(self, path: str) -> Watch[Change]:
+        """Returns a Watch, for use with `async for` or as a decorator."""
+
+    @overload
     def watch(self, path: str, changed: Callable[[Change], object]) -> View:
+        ...
+
+    def watch(self, path: str, changed: Callable[[Change], object] | None = None) -> View | Watch[Change]:
+        _check_path(path)
+        if changed is None:
+            return Watch(self._group._coordinator._dispatcher, lambda f: self.watch(path, f), merge_changes)
         return _native.Registry_watch(self, path, self._placing(changed))
 
+    @overload
+    def watch_tree(self, path: str) -> Watch[Change]:
+        """Returns a Watch, for use with `async for` or as a decorator."""
+
+    @overload
     def watch_tree(self, path: str, changed: Callable[[Change], object]) -> View:
+        ...
+
+    def watch_tree(self, path: str, changed: Callable[[Change], object] | None = None) -> View | Watch[Change]:
+        _check_path(path)
+        if changed is None:
+            return Watch(self._group._coordinator._dispatcher, lambda f: self.watch_tree(path, f), merge_changes)
         return _native.Registry_watch_tree(self, path, self._placing(changed))
 
+    @overload
+    def watch_session(self) -> Watch[Session]:
+        """Returns a Watch, for use with `async for` or as a decorator."""
+
+    @overload
+    def watch_session(self, handler: Callable[[Session], object]) -> View:
+        ...
+
+    def watch_session(self, handler: Callable[[Session], object] | None = None) -> View | Watch[Session]:
+        if handler is None:
+            return Watch(self._group._coordinator._dispatcher, self.watch_session)
+        return _native.Registry_watch_session(self, handler)
+
     def _placing(self, changed: Callable[[Change], object]) -> Callable[[Change], object]:
-        if not callable(changed):
-            raise TypeError(f"changed must be a function, not {type(changed).__name__}")
+        _check_function(changed, "changed")
 
         def tell(change: Change) -> object:
             change.node._at(self, change.path)
@@ -358,12 +591,14 @@ class Node(_Object):
     """A registry node. The object is false if the node does not exist.
 
     The data and metadata are a snapshot taken when the node was found. children(), child() and below() read the current
-    registry on each call.
+    registry on each call. Nodes are immutable, and equal if their path and snapshot are. Pickling a Node includes its
+    current descendants.
     """
 
     _read: dict[str, Any]
     _registry: Registry | None = None
     _path = ""
+    _children: Sequence[Node] = ()  # used in place of the registry after unpickling
 
     def __init__(self) -> None:
         """Creates a Node that represents a missing node."""
@@ -371,11 +606,26 @@ class Node(_Object):
 
     def _at(self, registry: Registry, path: str) -> Node:
         if self:
-            self._registry, self._handle, self._path = registry, registry._handle, path
+            self._registry, self._path = registry, path
         return self
 
     def __bool__(self) -> bool:
-        return self.exists()
+        return self._read["exists"]
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Node) and (self._path, self._read) == (other._path, other._read)
+
+    def __hash__(self) -> int:
+        return hash((self._path, self.changed_at()))
+
+    def __copy__(self) -> Node:
+        return self
+
+    def __deepcopy__(self, memo: object) -> Node:
+        return self
+
+    def __reduce__(self) -> Any:
+        return Node, (), {"_read": self._read, "_path": self._path, "_children": self.children()}
 
     def __repr__(self) -> str:
         return f"<quorate.Node {self._path} {self.data()[:40]!r}>" if self else "<quorate.Node, absent>"
@@ -383,24 +633,43 @@ class Node(_Object):
     def children(self) -> list[Node]:
         """Returns the node's children, sorted by name."""
         if self._registry is None:
-            return []
+            return list(self._children)
         found: list[Node] = _native.children(self._registry, self._path)
         return [each._at(self._registry, f"{self._path.rstrip('/')}/{each.name()}") for each in found]
 
     def child(self, name: str) -> Node:
         """Returns the child called `name`. The result is false if there is no such child."""
-        return self.below(name) if name and "/" not in name else Node()
+        if self._registry is None:
+            return next((each for each in self._children if each.name() == name), Node())
+        return self._registry._find(f"{self._path.rstrip('/')}/{name}") if name and "/" not in name else Node()
 
     def below(self, path: str) -> Node:
-        if self._registry is None or not path:
+        if path.startswith("/"):
+            raise Error(ErrorCode.bad_argument, f'"{path}": expected a relative path, without the leading /')
+        if not path:
             return self
-        return self._registry.find(f"{self._path.rstrip('/')}/{path.removesuffix('/')}")
+        if self._registry is None:
+            name, _, rest = path.partition("/")
+            return self.child(name).below(rest.lstrip("/"))
+        return self._registry._find(f"{self._path.rstrip('/')}/{path.removesuffix('/')}")
+
+
+class Lease(_Object):
+    def __copy__(self) -> Lease:
+        return self
+
+    def __deepcopy__(self, memo: object) -> Lease:
+        return self
+
+    def __repr__(self) -> str:
+        return f"<quorate.Lease with token {self.token()}, {self.left():.3f} s left>"
 
 
 class Queue(_Closing):
     def __init__(self, registry: Registry, path: str) -> None:
         _native.Queue_Queue(self, registry, path)
-        self._group = registry._group  # lets Group.wait() check that a request of this queue belongs to the group
+        self._group = registry._group
+        self.on_refused(None)  # installs the handler that logs
 
 
 class DurationHistogram(_Object):
@@ -426,64 +695,89 @@ class Lock(_Closing):
 
     The lock is exclusive unless `shared` is set or `holders` exceeds 1. acquire() returns immediately, and the
     on_granted() handler runs when the lock is granted. `with lock:` dispatches until the lock is held, and releases it
-    at the end of the block. Several threads may use `with` on one Lock; they enter the block one at a time.
+    at the end of the block. In a coroutine, use `async with lock:`, which can be cancelled. Several threads or tasks
+    may share one Lock; they enter the block one at a time, in order of arrival.
 
     A holder that stays paused or partitioned loses the lock. Check held() just before acting, or guard registry changes
     with Transaction.held(lock).
     """
 
     _refused: Callable[[Error], object] | None = None
+    # The Locks that have been used in a `with` statement, keyed by id(). Unlike a WeakSet, it can be listed atomically.
+    _in_use: ClassVar[weakref.WeakValueDictionary[int, Lock]] = weakref.WeakValueDictionary()
 
     def __init__(self, registry: Registry, path: str, options: LockOptions | None = None, **fields: Any) -> None:
-        _native.Lock_Lock(self, registry, path, _with(LockOptions, options, fields))
-        self._group, self._path = registry._group, path
-        # "thread" maps to the id of the thread inside the `with` block. A dict is used because setdefault() is atomic.
-        self._inside: dict[str, int] = {}
+        options = _with(LockOptions, options, fields)
+        _native.Lock_Lock(self, registry, path, options)
+        self._group, self._path, self._shared, self._holders = registry._group, path, options.shared, options.holders
+        self._dispatcher = registry._group._coordinator._dispatcher
+        # The thread and asyncio task of each `with` statement. Only the first may contend for the lock or hold it.
+        self._users: deque[tuple[int, object]] = deque()
+        self.on_refused(None)
 
     def on_refused(self, handler: Callable[[Error], object] | None) -> None:
-        _native.Lock_on_refused(self, handler)
+        _native.Lock_on_refused(self, _failures.or_log(handler, "Lock"))
         self._refused = handler
 
     def __enter__(self) -> Lock:
-        me = threading.get_ident()
-        if self._inside.get("thread") == me:
-            raise Error(ErrorCode.bad_argument, f"{self._path}: this thread is already inside the lock's `with` block")
-        try:
-            self._group._coordinator._dispatch_until(lambda: self._inside.setdefault("thread", me) == me, math.inf)
+        self._check_loop_can_block()
+        with self._queueing() as is_first:
+            self._dispatcher.until(is_first)
             return self._within(math.inf)
-        except BaseException:
-            if self._inside.get("thread") == me:
-                self._inside.clear()
-            raise
+
+    async def __aenter__(self) -> Lock:
+        with self._queueing() as is_first:
+            await self._dispatcher.until_async(is_first)
+            with self._acquiring() as is_held:
+                await self._dispatcher.until_async(is_held)
+        return self
 
     def __exit__(self, *exception: object) -> None:
         try:
             if not _native.has_ended(self):
                 self.release()
         finally:
-            self._inside.clear()
+            if self._users:
+                self._users.popleft()
+            self._dispatcher.notify()
 
-    def _within(self, wait: float) -> Lock:
-        coordinator, name = self._group._coordinator, self._group._name
-        if name in coordinator._pulled:
-            raise Error(
-                ErrorCode.bad_argument,
-                f"{self._path}: cannot wait for a lock because group {name} uses pull_events(): use on_granted()",
-            )
+    async def __aexit__(self, *exception: object) -> None:
+        self.__exit__()
+
+    @contextlib.contextmanager
+    def _queueing(self) -> Iterator[Callable[[], bool]]:
+        """Appends the caller to `_users`, and removes it on an exception. Yields a test of whether it is first."""
+        me = _green.get_ident(), _current_task()
+        if me in self._users.copy():
+            raise Error(ErrorCode.bad_argument, f"{self._path}: the caller is already inside the lock's `with` block")
+        self._in_use[id(self)] = self
+        try:
+            self._users.append(me)
+            yield lambda: self._users[0] is me
+        except BaseException:
+            with contextlib.suppress(ValueError):
+                self._users.remove(me)
+            self._dispatcher.notify()
+            raise
+
+    @contextlib.contextmanager
+    def _acquiring(self) -> Iterator[Callable[[], bool]]:
+        """Contends for the lock, and stops on an exception. Yields a test of whether it is held, which may raise."""
         refusals: list[Error] = []
 
         def is_held() -> bool:
             if refusals:
                 raise refusals[0]
-            if coordinator.get_group(*name.split(".")) is None:
-                raise Error(ErrorCode.left, f"{self._path}: this member has left {name}")
+            if not self._group._coordinator.get_group(*self._group._name.split(".")):
+                raise Error(ErrorCode.left, f"{self._path}: this member has left {self._group._name}")
+            if _native.has_ended(self):
+                raise Error(ErrorCode.bad_argument, f"{self._path}: the Lock was closed during the wait")
             return self.held()
 
         _native.Lock_on_refused(self, refusals.append)
         try:
             self.acquire()
-            if not coordinator._dispatch_until(is_held, wait):
-                raise Error(ErrorCode.timeout, f"{self._path}: could not acquire the lock within {wait} s")
+            yield is_held
         except BaseException:
             if not _native.has_ended(self):
                 self.release()
@@ -491,7 +785,45 @@ class Lock(_Closing):
         finally:
             if not _native.has_ended(self):
                 self.on_refused(self._refused)
+
+    def _within(self, wait: float) -> Lock:
+        if (name := self._group._name) in self._dispatcher.pulled:
+            raise Error(
+                ErrorCode.bad_argument,
+                f"{self._path}: cannot wait for a lock because group {name} uses pull_events(): use on_granted() or "
+                "`async with`",
+            )
+        with self._acquiring() as is_held:
+            if not self._dispatcher.until(is_held, wait):
+                raise Error(ErrorCode.timeout, f"{self._path}: could not acquire the lock within {wait} s")
         return self
+
+    def _check_loop_can_block(self) -> None:
+        """Raises bad_argument if the caller would wait for another task of its own event loop, which cannot run."""
+        if not (task := _current_task()):
+            return
+        thread, incarnation = _green.get_ident(), self._group.status().incarnation
+
+        def is_rival(other: Lock) -> bool:
+            users = list(other._users.copy())[: None if other is self else 1]
+            if not any(user[0] == thread and user[1] is not task for user in users) or _native.has_ended(other):
+                return False
+            same = other._path == self._path and other._group.status().incarnation == incarnation
+            return other is self or (same and not (self._shared and other._shared))
+
+        rivals = [other for each in self._in_use.valuerefs() if (other := each()) and is_rival(other)]
+        if self in rivals or len(rivals) >= (1 if self._shared else self._holders):
+            raise Error(
+                ErrorCode.bad_argument,
+                f"{self._path}: `with` would block the event loop, on which the lock's holder runs: use `async with`",
+            )
+
+
+def _current_task() -> object:
+    """Returns the calling asyncio task, or None."""
+    with contextlib.suppress(KeyError, RuntimeError):  # asyncio is not imported, or no event loop is running
+        return sys.modules["asyncio"].current_task()
+    return None
 
 
 def lock_within(
@@ -556,10 +888,9 @@ def _call_machine(reference: weakref.ref[StateMachine], name: str, method: str, 
         wanted = {"apply": "bytes, str or None", "snapshot": "bytes or str", "restore": "None"}[method]
         raise TypeError(f"{type(machine).__name__}.{method}() must return {wanted}, not {type(result).__name__}")
     except Exception as error:
-        import logging  # imported lazily, to keep `import quorate` fast
-        import traceback
+        import traceback  # imported lazily, to keep `import quorate` fast
 
-        logging.getLogger("quorate").exception('state machine "%s": %s() failed', name, method)
+        _failures.logger().exception('state machine "%s": %s() failed', name, method)
         return "".join(traceback.format_exception_only(type(error), error)).strip()
 
 
@@ -584,6 +915,7 @@ class Replicated(_Closing):
         # The garbage collector cannot see references from C++. With a weak one, a machine may own its Replicated.
         call = partial(_call_machine, weakref.ref(machine), name)
         _native.replicate(self, group, name, call, _with(ReplicatedOptions, options, fields))
+        self.on_error(None)  # installs the handler that logs
 
 
 class Mirror(_Closing):
@@ -638,7 +970,146 @@ def discover(*given: Any, **named: Any) -> Advert | None:
         return _native.discover_1(group, name)
 
     def waiting(coordinator: Coordinator, group: Group, name: str, wait: float) -> Advert | None:
-        coordinator._dispatch_until(lambda: discover(group, name), wait)
+        coordinator._dispatcher.until(lambda: discover(group, name), wait)
         return discover(group, name)
 
     return waiting(*given, **named) if given and isinstance(given[0], Coordinator) else at_once(*given, **named)
+
+
+@overload
+def advertise(group: Group, name: str) -> str:
+    """Chooses an address with a free port, advertises it, and returns it. Start listening on the port immediately."""
+
+
+@overload
+def advertise(group: Group, name: str, address: str, options: AdvertOptions | None = None, **fields: Any) -> Request:
+    """Advertises `address` under `name`. An empty address withdraws the advert."""
+
+
+def advertise(
+    group: Group, name: str, address: str | None = None, options: AdvertOptions | None = None, **fields: Any
+) -> Request | str:
+    # The C++ function takes no callback, without which its request could be neither awaited nor logged.
+    _check_type(group, Group, "group")
+    options, name = _with(AdvertOptions, options, fields), os.fsdecode(name)
+    if options.fail_if_exists and (known := discover(group, name)):
+        raise Error(ErrorCode.node_exists, f"{name} is already advertised at {known.address}")
+    if address is not None:
+        return group.set_property(f"advert:{name}", address)
+    chosen: str = _native.address(group.status().endpoint.removeprefix("tcp://").rpartition(":")[0])
+    advertise(group, name, chosen)
+    return chosen
+
+
+def contenders(registry: Registry, path: str, holders: int = 1) -> list[Contender]:
+    if not (found := _native.contenders(registry, path, holders)):
+        _check_path(path)
+    return found
+
+
+def update(
+    registry: Registry,
+    path: str,
+    edit: Callable[[bytes], bytes | str | None],
+    done: Callable[[RequestDone], object] | None = None,
+) -> Pending[RequestDone]:
+    pending: Pending[RequestDone] = Pending(registry, "update", done)
+    _native.update(registry, path, edit, pending._complete)
+    return pending
+
+
+def add(
+    registry: Registry, path: str, amount: int, done: Callable[[int | Error], object] | None = None
+) -> Pending[int]:
+    pending: Pending[int] = Pending(registry, "add", done)
+    _native.add(registry, path, amount, pending._complete)
+    return pending
+
+
+def remove_all(
+    registry: Registry, path: str, done: Callable[[RequestDone], object] | None = None
+) -> Pending[RequestDone]:
+    pending: Pending[RequestDone] = Pending(registry, "remove_all", done)
+    _native.remove_all(registry, path, pending._complete)
+    return pending
+
+
+_registration_hook: Callable[[Registration], object] | None = None
+
+
+def on_registration(add: Callable[[Registration], object] | None) -> None:
+    global _registration_hook
+    _check_function(add, "add")
+    _registration_hook = add
+
+
+def register_server(
+    registry: Registry,
+    path: str,
+    address: str | tuple[str, int],
+    properties: Mapping[str, Any] | None = None,
+    told: Callable[[PartDone], object] | None = None,
+    **values: Any,
+) -> Presence:
+    """Registers a server under `path` for as long as the returned Presence exists. The program must dispatch.
+
+    `address` is "HOST:PORT" or (HOST, PORT), and an empty host stands for this machine. `properties` and the keyword
+    arguments may be any JSON values; the process id is added as `pid`. Anyone may read the server's node, but only this
+    component may change it. `told` is called as for Registry.announce().
+    """
+    _check_type(registry, Registry, "registry")
+    if isinstance(address, (tuple, list)):
+        if len(address) != 2:
+            raise ValueError(f"address must be (HOST, PORT), not {address!r}")
+        host, port = address
+        address = f"[{host}]:{port}" if ":" in host and not host.startswith("[") else f"{host}:{port}"
+    if (address := os.fsdecode(address)).startswith(":"):
+        with contextlib.suppress(Error):
+            address = _native.address(address)
+    server = Registration(f"{os.fsdecode(path)}/{address}", {**(properties or {}), **values})
+    node = server.path
+    if hook := _registration_hook:
+        hook(server)
+    data = _properties.encode({**server.properties, "pid": os.getpid()})
+    access = [Access("world:anyone", read=True), Access("session:own", write=True)]
+    return registry.announce(node, data, told=_failures.or_log(told, "register_server()"), access=access)
+
+
+@overload
+def properties_of(server: Node) -> dict[str, str]:
+    """Returns the node's properties, as they were when the Node was found."""
+
+
+@overload
+def properties_of(registry: Registry, path: str) -> dict[str, str]:
+    """Returns the properties of the node that `path` resolves to, with property links replaced by their values."""
+
+
+def properties_of(*given: Any, **named: Any) -> dict[str, str]:
+    """Like typed_properties_of(), but returns each value that is not a string as JSON text."""
+    typed = typed_properties_of(*given, **named)
+    return {name: value if isinstance(value, str) else _properties.to_json(value) for name, value in typed.items()}
+
+
+@overload
+def typed_properties_of(server: Node) -> dict[str, Any]:
+    """Returns the node's properties, as they were when the Node was found."""
+
+
+@overload
+def typed_properties_of(registry: Registry, path: str) -> dict[str, Any]:
+    """Returns the properties of the node that `path` resolves to, with property links replaced by their values."""
+
+
+def typed_properties_of(*given: Any, **named: Any) -> dict[str, Any]:
+    """Returns the fields of the JSON object in a node's data, with their types. Any other data gives an empty dict.
+
+    typed_properties_of(node) reads a Node. typed_properties_of(registry, path) follows symbolic links and property
+    links; a dangling or circular property link is returned unchanged.
+    """
+
+    def of_node(server: Node) -> dict[str, Any]:
+        _check_type(server, Node, "server")
+        return _properties.parse(server.data()) or {}
+
+    return _call_overload((of_node, _properties.resolved), given, named)

@@ -29,6 +29,15 @@ EXTENDED = {"Group::request_vote", "Group::request_action"}
 # Structs that are ordered field by field, like operator<=> in C++.
 ORDERED = {"FencingToken"}
 
+# Classes whose objects handlers receive, and which behave like the structs: see is_value().
+VALUES = {"Lease", "Node"}
+
+# The handlers that receive a failure, as FUNCTION: PARAMETER. If the program sets none, the failure is logged.
+FAILURE_HANDLERS = {"on_refused": "handler", "on_error": "handler", "announce": "told", "finish": "done"}
+
+# Classes whose requests change the registry. Closing the Coordinator logs those that have failed or are outstanding.
+WRITERS = {"Registry", "Queue"}
+
 # C++ names that are keywords in Python, and their replacements.
 RENAMED = {"await": "wait", "from": "from_"}
 
@@ -66,6 +75,14 @@ RUNS_MACHINES = {"Group::next_event"}
 
 # Functions that any thread may call in C++, besides those that is_for_any_thread() recognizes by their signature.
 THREAD_SAFE = {"Lock::held", "Mirror::info", "Mirror::publish", "Mirror::read", "Replicated::is_current"}
+
+
+def is_value(name: str, kind: str) -> bool:
+    """Returns whether the type is a value that the library reports, as opposed to options that a program fills in.
+
+    Values are hashable, and their methods that return bool also work without the parentheses.
+    """
+    return name in VALUES or (kind == "struct" and not name.endswith(("Options", "Spec")))
 
 
 def is_for_any_thread(owner: str, name: str, returns: str, is_const: bool) -> bool:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from . import table
 from .calls import Call, calls_of
-from .headers import Scope
+from .headers import Scope, Unknown
 from .types import Type, Types, python_name
 
 
@@ -30,7 +30,7 @@ class NativeWriter:
             for call in (call for calls in calls_of(scope).values() for call in calls):
                 if f"_native.{call.native_name}(" in package:
                     self.definitions.append(self._function(call))
-                    exports.append(f'module.def("{call.native_name}", &call_{call.native_name});')
+                    exports.append(f'define<call_{call.native_name}>(module, "{call.native_name}");')
             for constant in scope.constants:
                 name = scope.full_name(constant.name)
                 exports.append(f'module.attr("{name.replace("::", "_")}") = to_python({name});')
@@ -47,6 +47,7 @@ class NativeWriter:
                 *self.declarations,
                 "}",
                 '#include "python/native/containers.h"',
+                '#include "python/native/functions.h"',
                 "namespace quorate::python {",
                 *self.definitions,
                 _block("void add_generated(py::module_& module)", exports),
@@ -121,7 +122,9 @@ class NativeWriter:
             if type.name == "std::function":
                 self.made |= type.names()
             stands_on = {each for each in type.names() if self.types.kind(each) == "class"} - table.PLAIN
-            if type.name != "std::function" and (stands_on or type.name == "Node"):
+            if type.name == "Node":
+                raise Unknown(f"{call.full_name}: a Python Node is a copy, so define this function in by_hand.py")
+            if type.name != "std::function" and stands_on:
                 handles.append(source)
             if self.types.kind(type.name) == "class" and (name == "self" or source in handles):
                 # A call without the component's lock must not share ownership. If another thread closed the object
@@ -130,7 +133,7 @@ class NativeWriter:
                 objects.append(f'auto the_{name} = object_of<{type.name}>({source}, "{name}"){borrow};')
                 arguments.append(f"*the_{name}")
             elif name == "done" and function.returns == "Request":
-                values.append(f"Asking asking({source});")
+                values.append(f'Asking asking(self, "{python_name(call.full_name)}", {source});')
                 arguments.append("asking.completion()")
             else:
                 spelled = type.spelled.replace("std::string_view", "std::string")
@@ -174,7 +177,7 @@ class NativeWriter:
         if call.function.returns == f"{scope.name}&":
             return [f"{expression};", "return py::reinterpret_borrow<py::object>(self);"]
         if "asking.completion()" in arguments:
-            return [f"return asking.asked(self, {expression});"]
+            return [f"return asking.asked({expression});"]
         return [f"return {_converted(call.function.name, expression)};"]
 
 

@@ -60,6 +60,8 @@ class PythonWriter:
         self.module.body += _parsed(f"Event: TypeAlias = Union[{', '.join(events)}]")
         public = [each.name for each in self.module.body if isinstance(each, _DEFINITIONS) and each.name[0] != "_"]
         public += ["Event", *(each.name for each in namespace.constants)]
+        imports = [each for each in self.module.body if isinstance(each, ast.ImportFrom)]
+        public += [alias.name for each in imports for alias in each.names if alias.asname == alias.name]
         self.module.body += _parsed(f"__all__ = {sorted(set(public))}")
 
     def package(self) -> str:
@@ -95,6 +97,7 @@ class PythonWriter:
             made.body += self._constant(constant, scope)
         if scope.kind == "struct":
             order = ", order=True" * (scope.name in table.ORDERED)
+            order += ", unsafe_hash=True" * table.is_value(scope.name, scope.kind)
             made.bases, made.decorator_list = [], [ast.Name(f"dataclass(slots=True{order})")]
         for field in scope.fields:
             made.body += _parsed(self._field(field, scope))
@@ -182,12 +185,24 @@ class PythonWriter:
         arguments = ["self"] * call.has_self
         for each in call.function.parameters:
             type = self.types.parse(each.type, call.scope)
-            arguments.append(f"_with({type.name}, {each.name}, fields)" if each is options else python_name(each.name))
+            if each is options:
+                arguments.append(f"_with({type.name}, {each.name}, fields)")
+            elif table.FAILURE_HANDLERS.get(call.function.name) == each.name:
+                source = call.scope.name if each.name == "handler" else f"{python_name(call.full_name)}()"
+                arguments.append(f"_failures.or_log({each.name}, {source!r})")
+            else:
+                arguments.append(python_name(each.name))
         head = self._head(call, name)
+        if head.endswith("(self) -> bool:") and table.is_value(call.scope.name, call.scope.kind):
+            head = f"@_predicate\n{head}"
         if call.scope.name == "Node":  # The next dispatch invalidates a C++ Node, so Python reads from a copy.
             return f"{head}\n return self._read[{name!r}]"
-        returns = "" if head.endswith("-> None:") else "return "
-        return f"{head}\n {returns}_native.{call.native_name}({', '.join(arguments)})"
+        body = f"_native.{call.native_name}({', '.join(arguments)})"
+        if call.scope.name in table.WRITERS and call.function.returns == "Request":
+            body = f"self._group._outcomes.track({python_name(call.full_name)!r}, done, {body})"
+        if call.is_constructor and any(each.name == "on_refused" for each in call.scope.functions):
+            body += "\n self.on_refused(None)"  # installs the handler that logs
+        return f"{head}\n {'' if head.endswith('-> None:') else 'return '}{body}"
 
     def _as_stub(self, body: list[ast.stmt]) -> list[ast.stmt]:
         kept: list[ast.stmt] = []
@@ -200,6 +215,7 @@ class PythonWriter:
                     overloaded.add(each.name)
                 elif each.name in overloaded or re.match(r"_[^_]", each.name):
                     continue
+                each.decorator_list = [one for one in each.decorator_list if ast.unparse(one) != "_predicate"]
                 each.body = each.body[: ast.get_docstring(each) is not None] + _parsed("...")
                 self._spell_out_fields(each.args)
             elif isinstance(each, ast.AnnAssign) and "_native" in ast.unparse(each):

@@ -14,7 +14,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-thread_local const Turn* innermost = nullptr;
 /// The thread that is shutting down the interpreter. Unset until shutdown begins.
 std::thread::id exiting_thread;
 
@@ -54,7 +53,7 @@ bool LogQueue::take(SharedObject& sink, LogLine& line) {
 thread_local bool Component::in_actuator = false;
 
 struct Component::Waiter {
-    std::thread::id thread = std::this_thread::get_id();
+    Task task = Task::current();
     std::mutex mutex;
     std::condition_variable woken;
     bool has_turn = false;
@@ -94,18 +93,12 @@ void Component::disown_all() {
 }
 
 bool Component::enter(Duration timeout) {
-    const std::thread::id me = std::this_thread::get_id();
+    const Task me = Task::current();
     constexpr Duration between_signals = 100ms;
-    while (holder_ != me && holder_ != std::thread::id()) {
+    while (holder_ != me && holder_ != Task()) {
         if (timeout <= Duration::zero() || waits_for_this_thread()) return false;
         timeout -= between_signals;
-        Waiter waiter;
-        waiters_.push_back(&waiter);
-        without_gil([&] {
-            std::unique_lock lock(waiter.mutex);
-            waiter.woken.wait_for(lock, between_signals, [&] { return waiter.has_turn; });
-        });
-        std::erase(waiters_, &waiter);
+        wait_for_turn(between_signals);
         if (holder_ != me) check_signals();
     }
     holder_ = me;
@@ -113,13 +106,41 @@ bool Component::enter(Duration timeout) {
     return true;
 }
 
+void Component::wait_for_turn(Duration longest) {
+    const auto deadline = std::chrono::steady_clock::now() + longest;
+    // On the heap, because the stack of a suspended greenlet is not accessible.
+    const auto waiter = std::make_unique<Waiter>();
+    const auto is_over = [&] {
+        return waiter->has_turn || std::chrono::steady_clock::now() >= deadline;
+    };
+    waiters_.push_back(waiter.get());
+    std::exception_ptr interrupted;  // such as gevent.Timeout
+    try {
+        while (!is_over() && pause_greenlet()) {
+        }
+    } catch (const py::error_already_set&) {
+        interrupted = std::current_exception();
+    }
+    if (!interrupted && !is_over()) {
+        without_gil([&] {
+            std::unique_lock lock(waiter->mutex);
+            waiter->woken.wait_until(lock, deadline, is_over);
+        });
+    }
+    std::erase(waiters_, waiter.get());
+    if (!interrupted) return;
+    if (waiter->has_turn) {  // pass the turn on to the next waiter
+        ++depth_;
+        leave();
+    }
+    std::rethrow_exception(interrupted);
+}
+
 bool Component::waits_for_this_thread() const {
     // The recursion terminates: enter() refuses any wait that would close a cycle, so the other
     // threads cannot form a cycle among themselves.
     return is_in_turn() || std::ranges::any_of(all_components(), [this](const Component* other) {
-               const auto is_holder = [this](const Waiter* each) {
-                   return each->thread == holder_;
-               };
+               const auto is_holder = [this](const Waiter* each) { return each->task == holder_; };
                return !other->forked_ && other->holder_ != holder_ &&
                       std::ranges::any_of(other->waiters_, is_holder) &&
                       other->waits_for_this_thread();
@@ -138,7 +159,7 @@ void Component::leave() {
     holder_ = {};
     if (waiters_.empty()) return;
     Waiter& next = *waiters_.front();
-    holder_ = next.thread;
+    holder_ = next.task;
     const std::scoped_lock lock(next.mutex);
     next.has_turn = true;
     next.woken.notify_one();

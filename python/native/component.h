@@ -2,7 +2,8 @@
 //
 // A Component is a Coordinator (or an Inspector) together with all objects that depend on it. Its
 // "turn" is a reentrant lock with a queue of waiters: the thread that holds the turn acts as the
-// component's thread. Python objects refer to C++ objects through a Handle.
+// component's thread. Under gevent and eventlet, each greenlet counts as a thread (see Task).
+// Python objects refer to C++ objects through a Handle.
 //
 // Invariants:
 //   - The GIL guards all state here, except that LogQueue has its own mutex.
@@ -63,7 +64,8 @@ public:
     static thread_local bool in_actuator;
 
     bool has_ended() const { return closed_ || forked_; }
-    bool is_in_turn() const { return holder_ == std::this_thread::get_id(); }
+    bool is_in_turn() const { return holder_ == Task::current(); }
+    bool is_in_other_turn() const { return holder_ != Task() && !is_in_turn(); }
     void count_dispatch() { ++dispatches_; }
     const std::shared_ptr<LogQueue>& log() const { return log_; }
 
@@ -77,6 +79,8 @@ private:
     /// would deadlock. Waiters are served in FIFO order, but each one checks for signals every 100
     /// ms and then rejoins the queue at the back.
     bool enter(Duration timeout = Duration::max());
+    /// Waits in the queue for the turn, for at most about `longest`.
+    void wait_for_turn(Duration longest);
     void leave();
     /// Returns true if the calling thread holds this component's lock. Also returns true if the
     /// lock's holder is waiting for the calling thread, directly or through a chain of other
@@ -86,7 +90,7 @@ private:
     void destroy_objects();
     void check_open() const;
 
-    std::thread::id holder_;
+    Task holder_;
     unsigned depth_ = 0;
     std::deque<Waiter*> waiters_;
 

@@ -59,17 +59,6 @@ std::shared_ptr<void> object_of(py::handle from, const std::type_info& type, con
     return handle->object();
 }
 
-template <>
-std::shared_ptr<Node> object_of<Node>(py::handle from, const char* what) {
-    static constinit Class type("Node");
-    type.check(from, what);
-    if (Handle::of(from) == nullptr) return std::make_shared<Node>();
-    std::string path;
-    read(from.attr("_path"), path, what);
-    const Node root = object_of<Registry>(from, what)->find("/");
-    return std::make_shared<Node>(root.below(std::string_view(path).substr(1)));
-}
-
 bool has_ended(py::handle object) {
     const Handle* handle = Handle::of(object);
     return handle == nullptr || handle->has_ended();
@@ -338,17 +327,45 @@ std::function<void(const ActionDue&)> read_actuator(py::handle from) {
     };
 }
 
+const KnownOutcome& RequestState::read() {
+    if (const SharedObject report = std::exchange(unread, nullptr)) {
+        call(py::handle(report.get()).attr("cancel"), {});
+    }
+    return outcome;
+}
+
+Asking::Asking(py::handle of, const char* function, py::handle done)
+    : function_(function), done_(read_function(done, "done")) {
+    static PyObject* const name = PyUnicode_InternFromString("_group");
+    group_ = of.attr(name);
+}
+
 Completion Asking::completion() const {
-    return [done = done_, outcome = outcome_](const RequestDone& told) {
-        if (outcome.use_count() > 1) *outcome = told;
-        if (done && handlers_may_run()) run_handler(done, {to_python(told)});
+    if (done_) {
+        return [done = done_, state = state_](const RequestDone& told) {
+            if (state.use_count() > 1) state->outcome = told;
+            if (handlers_may_run()) run_handler(done, {to_python(told)});
+        };
+    }
+    // The completion must not refer to the Group, or the Coordinator could not be collected.
+    static PyObject* const name = PyUnicode_InternFromString("_outcomes");
+    return [outcomes = keep(group_.attr(name)), function = function_,
+            state = state_](const RequestDone& told) {
+        // Create the report first. It runs Python code, so another thread could read the outcome
+        // in between, and would miss the report that it must cancel.
+        if (told.error) {
+            const py::object report = call(py::handle(outcomes.get()).attr("unread"),
+                                           {py::str(function), to_python(*told.error)});
+            if (!report.is_none()) state->unread = keep(report);
+        }
+        if (state.use_count() > 1) state->outcome = told;
     };
 }
 
-py::object Asking::asked(py::handle of, const Request& request) const {
+py::object Asking::asked(const Request& request) const {
     py::object made = to_python(request);
-    attach(made, outcome_, true);
-    made.attr("_asked") = py::getattr(of, "_group", of);
+    attach(made, state_, true);
+    made.attr("_group") = group_;
     return made;
 }
 

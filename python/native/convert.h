@@ -42,9 +42,6 @@ template <class T>
 std::shared_ptr<T> object_of(py::handle from, const char* what) {
     return std::static_pointer_cast<T>(object_of(from, typeid(T), what));
 }
-/// Returns the node that is currently at the path of the Python Node `from`.
-template <>
-std::shared_ptr<Node> object_of<Node>(py::handle from, const char* what);
 bool has_ended(py::handle object);
 
 /// Refers to a Python class of the package by name. The class is looked up on first use and cached
@@ -172,20 +169,33 @@ std::function<void(const ActionDue&)> read_actuator(py::handle from);
 /// The outcome of a request; empty until the outcome has been reported.
 using KnownOutcome = std::optional<RequestDone>;
 
+/// The state that a request's completion shares with its Python Request object.
+struct RequestState {
+    /// Returns the outcome, and cancels the report of an unread failure.
+    const KnownOutcome& read();
+
+    KnownOutcome outcome;
+    /// After a failure that no callback received: the object that logs the failure when it is
+    /// released (Unread in quorate/_failures.py).
+    SharedObject unread;
+};
+
 /// Connects a request that is being submitted to its Python Request object. That object stores the
 /// outcome, so that wait() finds it even if another thread has dispatched it.
 class Asking {
 public:
-    explicit Asking(py::handle done) : done_(read_function(done, "done")) {}
+    /// `of` is an object whose `_group` attribute is the Python Group that receives the request.
+    /// `function` names the request in the log, and must be a literal.
+    Asking(py::handle of, const char* function, py::handle done);
     Completion completion() const;
-    /// Returns the Python Request for `request`, or raises the error if the submission failed. `of`
-    /// is the Python Group to which the request was submitted, or an object with that Group in its
-    /// `_group` attribute.
-    py::object asked(py::handle of, const Request& request) const;
+    /// Returns the Python Request for `request`, or raises the error if the submission failed.
+    py::object asked(const Request& request) const;
 
 private:
+    py::object group_;
+    const char* function_;
     SharedObject done_;
-    std::shared_ptr<KnownOutcome> outcome_ = std::make_shared<KnownOutcome>();
+    std::shared_ptr<RequestState> state_ = std::make_shared<RequestState>();
 };
 
 /// Returns whether this thread is inside a call on a component that is still open. A handler may

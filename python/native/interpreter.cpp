@@ -8,12 +8,29 @@ namespace quorate::python {
 
 namespace {
 
+/// Clears `innermost` for the lifetime of this object.
+class OutsideTurns {
+public:
+    OutsideTurns() : saved_(std::exchange(innermost, nullptr)) {}
+    ~OutsideTurns() { innermost = saved_; }
+    OutsideTurns(const OutsideTurns&) = delete;
+    OutsideTurns& operator=(const OutsideTurns&) = delete;
+
+private:
+    const Turn* saved_;
+};
+
+/// The arguments of use_greenlets(), or null.
+PyObject* current_greenlet = nullptr;
+PyObject* greenlet_pause = nullptr;
+
 /// Runs `step` and returns its result, or blocks forever if Python terminates this thread at
 /// shutdown by unwinding its stack. `step` must call only the Python C API, so that no other
 /// exception can occur.
 template <class Step>
 auto block_if_terminated(Step step) {
     try {
+        const OutsideTurns outside;
         return step();
     } catch (...) {
         while (true) pause();
@@ -47,6 +64,27 @@ WithoutGil::~WithoutGil() {
 }
 
 WithGil::WithGil() : state_(block_if_terminated([] { return PyGILState_Ensure(); })) {}
+
+Task Task::current() {
+    Task task{std::this_thread::get_id()};
+    if (current_greenlet == nullptr) return task;
+    const py::error_scope
+        raised;  // also discards the error of a greenlet module that has shut down
+    PyObject* const greenlet = PyObject_CallNoArgs(current_greenlet);
+    task.greenlet = greenlet;
+    Py_XDECREF(greenlet);
+    return task;
+}
+
+void use_greenlets(py::handle current, py::handle pause) {
+    current_greenlet = current.inc_ref().ptr();
+    greenlet_pause = pause.inc_ref().ptr();
+}
+
+bool pause_greenlet() {
+    if (greenlet_pause != nullptr) call(greenlet_pause, {});
+    return greenlet_pause != nullptr;
+}
 
 py::object checked(PyObject* result) {
     if (result == nullptr) throw py::error_already_set();

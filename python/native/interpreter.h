@@ -12,6 +12,7 @@
 #include <initializer_list>
 #include <memory>
 #include <optional>
+#include <thread>
 #include <utility>
 
 namespace quorate::python {
@@ -47,6 +48,29 @@ public:
 private:
     PyGILState_STATE state_ = PyGILState_UNLOCKED;
 };
+
+/// Identifies a flow of control: a thread, or under gevent and eventlet one of its greenlets.
+struct Task {
+    static Task current();
+    /// A task that was recorded before use_greenlets() equals every greenlet of its thread.
+    bool operator==(const Task& other) const {
+        return thread == other.thread &&
+               (greenlet == other.greenlet || greenlet == nullptr || other.greenlet == nullptr);
+    }
+
+    std::thread::id thread;
+    const void* greenlet = nullptr;
+};
+/// Makes Task distinguish greenlets. `current()` returns the running greenlet, and `pause()` lets
+/// the thread's other greenlets run for a moment.
+void use_greenlets(py::handle current, py::handle pause);
+/// Calls the `pause` of use_greenlets(). Returns false if there is none.
+bool pause_greenlet();
+
+class Turn;
+/// This thread's innermost Turn (component.h), or null. It is also null while call() runs Python
+/// code, because that code may switch to another greenlet, which moves the Turn off the stack.
+inline thread_local const Turn* innermost = nullptr;
 
 /// Takes ownership of a new reference from the Python C API. Throws the pending Python exception if
 /// `result` is null.

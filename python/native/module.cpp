@@ -10,6 +10,7 @@
 #include <limits>
 
 #include "python/native/containers.h"
+#include "python/native/functions.h"
 #include "python/native/state_machine.h"
 #include "quorate/version.h"
 
@@ -46,7 +47,7 @@ bool is_in_handler(py::handle object) {
 /// Implements Coordinator.dispatch(), and returns the number of events handled. If `until_woken` is
 /// true, it returns once the Coordinator's descriptor has become readable, even if no handler ran.
 std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
-                     py::handle longest_sleep, bool until_woken) {
+                     py::handle longest_sleep, py::handle until_woken) {
     const Clock::time_point deadline = Clock::now() + read_as<Duration>(timeout, "timeout");
     const auto longest = read_as<Duration>(longest_sleep, "component_timeout");
     const std::size_t limit = max_events.is_none() ? std::numeric_limits<std::size_t>::max()
@@ -69,7 +70,7 @@ std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
         const int woken = sleep_on(descriptor, std::min(left, longest));
         check_signals();
         if (has_ended(self)) return 0;
-        is_last = woken < 0 || (woken > 0 && until_woken);
+        is_last = woken < 0 || (woken > 0 && until_woken.ptr() == Py_True);
     }
 }
 
@@ -93,28 +94,52 @@ KnownOutcome await_outcome(Group& group, RequestId request, Duration timeout) {
     return failed;
 }
 
+std::shared_ptr<RequestState> state_of(py::handle request) {
+    return Handle::of(request) != nullptr ? object_of<RequestState>(request, "request")
+                                          : std::make_shared<RequestState>();
+}
+
+/// Waits up to `timeout` for the outcome of a request of the group `self`, and stores it in
+/// `state`. Holds the component's lock meanwhile.
+void fetch_outcome(py::handle self, RequestId request, Duration timeout, RequestState& state) {
+    const Turn turn(Turn::needed, {self});
+    // Store the outcome before a deferred exception is raised, so that the caller can wait for the
+    // request again.
+    raising_deferred([&] {
+        if (!state.outcome) {
+            state.outcome = await_outcome(*object_of<Group>(self, "self"), request, timeout);
+        }
+        return Done{};
+    });
+}
+
+/// Returns the outcome of `request` if it has been dispatched or waited for, and otherwise None.
+py::object known_outcome(py::handle request) {
+    return to_python(state_of(request)->read());
+}
+
+/// Like wait(), but returns a failed outcome too. Returns None instead of waiting, be it for the
+/// outcome or for the component's lock.
+py::object poll_outcome(py::handle self, py::handle request) {
+    const auto number = read_as<RequestId>(request, "request");
+    const auto state = state_of(request);
+    if (has_ended(self) || !Handle::of(self)->component()->is_in_other_turn()) {
+        fetch_outcome(self, number, Duration::zero(), *state);
+    }
+    return to_python(state->read());
+}
+
 py::object wait(py::handle self, py::handle request, py::handle timeout) {
     const auto number = read_as<RequestId>(request, "request");
     const Clock::time_point deadline = Clock::now() + read_as<Duration>(timeout, "timeout");
-    const auto outcome = Handle::of(request) != nullptr
-                             ? object_of<KnownOutcome>(request, "request")
-                             : std::make_shared<KnownOutcome>();
+    const auto state = state_of(request);
     // This thread holds the component's lock while Group::await() sleeps. Wait in slices of this
     // length and release the lock in between, so that other threads can use the component.
     constexpr Duration longest = std::chrono::milliseconds(2);
     while (true) {
-        {
-            const Turn turn(Turn::needed, {self});
-            const Duration left = std::clamp<Duration>(deadline - Clock::now(), {}, longest);
-            // Store the outcome before a deferred exception is raised, so that the caller can
-            // wait for the request again.
-            raising_deferred([&] {
-                if (!*outcome)
-                    *outcome = await_outcome(*object_of<Group>(self, "self"), number, left);
-                return Done{};
-            });
-        }
-        if (const KnownOutcome& known = *outcome) {
+        const Duration left = std::clamp<Duration>(deadline - Clock::now(), {}, longest);
+        fetch_outcome(self, number, left, *state);
+        if (const KnownOutcome& known = state->read()) {
             if (known->error) raise(*known->error);
             return to_python(*known);
         }
@@ -133,38 +158,72 @@ py::list children(py::handle registry, py::handle path) {
     return list_of(object_of<Registry>(registry, "registry")->find(parent).children());
 }
 
+void close_object(py::handle object) {
+    if (Handle* found = Handle::of(object)) found->close();
+}
+
+void deliver_log_of(py::handle object) {
+    const Turn turn(Turn::needed, {object});
+    turn.component().count_dispatch();
+    deliver_log(turn.component());
+}
+
+/// True once the interpreter that imported this module has been finalized.
+bool was_finalized = false;
+
+/// Returns the reason why the module cannot work in the calling interpreter, or null. The module's
+/// static variables refer to Python objects, and PyGILState_Ensure() deadlocks in a subinterpreter.
+const char* find_interpreter_problem() {
+    if (PyInterpreterState_Get() != PyInterpreterState_Main()) {
+        return "quorate cannot run in a subinterpreter: import it in the main interpreter "
+               "(mod_wsgi: WSGIApplicationGroup %{GLOBAL}; uWSGI: --single-interpreter)";
+    }
+    return was_finalized ? "quorate cannot be imported again after Py_Finalize(): keep one "
+                           "interpreter for the life of the process"
+                         : nullptr;
+}
+
 /// Finishes initialization. quorate/__init__.py calls this after it has defined its classes.
-void begin(const py::dict& package) {
-    Class::set_package(package);
+void begin(py::handle package) {
+    // A subinterpreter copies a module that is already loaded, without calling PyInit__native().
+    if (const char* problem = find_interpreter_problem()) throw py::import_error(problem);
+    Class::set_package(py::reinterpret_borrow<py::dict>(package));
     pthread_atfork(nullptr, nullptr, Component::disown_all);
-    py::module_::import("atexit").attr("register")(py::cpp_function(Component::close_all));
 }
 
 }  // namespace
 
-PYBIND11_MODULE(_native, module) {
+PYBIND11_MODULE(_native_checked, module) {
     const py::class_<Handle> handle(module, "Handle");
     module.attr("version") = QUORATE_VERSION;
-    module.def("begin", begin);
-    module.def("dispatch", dispatch);
-    module.def("wait", wait);
-    module.def("children", children);
-    module.def("replicate", replicate);
-    module.def("has_ended", has_ended);
-    module.def("is_in_handler", is_in_handler);
-    module.def("close", [](py::handle object) {
-        if (Handle* found = Handle::of(object)) found->close();
-    });
-    module.def("deliver_log", [](py::handle object) {
-        const Turn turn(Turn::needed, {object});
-        turn.component().count_dispatch();
-        deliver_log(turn.component());
-    });
+    Py_AtExit([] { was_finalized = true; });
+    define<begin>(module, "begin");
+    define<Component::close_all>(module, "close_all");
+    define<use_greenlets>(module, "use_greenlets");
+    define<dispatch>(module, "dispatch");
+    define<wait>(module, "wait");
+    define<known_outcome>(module, "known_outcome");
+    define<poll_outcome>(module, "poll_outcome");
+    define<children>(module, "children");
+    define<replicate>(module, "replicate");
+    define<has_ended>(module, "has_ended");
+    define<is_in_handler>(module, "is_in_handler");
+    define<close_object>(module, "close");
+    define<deliver_log_of>(module, "deliver_log");
     module.def("absent_node", [] { return to_python(Node()); });
     module.def("copy_histogram", [](py::handle histogram) {
         return to_python(*object_of<DurationHistogram>(histogram, "self"));
     });
     add_generated(module);
+}
+
+/// The module's entry point. It checks the interpreter before pybind11 can deadlock in it.
+// NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming): Python sets the name
+extern "C" PYBIND11_EXPORT PyObject* PyInit__native() {
+    const char* const problem = find_interpreter_problem();
+    if (problem == nullptr) return PyInit__native_checked();
+    PyErr_SetString(PyExc_ImportError, problem);
+    return nullptr;
 }
 
 }  // namespace quorate::python

@@ -6,6 +6,8 @@ import re
 import signal
 import socket
 import subprocess
+import sys
+import textwrap
 import threading
 import time
 from collections.abc import Callable
@@ -82,6 +84,14 @@ class Program:
     def end(self, how: signal.Signals) -> int:
         self.process.send_signal(how)
         return self.status()
+
+
+def run_python(source: str, *arguments: object) -> subprocess.CompletedProcess[str]:
+    """Runs a program that can import this module, and returns its output. Fails unless it exits with status 0."""
+    ran = subprocess.run([sys.executable, "-c", textwrap.dedent(source), *map(str, arguments)], text=True,
+                         capture_output=True, timeout=3 * PATIENCE, cwd=Path(__file__).parent)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    return ran
 
 
 class Plant:

@@ -1,6 +1,7 @@
 """The registry with its views, presences, locks and recipes; and that these may end in any order."""
 
 import gc
+import os
 
 import pytest
 from members import PATIENCE, Plant
@@ -205,3 +206,35 @@ def test_all_may_outlive_their_coordinator(plant: Plant) -> None:
     for call in (lock.acquire, jobs[0].finish, presence.path, server.url, registry.session, registry.find):
         with pytest.raises(quorate.Error, match="left"):
             call("/") if call == registry.find else call()  # type: ignore[operator]
+
+
+def test_typed_properties_keep_their_json_types(plant):
+    (anna,) = plant.found(1)
+    registry = anna.registry()
+    values = {"weight": 1, "on": False, "text": "1", "none": None, "list": [1.5, {"a": "ü"}]}
+    with quorate.register_server(registry, "/web", ("::1", 80), **values):
+        node = plant.until(lambda: registry.find("/web/[::1]:80"))
+    assert repr(quorate.typed_properties_of(node)) == repr(dict(sorted({**values, "pid": os.getpid()}.items())))
+    assert quorate.properties_of(node).items() >= {"weight": "1", "on": "false", "list": '[1.5,{"a":"ü"}]'}.items()
+
+    anna.wait(registry.create("/style", '{"accent": false, "loop =>": "/shop"}'))
+    anna.wait(registry.create("/shop", '{"dark =>": "../style accent", "loop =>": "/style", "look ->": "/style"}'))
+    assert quorate.typed_properties_of(registry, "/shop") == {"dark": False, "loop =>": "/style", "look ->": "/style"}
+    assert quorate.typed_properties_of(registry, "/shop/look")["accent"] is False
+    for data in (b"[1]", b"\xff", b'{"a": NaN}', b"[" * 100_000):
+        anna.wait(registry.set("/style", data))
+        assert quorate.typed_properties_of(registry.find("/style")) == {}
+    with pytest.raises(TypeError, match="JSON value, not set"):
+        quorate.register_server(registry, "/web", "127.0.0.1:80", ports={80})
+
+
+@pytest.mark.parametrize("path", ["china", "", "/a//b", "/a/../b"])
+def test_reads_reject_an_invalid_path(plant, path):
+    registry = plant.join("anna", 1).registry()
+    for read in (registry.find, registry.watch, lambda path: registry.watch_tree(path, print),
+                 lambda path: quorate.contenders(registry, path)):
+        with pytest.raises(quorate.Error, match=f'bad_argument: "{path}": invalid path'):
+            read(path)
+    with pytest.raises(quorate.Error, match="relative path"):
+        registry.find("/").below("/china")
+    assert not registry.find("/china/") and not registry.find("/").child("..")

@@ -33,6 +33,10 @@ _ENDING = "this program is shutting down"
 _log = logging.getLogger("quorate.networkzero")
 
 
+def _ignore(outcome: quorate.RequestDone) -> None:
+    """The callback for a letter that may be lost. Without a callback, the loss would be logged."""
+
+
 class Post:
     def __init__(self) -> None:
         self.lock = threading.Condition()
@@ -114,7 +118,7 @@ class Post:
         while self._outbox and not self._failure:
             to, piece, may_be_lost = next_out = self._outbox.popleft()
             try:
-                self._group.send_to_member(to, piece, done=None if may_be_lost else self._hello_if_failed(to))
+                self._group.send_to_member(to, piece, _ignore if may_be_lost else self._hello_if_failed(to))
             except quorate.Error as error:
                 if error.code != "would_block":
                     return self._fail(error.message)

@@ -4,13 +4,11 @@ The Program object is created on first use, and a forked child creates its own. 
 Post.lock. The exception is end(), which acquires the lock itself.
 """
 
-import atexit
 import contextlib
 import itertools
 import math
 import os
 import socket
-import sys
 import threading
 import time
 import weakref
@@ -18,6 +16,8 @@ from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Literal
+
+from quorate import _exit, _green
 
 from ._directory import Directory
 from ._network import place_of, places_served_at
@@ -336,7 +336,7 @@ class Program:
 
 
 _program: Program | None = None
-_creation_lock = threading.Lock()
+_creation_lock = _green.Lock()
 
 
 @contextlib.contextmanager
@@ -348,39 +348,25 @@ def program() -> Iterator[Program]:
         with _creation_lock:
             if not _program:
                 _program = Program()
-                if "multiprocessing" in sys.modules and sys.modules["multiprocessing"].parent_process():
-                    threading.Thread(target=_end_last, name="quorate.networkzero.end", daemon=False).start()
         with _program.post.lock:
             yield _program
     except KeyboardInterrupt:
         raise SocketInterruptedError(time.monotonic() - began) from None
 
 
-@atexit.register
 def _end() -> None:
     if _program:
         _program.end()
-
-
-def _end_last() -> None:
-    """Shuts down the Program after all other non-daemon threads have ended.
-
-    This replaces the atexit handler in a multiprocessing child, which skips atexit but does join its threads.
-    """
-    me = threading.current_thread()
-    threading.main_thread().join()
-    while busy := [each for each in threading.enumerate() if each.is_alive() and not each.daemon and each is not me]:
-        busy[0].join()
-    _end()
 
 
 def _reset_in_child() -> None:
     global _program, _creation_lock
     for claim in _program.claims if _program else ():
         claim.close()
-    _program, _creation_lock = None, threading.Lock()
+    _program, _creation_lock = None, _green.Lock()
 
 
+_exit.register(_end)
 os.register_at_fork(after_in_child=_reset_in_child)
 
 

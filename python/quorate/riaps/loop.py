@@ -2,7 +2,6 @@
 
 import logging
 import os
-import select
 import sys
 import threading
 import time
@@ -12,6 +11,7 @@ from concurrent.futures import Future
 from typing import Any
 
 import quorate
+from quorate import _green
 
 from .errors import BuildError
 
@@ -40,6 +40,7 @@ class Loop:
         self.timers: list[Callable[[], float | None]] = []
         self.failure: Exception | None = None
         self.ended = False
+        self.stays_joined = False  # set at exit: the groups outlive the loop, so that exit functions can still send
         self._last = last
         self._jobs: deque[tuple[Callable[[], None], Future[None]]] = deque()
         self._stopping = False
@@ -65,11 +66,9 @@ class Loop:
                 self.coordinator.leave_group(group)
             except quorate.Error:
                 pass  # The member is already leaving, because the group refused to admit it.
-            waiting = select.poll()
-            waiting.register(group.descriptor(), select.POLLIN)
             while not isinstance(event := group.next_event(), quorate.Left):
                 if event is None:
-                    waiting.poll()
+                    _green.wait_readable([group.descriptor()], self._longest_sleep)
 
     def call(self, handler: Callable[..., object], *arguments: object) -> None:
         """Calls `handler` and logs any exception. As in RIAPS, the component keeps running."""
@@ -113,7 +112,8 @@ class Loop:
             self._wakeup.close()
             for _, outcome in self._jobs:
                 outcome.set_exception(BuildError("the component has stopped"))
-        self.coordinator.close()
+        if not self.stays_joined:
+            self.coordinator.close()
         with endings:
             self.ended = True
             endings.notify_all()
@@ -125,16 +125,14 @@ class Loop:
         self._wakeup.close()
 
     def _run(self) -> None:
-        waiting = select.poll()
-        waiting.register(self.coordinator.descriptor(), select.POLLIN)
-        waiting.register(self._wakeup, select.POLLIN)
+        descriptors = [self.coordinator.descriptor(), self._wakeup.fileno()]
         try:
             while not self._stopping:
                 self._do_jobs()
                 self._handle_events()
                 due = [moment for timer in self.timers if not self._stopping and (moment := timer()) is not None]
                 sleep = min([self._longest_sleep, *(moment - time.monotonic() for moment in due)])
-                if any(ready == self._wakeup.fileno() for ready, _ in waiting.poll(max(0.0, sleep) * 1000)):
+                if self._wakeup.fileno() in _green.wait_readable(descriptors, max(0.0, sleep)):
                     self._wakeup.read(8)
         finally:
             self.call(self._last)

@@ -13,6 +13,7 @@ import threading
 import time
 
 import quorate
+from quorate import _green
 
 from ._host import Place, take_place
 from ._url import Settings
@@ -95,6 +96,8 @@ class Link:
         """Blocks until `dispatches` differs from `seen`, but for at most `timeout` or PERIOD, whichever is shorter."""
         with self._dispatched:
             self._dispatched.wait_for(lambda: self.dispatches != seen, min(timeout, PERIOD))
+        if _green.is_active():  # if the patch left `threading` alone, the wait has blocked the other greenlets
+            _green.sleep(0)
 
     def close(self) -> None:
         self._closing = True
@@ -162,12 +165,12 @@ class Link:
 
 
 _links: list[Link] = []
-_mutex = threading.Lock()
+_mutex = _green.Lock()
 
 
 def _forget_in_child() -> None:
     global _mutex
-    _mutex = threading.Lock()
+    _mutex = _green.Lock()
     _links.clear()
 
 

@@ -2,7 +2,6 @@
 
 import contextlib
 import math
-import threading
 import time
 import uuid
 from collections.abc import Callable
@@ -10,6 +9,7 @@ from collections.abc import Callable
 from tooz import coordination, locking  # type: ignore[import]
 
 import quorate
+from quorate import _green
 
 from ._host import Mark
 from ._session import DISMISSED, Session, to_name
@@ -165,7 +165,7 @@ def end_turn(turn: Turn) -> None:
     # removal fails harmlessly if a new contender has queued.
     with contextlib.suppress(quorate.Error):
         if not session.problem() and not session.registry.find(path).children():
-            session.registry.remove(path)
+            session.registry.remove(path, done=lambda _: None)
 
 
 class Lock(locking.Lock):  # type: ignore[misc]
@@ -176,7 +176,7 @@ class Lock(locking.Lock):  # type: ignore[misc]
         self._session = session
         self._path = f"/tooz/locks/{to_name(name)}"
         self._turns: list[tuple[int, Turn]] = []  # (id of the acquiring thread, acquisition)
-        self._mutex = threading.Lock()
+        self._mutex = _green.Lock()
 
     def acquire(self, blocking: bool | float = True, shared: bool = False, timeout: float | None = None) -> bool:
         """Returns whether the lock was acquired. `blocking` may be a timeout in seconds.
@@ -186,7 +186,7 @@ class Lock(locking.Lock):  # type: ignore[misc]
         if blocking is not True or timeout is None:
             timeout = math.inf if blocking is True else float(blocking)
         session = self._session()
-        thread = threading.get_ident()
+        thread = _green.get_ident()
         with session.translated():
             with self._mutex:
                 # Reuse this thread's shared acquisition. Queueing again could deadlock behind a writer that is waiting
@@ -236,5 +236,5 @@ class Lock(locking.Lock):  # type: ignore[misc]
 
     def _callers_turn(self) -> tuple[int, Turn] | None:
         """Returns the calling thread's latest acquisition, or else the oldest of any thread, or else None."""
-        own = [each for each in self._turns if each[0] == threading.get_ident()]
+        own = [each for each in self._turns if each[0] == _green.get_ident()]
         return own[-1] if own else self._turns[0] if self._turns else None

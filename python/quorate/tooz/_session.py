@@ -13,7 +13,7 @@ from typing import Any, Protocol
 from tooz import coordination  # type: ignore[import]
 
 import quorate
-from quorate import ErrorCode
+from quorate import ErrorCode, _green
 
 from ._link import PERIOD, attach, detach
 from ._url import Settings
@@ -65,7 +65,7 @@ class Session:
         self.holdings: set[Holding] = set()
         self._process = os.getpid()
         self._stopped = False
-        self._jobs: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
+        self._jobs: queue.Queue[Callable[[], None] | None] = queue.Queue()  # eventlet does not patch SimpleQueue
         self._worker = threading.Thread(target=self._work, name="quorate.tooz", daemon=True)
         self._worker.start()
 
@@ -167,7 +167,7 @@ class Session:
             self.wait(deadline, lambda: time.monotonic() < deadline)
 
     def pause(self, deadline: float) -> None:
-        time.sleep(max(0.0, min(PERIOD / 4, deadline - time.monotonic())))
+        _green.sleep(max(0.0, min(PERIOD / 4, deadline - time.monotonic())))
 
     def sync(self, deadline: float) -> None:
         """Waits until local reads reflect everything that the group had committed at the time of the call."""

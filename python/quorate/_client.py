@@ -1,0 +1,523 @@
+"""Client: blocking access to a registry, with the calls that users of kazoo and zc.zk know."""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+import time
+import weakref
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, MutableMapping
+from dataclasses import dataclass
+from functools import partial
+from typing import Any, Generic, TypeVar
+
+import quorate
+
+from . import _failures, _green, _native, _properties
+
+_T = TypeVar("_T")
+_F = TypeVar("_F", bound=Callable[..., object])
+
+# After these errors a change may have been applied, so only Registry.retry() may repeat it.
+_UNKNOWN = ("unknown_outcome", "no_leader")
+_TRANSIENT = (*_UNKNOWN, "no_quorum", "would_block")
+_RETRY_PAUSE = 0.02  # seconds
+
+
+@dataclass(frozen=True, slots=True)
+class Stat:
+    """A node's metadata. The fields hold the results of the Node methods of the same names."""
+
+    version: int
+    created_ms: int
+    changed_ms: int
+    created_at: int
+    changed_at: int
+    ephemeral: bool
+
+
+def _stat(node: quorate.Node) -> Stat | None:
+    return Stat(*(getattr(node, name)() for name in Stat.__dataclass_fields__)) if node else None
+
+
+def _error(code: str, message: str) -> quorate.Error:
+    return quorate.Error(quorate.ErrorCode(code), message)
+
+
+def _names(node: quorate.Node) -> list[str]:
+    return [child.name() for child in node.children()]
+
+
+class Client:
+    """Blocking access to a group's registry. Any thread may make any call.
+
+    A call waits up to `timeout` seconds for the group, also across elections, and raises Error if it fails. A change is
+    never applied twice; after unknown_outcome it may or may not have been applied. A read sees every change that was
+    completed before it began.
+
+    Callbacks run one at a time on the dispatching thread, and may use the Client. Their exceptions are logged. Watches
+    and registrations last until close().
+    """
+
+    def __init__(self, group: str | quorate.Group, timeout: float = 15.0, **options: Any) -> None:
+        """Joins the group "TYPE.INSTANCE" with a background Coordinator of its own, or uses an existing Group.
+
+        With a name, `options` are `component` and the keywords of Coordinator.join_group(), such as `size`. The
+        constructor does not wait for the other members.
+        """
+        self.timeout = timeout
+        self._owns_coordinator = isinstance(group, str)
+        if isinstance(group, str):
+            group = self._join(group, **options)
+        elif not isinstance(group, quorate.Group):
+            raise TypeError(f"group must be a name or a Group, not {type(group).__name__}")
+        elif options:
+            raise TypeError(f"cannot set {', '.join(options)} for a group that is already joined")
+        self.group = group
+        self.registry = group.registry()
+        self._dispatcher = group._coordinator._dispatcher
+        self._kept: set[quorate.View | quorate.Presence | _Subscription[Any]] = set()
+
+    @staticmethod
+    def _join(name: str, component: str = "", **options: Any) -> quorate.Group:
+        type_, dot, instance = name.partition(".")
+        if not dot or ":" in name:
+            raise _error("bad_argument", f'invalid group name "{name}": expected TYPE.INSTANCE, such as "plant.A"')
+        coordinator = quorate.Coordinator(component=component, background=True)
+        try:
+            return coordinator.join_group(type_, instance, **options)
+        except BaseException:
+            coordinator.close()
+            raise
+
+    def close(self) -> None:
+        """Ends the watches and registrations. Also leaves the group, if the constructor joined it."""
+        while self._kept:
+            self._kept.pop().close()
+        if self._owns_coordinator:
+            self._dispatcher.close()
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    # ---- changes ----
+
+    def create(self, path: str, value: bytes | str = b"", *, sequence: bool = False, makepath: bool = False,
+               **options: Any) -> str:
+        """Creates a node and returns its path. `options` are the fields of NodeOptions, such as `ephemeral`."""
+        options = {"sequential": sequence, "make_parents": makepath, **options}
+        return self._change(partial(self.registry.create, path, value, **options)).parts[0].path
+
+    def ensure_path(self, path: str) -> None:
+        """Creates the node and its missing parents, unless the node exists."""
+        if not self._find(path):
+            with _ignoring("node_exists"):
+                self.create(path, makepath=True)
+
+    def set(self, path: str, value: bytes | str, version: int = -1) -> int:
+        """Replaces a node's data and returns its new version. A `version` other than -1 must match the node's."""
+        return self._change(partial(self.registry.set, path, value, version)).parts[0].version
+
+    def delete(self, path: str, version: int = -1, recursive: bool = False) -> None:
+        """Removes a node. With `recursive`, first removes its descendants, which is not atomic."""
+        if not recursive:
+            self._change(partial(self.registry.remove, path, version))
+            return
+        if version != -1:
+            self.commit(quorate.Transaction().check(path, version))
+        self._sync()
+        self._dispatcher.check_can_wait()
+        quorate.remove_all(self.registry, path).wait(self.timeout)
+
+    def commit(self, transaction: quorate.Transaction) -> list[quorate.PartDone]:
+        """Applies all of the transaction's operations and returns their results, or applies none and raises Error."""
+        return self._change(partial(self.registry.commit, transaction)).parts
+
+    # ---- reads ----
+
+    def exists(self, path: str, watch: Callable[[quorate.Node], object] | None = None) -> Stat | None:
+        """Returns the node's metadata, or None. `watch` is called once, when the node is created, set or removed."""
+        return self._watch_once(path, _stat, _stat(self._find(path)), watch)
+
+    def get(self, path: str, watch: Callable[[quorate.Node], object] | None = None) -> tuple[bytes, Stat]:
+        """Returns the node's data and metadata. `watch` is called once, when the node is set or removed."""
+        node = self._existing(path)
+        stat = self._watch_once(path, _stat, _stat(node), watch)
+        assert stat
+        return node.data(), stat
+
+    def get_children(self, path: str, watch: Callable[[quorate.Node], object] | None = None) -> list[str]:
+        """Returns the children's sorted names. `watch` is called once, when they change or the node is removed."""
+        names = _names(self._existing(path))
+        self._watch_once(path, lambda node: (bool(node), _names(node)), (True, list(names)), watch)
+        return names
+
+    # ---- watches ----
+
+    @property
+    def state(self) -> quorate.Session:
+        """The state of the session: connected, suspended or lost."""
+        return self.registry.session()
+
+    def add_listener(self, listener: Callable[[quorate.Session], object]) -> None:
+        """Calls `listener` with the state of the session, unless that is `lost`, and then with each new state."""
+        _check_callback(listener)
+        jobs = self._dispatcher.jobs
+        self._kept.add(self.registry.watch_session(lambda state: jobs.append(partial(listener, state))))
+
+    def DataWatch(self, path: str) -> Callable[[_F], _F]:
+        """Returns a decorator that calls function(data, stat) now and after each change, until it returns False.
+
+        Both arguments are None while the node does not exist.
+        """
+
+        def read() -> tuple[bytes | None, Stat | None]:
+            node = self.registry.find(path)
+            return node.data() if node else None, _stat(node)
+
+        return lambda function: self._subscribe(path, read, function, lambda value: function(*value))
+
+    def ChildrenWatch(self, path: str) -> Callable[[_F], _F]:
+        """Returns a decorator that calls function(names) now and after each change, until it returns False."""
+
+        def read() -> list[str]:
+            return _names(self.registry.find(path))
+
+        return lambda function: self._subscribe(path, read, function, lambda names: function(list(names)))
+
+    def Lock(self, path: str, name: str = "", **options: Any) -> quorate.Lock:
+        """Returns a Lock for use in a `with` statement. `options` are the fields of LockOptions."""
+        return quorate.Lock(self.registry, path, name=name, **options)
+
+    # ---- services ----
+
+    def register_server(self, path: str, address: tuple[str, int] | str, /, **properties: Any) -> quorate.Presence:
+        """Registers a server as quorate.register_server() does, and waits until its node exists.
+
+        Raises node_exists if another member still occupies the address after `timeout`. Closing the returned Presence
+        ends the registration.
+        """
+        self._sync()
+        self._dispatcher.check_can_wait()
+        reports: list[quorate.PartDone] = []
+        is_waiting = True
+
+        def receive(report: quorate.PartDone) -> None:
+            if is_waiting:
+                reports.append(report)
+            else:
+                _failures.or_log(None, "Client.register_server()")(report)
+
+        def is_decided() -> bool:
+            error = reports[-1].error if reports else None
+            return presence.exists() or bool(error and error.code not in ("node_exists", *_TRANSIENT))
+
+        presence = quorate.register_server(self.registry, path, address, properties, receive)
+        try:
+            self._dispatcher.until(is_decided, self.timeout)
+            if not presence.exists():
+                raise reports and reports[-1].error or self._timed_out()
+        except BaseException:
+            presence.close()
+            raise
+        is_waiting = False
+        self._kept.add(presence)
+        return presence
+
+    def children(self, path: str) -> Children:
+        """Returns the live names of the node's children. `path` may contain symbolic links."""
+        return Children(self, path)
+
+    def properties(self, path: str) -> Properties:
+        """Returns the node's live properties. `path` may contain symbolic links."""
+        return Properties(self, path)
+
+    def resolve(self, path: str) -> str:
+        """Follows the symbolic links in `path`, and returns the path of the node. Raises no_node if there is none."""
+        self.registry.find(path)  # raises bad_argument for an invalid path
+        self._sync()
+        if not (target := quorate.resolve(self.registry, path)):
+            raise _error("no_node", f"{path}: there is no such node")
+        return target
+
+    def walk(self, path: str = "/") -> Iterator[str]:
+        """Yields `path` and the paths of all its descendants, parents first."""
+
+        def below(path: str, node: quorate.Node) -> Iterator[str]:
+            yield path
+            for child in node.children():
+                yield from below(f"{path.rstrip('/')}/{child.name()}", child)
+
+        return below(path, self._existing(path))
+
+    # ---- implementation ----
+
+    def _timed_out(self) -> quorate.Error:
+        if self.group.has_quorum():
+            return _error("timeout", f"group {self.group.name()} did not respond within {self.timeout} s")
+        return _error("no_quorum", f"group {self.group.name()} had no quorum within {self.timeout} s: a majority of "
+                                   f"its {self.group.spec().size} members must be running and reach each other")
+
+    def _await_quorum(self, deadline: float) -> bool:
+        """Returns whether the member has a session and a quorum by `deadline`. It works inside a handler too."""
+        while self.state != "connected":
+            if problem := self.registry.problem() or self.group._outcomes.refusal:
+                raise problem
+            if not self.group._coordinator.get_group(*self.group.name().split(".")):
+                raise _error("left", f"this member has left {self.group.name()}")
+            if time.monotonic() >= deadline:
+                return False
+            _green.sleep(_RETRY_PAUSE / 4)
+        return True
+
+    def _change(self, submit: Callable[[], quorate.Request], is_idempotent: bool = False) -> quorate.RequestDone:
+        """Submits a request until it has a definite outcome or `timeout` has passed."""
+        deadline = time.monotonic() + self.timeout
+        unknown = 0  # the id of an attempt that may have been applied, or 0
+        while self._await_quorum(deadline):
+            request = 0
+            try:
+                request = self.registry.retry(unknown) if unknown else submit()
+                return self.group.wait(request)
+            except quorate.Error as error:
+                if unknown and error.code == "too_late":  # the group no longer knows that attempt
+                    break
+                if error.code not in _TRANSIENT:
+                    raise
+                if error.code in _UNKNOWN and not is_idempotent:
+                    unknown = unknown or request
+            if time.monotonic() >= deadline:
+                break
+            _green.sleep(_RETRY_PAUSE)
+        if unknown:
+            raise _error("unknown_outcome", "the change may or may not have been applied: read the registry to check")
+        raise self._timed_out()
+
+    def _sync(self) -> None:
+        self._change(self.group.sync, is_idempotent=True)
+
+    def _find(self, path: str) -> quorate.Node:
+        self.registry.find(path)  # rejects an invalid path without waiting for the group
+        self._sync()
+        return self.registry.find(path)
+
+    def _existing(self, path: str) -> quorate.Node:
+        if not (node := self._find(path)):
+            raise _error("no_node", f"{path}: there is no such node")
+        return node
+
+    def _watch_once(self, path: str, read: Callable[[quorate.Node], _T], value: _T,
+                    function: Callable[[quorate.Node], object] | None) -> _T:
+        """Calls `function`, if any, when read(node) first differs from `value`. Returns `value`."""
+
+        def notify(_: object) -> bool:
+            subscription.close()
+            assert function
+            function(self.registry.find(path))
+            return False
+
+        if function is not None:
+            _check_callback(function)
+            subscription = _Subscription(self, path, lambda: read(self.registry.find(path)), value, notify)
+            subscription.start()
+        return value
+
+    def _subscribe(self, path: str, read: Callable[[], _T], function: _F, notify: Callable[[_T], object]) -> _F:
+        _check_callback(function)
+        self._find(path)
+        value = read()
+        if notify(value) is not False:
+            _Subscription(self, path, read, value, notify).start()
+        return function
+
+
+def _check_callback(function: object) -> None:
+    if not callable(function) or inspect.iscoroutinefunction(function):
+        raise TypeError(f"a callback must be a regular function, not {function!r}")
+
+
+@contextlib.contextmanager
+def _ignoring(code: str) -> Iterator[None]:
+    try:
+        yield
+    except quorate.Error as error:
+        if error.code != code:
+            raise
+
+
+class _Subscription(Generic[_T]):
+    """Calls notify(value) whenever the result of read() changes, until `notify` returns False.
+
+    It runs as a job of the Dispatcher, not as a handler, so that `notify` may wait and sees its own changes.
+    """
+
+    def __init__(self, client: Client, path: str, read: Callable[[], _T], value: _T,
+                 notify: Callable[[_T], object], follows_links: bool = False) -> None:
+        self._follows_links = follows_links
+        self._client, self._path, self._read, self._value, self._notify = client, path, read, value, notify
+        self._views: dict[str, quorate.View] = {}
+        self._is_due = self._is_closed = False
+
+    def start(self) -> None:
+        self._client._kept.add(self)
+        self._views["node"] = self._client.registry.watch(self._path, self._schedule)
+
+    def close(self) -> None:
+        self._is_closed = True
+        self._client._kept.discard(self)
+        while self._views:
+            self._views.popitem()[1].close()
+
+    def _schedule(self, _: object) -> None:
+        if not self._is_due:
+            self._is_due = True
+            self._client._dispatcher.jobs.append(self._check)
+
+    def _check(self) -> None:
+        self._is_due = False
+        if self._is_closed:
+            return
+        if self._follows_links:
+            self._follow_links()
+        if (value := self._read()) != self._value:
+            self._value = value
+            if self._notify(value) is False:
+                self.close()
+
+    def _follow_links(self) -> None:
+        """Watches the whole registry while the value may depend on other nodes, because views do not follow links."""
+        registry = self._client.registry
+        node = registry.find(self._path)
+        if node and _properties.LINK.encode() not in node.data():
+            if view := self._views.pop("tree", None):
+                view.close()
+        elif "tree" not in self._views:
+            self._views["tree"] = registry.watch_tree("/", self._schedule)
+
+
+_LiveT = TypeVar("_LiveT", bound="_Live")
+
+
+class _Live:
+    """A value that is read from the local registry at each access. It is empty while its node is missing."""
+
+    def __init__(self, client: Client, path: str) -> None:
+        self._client, self.path = client, path
+        # The local copy advances in dispatch(), and only a watched change triggers a dispatch at once.
+        view = client.registry.watch(client.resolve(path), lambda _: None)
+        weakref.finalize(self, client._dispatcher.jobs.append, view.close)
+
+    def _state(self) -> object:
+        """Returns a value that changes whenever this object's content does."""
+        raise NotImplementedError
+
+    def __call__(self: _LiveT, function: Callable[[_LiveT], object]) -> _LiveT:
+        """Calls function(self) now and after each change, until it returns False. Returns this object."""
+        _check_callback(function)
+        state = self._state()
+        if function(self) is not False:
+            _Subscription(self._client, self.path, self._state, state, lambda _: function(self), True).start()
+        return self
+
+
+class Children(_Live, Collection[str]):
+    """The live, sorted names of a node's children (see Client.children()). It can decorate a callback."""
+
+    def _state(self) -> list[str]:
+        target = quorate.resolve(self._client.registry, self.path)
+        return _names(self._client.registry.find(target)) if target else []
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._state())
+
+    def __len__(self) -> int:
+        return len(self._state())
+
+    def __contains__(self, name: object) -> bool:
+        return name in self._state()
+
+    def __repr__(self) -> str:
+        return f"<quorate.Children of {self.path}>"
+
+
+class Properties(_Live, MutableMapping[str, Any]):
+    """A node's live properties, with their JSON types (see Client.properties()). It can decorate a callback.
+
+    Each change is atomic, and blocks until it is committed. Modifying a nested list or dict changes only a copy.
+    """
+
+    def copy(self) -> dict[str, Any]:
+        """Returns the properties as they are now."""
+        return _properties.resolved(self._client.registry, self.path)
+
+    def _state(self) -> str:
+        return _properties.to_json(self.copy())  # unlike ==, JSON text distinguishes 1 from true
+
+    def __getitem__(self, name: str) -> Any:
+        return self.copy()[name]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self.copy())
+
+    def __len__(self) -> int:
+        return len(self.copy())
+
+    # The inherited versions read once for each name, and would fail if a name disappeared in between.
+    def items(self) -> Any:
+        """Returns the names and values as they are now."""
+        return self.copy().items()
+
+    def values(self) -> Any:
+        """Returns the values as they are now."""
+        return self.copy().values()
+
+    def __repr__(self) -> str:
+        return f"<quorate.Properties of {self.path}>"
+
+    def __setitem__(self, name: str, value: Any) -> None:
+        self.update({name: value})
+
+    def __delitem__(self, name: str) -> None:
+        def remove(stored: dict[str, Any]) -> dict[str, Any]:
+            rest = {each: value for each, value in stored.items() if each not in (name, name + _properties.LINK)}
+            if len(rest) == len(stored):
+                raise KeyError(name)
+            return rest
+
+        self._edit(remove)
+
+    def update(self, data: Mapping[str, Any] | Iterable[tuple[str, Any]] = (), /,  # type: ignore[override]
+               **values: Any) -> None:
+        """Sets the given properties and keeps the others, including those that another member sets concurrently."""
+        given = dict(data, **values)
+        self._edit(lambda stored: stored | given)
+
+    def set(self, data: Mapping[str, Any] | Iterable[tuple[str, Any]] = (), /, **values: Any) -> None:
+        """Replaces all properties."""
+        self._client.set(self._client.resolve(self.path), _properties.encode(dict(data, **values)))
+
+    def clear(self) -> None:
+        """Removes all properties."""
+        self.set()
+
+    def _edit(self, edit: Callable[[dict[str, Any]], dict[str, Any]]) -> None:
+        client = self._client
+        deadline = time.monotonic() + client.timeout
+        while time.monotonic() < deadline:
+            target = client.resolve(self.path)
+            node = client.registry.find(target)
+            stored = _properties.parse(node.data() or b"{}")
+            if stored is None:
+                raise _error("bad_argument", f"{target}: the data is not a JSON object: use set() to replace it")
+            try:
+                client.set(target, _properties.encode(edit(stored)), node.version())
+                return
+            except quorate.Error as error:
+                # A view's handler keeps reading the state that it was called for, so another attempt would fail too.
+                is_stale = _native.is_in_handler(client.group) and client.registry.find(target) == node
+                if error.code not in ("bad_version", "rolled_back") or is_stale:
+                    raise
+        raise _error("timeout", f"{self.path}: other members kept changing the node for {client.timeout} s")

@@ -1,0 +1,308 @@
+"""Decides who dispatches a Coordinator's events: the program, a background thread, or a caller that waits."""
+
+from __future__ import annotations
+
+import _thread
+import contextlib
+import math
+import os
+import threading
+import time
+import warnings
+import weakref
+from collections import deque
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, TypeVar
+
+import quorate
+
+from . import _exit, _failures, _green, _native
+
+if TYPE_CHECKING:
+    from ._asyncio import Waiters
+
+_T = TypeVar("_T")
+
+# The longest single sleep, in seconds. It bounds the time to notice that another thread has closed the Coordinator.
+LONGEST_SLEEP = 0.1
+# The polling interval, in seconds, for waits that the Coordinator's descriptor cannot signal.
+SHORT_SLEEP = 0.005
+# How long the background thread pauses after join_group(), in seconds, so that the caller can set its handlers.
+_PAUSE_AFTER_JOIN = 0.05
+# How long close() waits for outstanding registry writes, in seconds.
+_LAST_WRITES = 1.0
+
+
+class Dispatcher:
+    """The dispatching of one Coordinator. Any thread may call its methods."""
+
+    def __init__(self, coordinator: quorate.Coordinator) -> None:
+        self.coordinator = coordinator
+        self.longest_sleep = LONGEST_SLEEP
+        self.descriptor = -1  # the Coordinator's descriptor, once it has joined a group
+        self.pulled: dict[str, quorate.Group] = {}  # the groups that use pull_events()
+        # Set by each dispatch, and cleared by the check for undispatched events.
+        self.is_attended = False
+        # Called after each dispatch, on the dispatching thread. They only wake up waiters.
+        self.listeners: set[Callable[[], object]] = set()
+        # Run in order after the current dispatch. Unlike a handler, a job may wait and sees the current registry.
+        self.jobs: deque[Callable[[], object]] = deque()
+        self.forever_tasks = 0  # the number of running dispatch_forever() calls
+        self.waiters: dict[object, Waiters] = {}  # keyed by event loop
+        self._runs_jobs = _thread.allocate_lock()
+        self._wants_thread = False
+        self._thread: threading.Thread | None = None
+        self._paused_until = 0.0
+
+    def has_ended(self) -> bool:
+        return bool(_native.has_ended(self.coordinator))
+
+    def check_can_wait(self) -> None:
+        """Raises Error if the Coordinator is closed, or if the caller is one of its handlers."""
+        if self.has_ended():
+            self.coordinator.descriptor()  # raises the error that names the cause
+        if _native.is_in_handler(self.coordinator):
+            raise quorate.Error(quorate.ErrorCode.bad_argument,
+                                "cannot wait inside a handler: it would block event dispatch")
+        self._paused_until = 0.0
+
+    def dispatch(self, timeout: float = 0.0, max_events: int | None = None, until_woken: bool = False) -> int:
+        """Implements Coordinator.dispatch(). With `until_woken`, any wake-up ends the wait, even without a handler."""
+        until_woken = until_woken or bool(self.pulled)
+        if timeout and _green.is_active():
+            return self._dispatch_cooperatively(timeout, max_events, until_woken)
+        try:
+            handled: int = _native.dispatch(self.coordinator, timeout, max_events, self.longest_sleep, until_woken)
+            return handled
+        finally:
+            self.is_attended = True
+            if self.listeners or self.jobs:
+                self.after_dispatch()
+
+    def _dispatch_cooperatively(self, timeout: float, max_events: int | None, until_woken: bool) -> int:
+        deadline = time.monotonic() + timeout
+        is_last = max_events == 0 or _native.is_in_handler(self.coordinator)
+        _green.sleep(0)  # a steady stream of events must not starve the other greenlets
+        while not (handled := self.dispatch(0.0, max_events)) and not is_last and not self.has_ended():
+            if not (left := deadline - time.monotonic()) > 0:
+                break
+            readable = _green.wait_readable([self.coordinator.descriptor()], min(left, self.longest_sleep))
+            if self.has_ended():
+                break
+            is_last = bool(readable) and until_woken
+        return handled
+
+    def notify(self) -> None:
+        for listener in list(self.listeners):
+            listener()
+
+    def after_dispatch(self) -> None:
+        self.notify()
+        while self.jobs and not _native.is_in_handler(self.coordinator) and self._runs_jobs.acquire(False):
+            try:
+                with self.logging_exceptions():
+                    if self.jobs and not self.has_ended():
+                        self.jobs.popleft()()
+                    elif self.jobs:
+                        self.jobs.clear()
+            finally:
+                self._runs_jobs.release()
+
+    @contextlib.contextmanager
+    def logging_exceptions(self) -> Iterator[None]:
+        """Logs the exception of a handler that has no caller to receive it."""
+        try:
+            yield
+        except Exception as error:
+            if not (self.has_ended() and isinstance(error, (quorate.Error, OSError))):
+                _failures.logger().exception("a handler raised an exception")
+
+    @contextlib.contextmanager
+    def listening(self, listener: Callable[[], object]) -> Iterator[None]:
+        self.listeners.add(listener)
+        try:
+            yield
+        finally:
+            self.listeners.discard(listener)
+
+    def until(self, condition: Callable[[], object], timeout: float = math.inf) -> bool:
+        """Blocks until `condition` is true, and dispatches unless the background thread does. False on timeout."""
+        deadline = time.monotonic() + timeout
+        dispatched = threading.Event()
+        with self.listening(dispatched.set):
+            while not condition():
+                self.check_can_wait()
+                left = max(0.0, deadline - time.monotonic())
+                if self._thread in (None, threading.current_thread()):
+                    # Sleep only briefly, because another thread may dispatch the event that makes the condition true.
+                    self.dispatch(min(left, SHORT_SLEEP), until_woken=True)
+                elif _green.is_active():
+                    _green.sleep(min(left, SHORT_SLEEP))
+                else:
+                    dispatched.wait(min(left, LONGEST_SLEEP))
+                    dispatched.clear()
+                if left <= 0:
+                    return bool(condition())
+        return True
+
+    async def until_async(self, condition: Callable[[], _T | None]) -> _T:
+        """Like until(), for an asyncio task. Returns the condition's value."""
+        from ._asyncio import until  # imported lazily: asyncio is slow to import, and most programs do not need it
+
+        return await until(self, condition)
+
+    # ---- the background thread ----
+
+    def has_owner(self) -> bool:
+        """Returns whether the background thread or dispatch_forever() dispatches, so that a waiter need not."""
+        return self._thread is not None or self.forever_tasks > 0
+
+    def start_thread(self) -> None:
+        """Starts the background thread, or defers that until the first group has been joined."""
+        self._wants_thread = True
+        if self.descriptor >= 0 and not self._thread:
+            thread = self._thread = threading.Thread(target=self._run, name="quorate.dispatch", daemon=True)
+            try:
+                thread.start()
+            except BaseException:
+                self._thread = None
+                raise
+
+    @contextlib.contextmanager
+    def joining(self) -> Iterator[None]:
+        """Surrounds the joining of a group."""
+        _green.is_active()  # C++ must know of greenlets before any handler runs
+        self._paused_until = math.inf
+        try:
+            yield
+            self.descriptor = self.coordinator.descriptor()
+        finally:
+            self._paused_until = time.monotonic() + _PAUSE_AFTER_JOIN if self._wants_thread else 0.0
+        if self._wants_thread:
+            self.start_thread()
+
+    def _run(self) -> None:
+        try:
+            while not self.has_ended():
+                with self.logging_exceptions():
+                    self._run_once()
+        except SystemExit:
+            if not self.has_ended():
+                _failures.logger().error("a handler called sys.exit(), which ends only the background thread")
+        finally:
+            self._thread = None
+
+    def _run_once(self) -> None:
+        _green.wait_readable([self.descriptor], self.longest_sleep)
+        # The descriptor stays readable during the pause, and until the program pulls the events of a pulled group.
+        if time.monotonic() < self._paused_until or (not self.dispatch() and self.pulled):
+            _green.sleep(SHORT_SLEEP)
+
+    # ---- closing ----
+
+    def finish_writes(self) -> None:
+        deadline = time.monotonic() + _LAST_WRITES
+        with contextlib.suppress(quorate.Error):  # the Coordinator is closed, or the caller is an actuator
+            for group in list(self.coordinator._groups.values()):
+                group._outcomes.finish_writes(group, deadline)
+
+    def close(self) -> None:
+        thread = None if self.has_ended() or _native.is_in_handler(self.coordinator) else self._thread
+        try:
+            self.finish_writes()
+        finally:
+            _native.close(self.coordinator)
+            self.notify()
+        # The thread needs at most LONGEST_SLEEP, unless a job waits for the caller. A greenlet is not joined, because
+        # the caller may be a signal handler in the hub, which cannot wait.
+        if thread and thread.is_alive() and thread is not threading.current_thread() and not _green.is_active():
+            thread.join(10 * LONGEST_SLEEP)
+
+
+class _Watchdog:
+    """Warns once for each Coordinator whose events wait without being dispatched."""
+
+    _PERIOD = 1.0
+    # The number of consecutive checks that must find the events waiting. A program that has dispatched before is more
+    # likely to be busy than to have forgotten.
+    _CHECKS_AT_START = 3
+    _CHECKS_LATER = 10
+
+    def __init__(self) -> None:
+        self.dispatchers: weakref.WeakValueDictionary[int, Dispatcher] = weakref.WeakValueDictionary()
+        self._checks_left: weakref.WeakKeyDictionary[Dispatcher, int] = weakref.WeakKeyDictionary()
+        self._is_running = False
+
+    def add(self, dispatcher: Dispatcher) -> None:
+        self.dispatchers[id(dispatcher)] = dispatcher
+        self._checks_left[dispatcher] = self._CHECKS_AT_START
+        if not self._is_running:
+            self._is_running = True
+            try:
+                # Not a threading.Thread: some programs join every thread in threading.enumerate().
+                _thread.start_new_thread(self._run, ())
+            except RuntimeError:  # the interpreter is exiting, or the process has no threads left
+                self._is_running = False
+
+    def _run(self) -> None:
+        while True:
+            _green.sleep(self._PERIOD)
+            for reference in self._checks_left.keyrefs():
+                self._check(reference())
+            if not self._checks_left:
+                self._is_running = False
+                return
+
+    def _check(self, dispatcher: Dispatcher | None) -> None:
+        if not dispatcher:
+            return
+        if dispatcher.has_ended():
+            del self._checks_left[dispatcher]
+        elif dispatcher.is_attended:
+            dispatcher.is_attended = False
+            self._checks_left[dispatcher] = self._CHECKS_LATER
+        elif self._has_events(dispatcher):
+            self._checks_left[dispatcher] -= 1
+            if not self._checks_left[dispatcher]:
+                del self._checks_left[dispatcher]
+                self._warn(", ".join(dispatcher.coordinator._groups))
+
+    @staticmethod
+    def _has_events(dispatcher: Dispatcher) -> bool:
+        with contextlib.suppress(OSError):  # the Coordinator has just been closed
+            return dispatcher.descriptor >= 0 and bool(_green.wait_readable([dispatcher.descriptor], 0))
+        return False
+
+    @staticmethod
+    def _warn(groups: str) -> None:
+        message = (f"events of {groups} are waiting, but the program does not dispatch them, so handlers, watches, "
+                   "locks and registrations make no progress: call dispatch() regularly, or use "
+                   "Coordinator(background=True)")
+        try:
+            warnings.warn_explicit(message, RuntimeWarning, "quorate", 0, "quorate")
+        except RuntimeWarning:  # warnings are errors, but this thread has no caller to receive one
+            _failures.logger().error("%s", message)
+
+
+_watchdog = _Watchdog()
+
+
+def supervise(dispatcher: Dispatcher) -> None:
+    """Subjects a new Coordinator to the check for undispatched events, and to the closing at exit."""
+    _exit.arm()
+    _watchdog.add(dispatcher)
+
+
+def _finish_all_writes() -> None:
+    for reference in _watchdog.dispatchers.valuerefs():
+        if dispatcher := reference():
+            dispatcher.finish_writes()
+
+
+def _reset_in_child() -> None:
+    global _watchdog
+    _watchdog = _Watchdog()
+
+
+_exit.register(_finish_all_writes)
+os.register_at_fork(after_in_child=_reset_in_child)

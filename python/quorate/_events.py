@@ -1,0 +1,127 @@
+"""The events of one group, for next_event() and `async for`."""
+
+from __future__ import annotations
+
+import contextlib
+from collections import deque
+from collections.abc import AsyncIterator, Callable
+from functools import partial
+
+import quorate
+
+from . import _native
+from ._dispatcher import LONGEST_SLEEP
+
+# The number of events that are taken in a row before other asyncio tasks may run.
+_BATCH = 256
+
+
+class VoteResults:
+    """Hides a side effect of Request.result(), for which every vote request has a result callback in C++.
+
+    A callback makes C++ set VoteResult.request, and report a failed request as a VoteResult too. Neither is visible
+    unless the program itself passed a callback. C++ holds references to this object, so it must not refer to the Group.
+    """
+
+    def __init__(self) -> None:
+        self._hidden = 0  # the request of the event that is being delivered, if the program passed no callback
+
+    def callback(self, results: list[quorate.VoteResult],
+                 on_result: Callable[[quorate.VoteResult], object] | None) -> Callable[[quorate.VoteResult], object]:
+        """Returns the result callback for one request. It appends the result to `results`, and calls `on_result`."""
+
+        def receive(result: quorate.VoteResult) -> object:
+            results.append(result)
+            self._hidden = 0 if on_result else result.request
+            return on_result(result) if on_result else None
+
+        return receive
+
+    def filtering(self, handler: Callable[[quorate.VoteResult], object]) -> Callable[[quorate.VoteResult], object]:
+        return lambda result: self.is_visible(result) and handler(result)
+
+    def is_visible(self, result: quorate.VoteResult) -> bool:
+        """Restores `result` to what the program expects. Returns False if the program expects no event at all."""
+        if result.request != self._hidden or not result.request:
+            return True
+        result.request = 0
+        return not result.error
+
+
+class Events:
+    """The events of `group`, including those that were buffered while asyncio tasks waited for something else."""
+
+    def __init__(self, group: quorate.Group, take: Callable[[], quorate.Event | None], capacity: int) -> None:
+        self.votes = VoteResults()
+        self.received_left = False
+        self._group, self._take_from_cpp = group, take
+        self._dispatcher = group._coordinator._dispatcher
+        self._capacity = capacity
+        self._buffered: deque[quorate.Event] = deque()
+        self._wake_ups: set[Callable[[], object]] = set()
+        self._in_a_row = 0
+
+    def next(self) -> quorate.Event | None:
+        return self._buffered.popleft() if self._buffered else self._take()
+
+    def _take(self) -> quorate.Event | None:
+        dispatcher = self._dispatcher
+        try:
+            while True:
+                event = self._take_from_cpp()
+                if isinstance(event, quorate.Left):
+                    self._group._outcomes.departures += 1
+                if not isinstance(event, quorate.VoteResult) or self.votes.is_visible(event):
+                    return event
+        finally:
+            dispatcher.is_attended = True
+            if dispatcher.listeners or dispatcher.jobs:
+                dispatcher.after_dispatch()
+
+    def buffer(self) -> None:
+        """Moves some events from C++ into the buffer, which runs their callbacks. A full buffer reports EventsLost."""
+        for _ in range(_BATCH):
+            if not (event := self._take()):
+                break
+            if len(self._buffered) < self._capacity or isinstance(event, (quorate.Left, quorate.EventsLost)):
+                self._buffered.append(event)
+            elif isinstance(last := self._buffered[-1], quorate.EventsLost):
+                last.count += 1
+            else:
+                self._buffered.append(quorate.EventsLost(1))
+        for wake_up in list(self._wake_ups) if self._buffered else ():
+            with contextlib.suppress(RuntimeError):  # the loop was closed while a task was waiting
+                wake_up()
+
+    # This is not an async generator, because cancelling one wait (on a timeout, for example) would end a generator
+    # permanently.
+    def __aiter__(self) -> AsyncIterator[quorate.Event]:
+        return self
+
+    async def __anext__(self) -> quorate.Event:
+        group = self._group
+        while not _native.has_ended(group) and not self.received_left:
+            if self._in_a_row == 0:
+                _native.deliver_log(group)
+            self._in_a_row += 1
+            if self._in_a_row < _BATCH and (event := self.next()):
+                self.received_left = isinstance(event, quorate.Left)
+                return event
+            self._in_a_row = 0
+            await self._wait()
+        raise StopAsyncIteration
+
+    async def _wait(self) -> None:
+        import asyncio
+
+        from ._asyncio import readable
+
+        if self._buffered:
+            return await asyncio.sleep(0)
+        woken = asyncio.Event()
+        wake_up = partial(asyncio.get_running_loop().call_soon_threadsafe, woken.set)
+        self._wake_ups.add(wake_up)
+        try:
+            await readable(self._group.descriptor(), LONGEST_SLEEP, woken)
+        finally:
+            self._wake_ups.discard(wake_up)

@@ -1,0 +1,79 @@
+"""Closes the Coordinators at exit, after all of the program's own exit functions have had the chance to use them."""
+
+import atexit
+import contextlib
+import os
+import sys
+import threading
+from collections.abc import Callable
+
+from . import _native
+
+_steps: list[Callable[[], None]] = [_native.close_all]
+_armed_process = _armed_worker = 0  # process ids
+
+
+def register(step: Callable[[], None]) -> None:
+    """Runs `step` after all atexit functions, but before the steps that were registered earlier."""
+    _steps.append(step)
+
+
+def arm() -> None:
+    """Makes sure that the steps run when this process exits. A child process may have lost its parent's arrangement."""
+    global _armed_process
+    if _armed_process != os.getpid():
+        _armed_process = os.getpid()
+        atexit.register(_AfterAtexit())
+    if _skips_atexit():
+        _arm_in_worker()
+
+
+def _run_steps() -> None:
+    with contextlib.ExitStack() as steps:  # runs them in reverse order, even if one raises an exception
+        for step in _steps:
+            steps.callback(step)
+        _steps.clear()
+
+
+class _AfterAtexit:
+    """atexit cannot order a function after those registered earlier, but releases its functions after it has called all
+    of them. The interpreter is still intact at that point."""
+
+    _was_called = False
+
+    def __call__(self) -> None:
+        self._was_called = True
+
+    def __del__(self) -> None:
+        if self._was_called:  # multiprocessing also releases the functions, uncalled, in a new child
+            _run_steps()
+
+
+def _skips_atexit() -> bool:
+    """Returns whether this is a forked child of multiprocessing, which before Python 3.13 ends with os._exit()."""
+    multiprocessing = sys.modules.get("multiprocessing")
+    if sys.version_info >= (3, 13) or not multiprocessing or not multiprocessing.parent_process():
+        return False
+    return bool(multiprocessing.get_start_method(allow_none=True) != "spawn")
+
+
+def _arm_in_worker() -> None:
+    global _armed_worker
+    if _armed_worker == os.getpid():
+        return
+    _armed_worker = os.getpid()
+    # The child calls its finalizers when its target has returned, and then joins its threads.
+    start = threading.Thread(target=_run_steps_after_threads, name="quorate.exit", daemon=False).start
+    util = sys.modules["multiprocessing.util"]
+    if util.is_exiting():
+        start()
+    else:
+        util.Finalize(None, start, exitpriority=0)
+
+
+def _run_steps_after_threads() -> None:
+    me = threading.current_thread()
+    threading.main_thread().join()
+    while busy := [each for each in threading.enumerate() if each.is_alive() and not each.daemon and each is not me]:
+        busy[0].join()
+    _run_steps()

@@ -1,0 +1,143 @@
+"""Logs the failures that the program does not receive, to the logger "quorate"."""
+
+from __future__ import annotations
+
+import os
+import time
+import weakref
+from collections import deque
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+import quorate
+
+from . import _exit, _green, _native
+
+if TYPE_CHECKING:
+    import logging
+
+# Each source logs at most _BURST failures in _PERIOD seconds, because a control loop may fail in every cycle.
+_BURST = 20
+_PERIOD = 10.0
+_periods: dict[str, tuple[float, int]] = {}  # for each source: the end of its period, and its failures in that period
+
+
+def logger() -> logging.Logger:
+    import logging  # imported lazily, to keep `import quorate` fast
+
+    return logging.getLogger("quorate")
+
+
+def log(source: str, problem: object) -> None:
+    now = time.monotonic()
+    end, count = _periods.get(source, (now, 0))
+    if now >= end:
+        end, count = now + _PERIOD, 0
+    _periods[source] = end, count + 1
+    if count < _BURST:
+        logger().warning("%s failed: %s", source, problem)
+    elif count == _BURST:
+        logger().warning("%s keeps failing: its failures are not logged for %.0f s", source, end - now)
+
+
+def or_log(handler: Callable[[Any], object] | None, source: str) -> Callable[[Any], object]:
+    """Returns `handler`, or for None a handler that logs an Error, or the error of an outcome."""
+
+    def log_failure(outcome: Any) -> None:
+        if error := outcome if isinstance(outcome, quorate.Error) else outcome.error:
+            log(source, error)
+
+    return log_failure if handler is None else handler
+
+
+class Unread:
+    """A failure that the program may still read. It is logged when this object is released, unless it is cancelled."""
+
+    def __init__(self, source: str, error: quorate.Error) -> None:
+        self._source, self._error, self._process = source, error, os.getpid()
+        _unread[id(self)] = self
+
+    def cancel(self) -> None:
+        self._process = 0
+
+    def log(self) -> None:
+        if self._process and self._process == os.getpid():  # a forked child does not repeat its parent's failures
+            self.cancel()
+            log(self._source, self._error)
+
+    def __del__(self) -> None:
+        self.log()
+
+
+_unread: weakref.WeakValueDictionary[int, Unread] = weakref.WeakValueDictionary()
+
+
+def _log_unread() -> None:
+    for reference in _unread.valuerefs():
+        if unread := reference():
+            unread.log()
+
+
+_exit.register(_log_unread)
+
+
+class Outcomes:
+    """Tracks the outcomes of one group's requests that have no callback, and decides which are logged.
+
+    C++ holds references to this object, which the garbage collector cannot see, so it must not refer to the Group.
+    """
+
+    def __init__(self, group_name: str, capacity: int) -> None:
+        self._group_name = group_name
+        self.has_handler = False  # whether on_request_done() is set
+        self.are_pulled = False
+        self.departures = 0  # the number of Left events, which complete leave_group()
+        self.refusal: quorate.Error | None = None  # set if the group refused this member, and no handler was set
+        # The function name and id of the latest registry writes that have no callback.
+        self._writes: deque[tuple[str, int]] = deque(maxlen=capacity)
+
+    def source(self, function: str) -> str:
+        return f"{self._group_name}: {function}()"
+
+    def on_left(self, handler: Callable[[quorate.Left], object] | None, event: quorate.Left) -> object:
+        """Counts the Left event, and passes it to the program's handler."""
+        self.departures += 1
+        return handler(event) if handler else None
+
+    def on_refused(self, refused: quorate.Refused) -> None:
+        """The default handler of the Refused event."""
+        self.refusal = quorate.Error(quorate.ErrorCode.refused, refused.reason)
+        log(self.source("join_group"), self.refusal)
+
+    def unread(self, function: str, error: quorate.Error) -> Unread | None:
+        """Returns the report for a failed request that has no callback, or None if it needs none."""
+        # A majority often decides before the last vote arrives.
+        is_routine = function == "Group.send_vote" and error.code == "too_late"
+        return None if self.has_handler or self.are_pulled or is_routine else Unread(self.source(function), error)
+
+    def track(self, function: str, done: object, request: quorate.Request) -> quorate.Request:
+        """Records a registry write for finish_writes(), unless it has the callback `done`. Returns `request`."""
+        if done is None:
+            self._writes.append((function, int(request)))
+        return request
+
+    def finish_writes(self, group: quorate.Group, deadline: float) -> None:
+        """Logs the writes whose failure has not been dispatched, before `group` is closed.
+
+        Waits for outstanding writes until `deadline`, but only while the group has a quorum.
+        """
+        while self._writes:
+            function, request = self._writes.popleft()
+            while not (outcome := _native.poll_outcome(group, request)):
+                if not group.has_quorum() or time.monotonic() >= deadline:
+                    break
+                _green.sleep(_green.PAUSE)
+            if not outcome:
+                log(self.source(function), "the Coordinator was closed first, so the change may not have been applied")
+            elif outcome.error and not is_already_delivered(outcome.error):
+                log(self.source(function), outcome.error)
+
+
+def is_already_delivered(error: quorate.Error) -> bool:
+    """Returns whether `error` is the refusal of Group.wait() to wait for an outcome that has been delivered."""
+    return error.code == "bad_argument" and error.message.startswith("cannot wait for this request")

@@ -1,0 +1,275 @@
+"""`await`, `async with` and `async for`, with each of the ways in which a Coordinator can be dispatched."""
+
+import asyncio
+import os
+from pathlib import Path
+
+import pytest
+from members import PATIENCE, run_python
+
+import quorate
+
+
+@pytest.fixture(params=["awaiting", "dispatch_forever", "background", "pulled"])
+def run(request, plant):
+    """Returns a function that runs story(anna, bert) on an event loop."""
+    anna, bert = plant.found(2)
+
+    async def pull(group):
+        async for _ in group:
+            pass
+
+    async def with_dispatchers(story):
+        tasks = [asyncio.create_task(plant.coordinators[1].dispatch_forever())]
+        if request.param == "dispatch_forever":
+            tasks.append(asyncio.create_task(plant.coordinators[0].dispatch_forever()))
+        elif request.param == "background":
+            plant.coordinators[0].dispatch_in_background()
+        elif request.param == "pulled":
+            tasks.append(asyncio.create_task(pull(anna)))
+        await asyncio.sleep(0)
+        await asyncio.wait_for(story(anna, bert), PATIENCE)
+
+    return lambda story: asyncio.run(with_dispatchers(story))
+
+
+async def until(condition):
+    while not condition():
+        await asyncio.sleep(0.002)
+
+
+async def times_out(awaitable):
+    with pytest.raises(TimeoutError):
+        await asyncio.wait_for(awaitable, 0.02)
+
+
+def test_await_returns_the_outcome_or_raises_the_error(run):
+    async def story(anna, bert):
+        registry, outcomes = anna.registry(), []
+        request = registry.create("/a", "x", done=outcomes.append)
+        done = await request
+        assert done.parts[0].path == "/a" and registry.find("/a").data() == b"x"
+        assert await request == done and outcomes == [done]
+        with pytest.raises(quorate.Error, match="node_exists"):
+            await registry.create("/a")
+        await quorate.advertise(anna, "light", "127.0.0.1:80")
+        assert await quorate.add(registry, "/count", 2) == 2
+        await quorate.update(registry, "/a", lambda now: now + b"y")
+        await quorate.remove_all(registry, "/count")
+        assert [(each.name(), each.data()) for each in registry.find("/").children()] == [("a", b"xy")]
+        made = await asyncio.gather(*(registry.create("/a/", sequential=True) for _ in range(500)))
+        assert len({each.parts[0].path for each in made}) == 500
+
+    run(story)
+
+
+def test_gather_tells_requests_of_two_groups_with_the_same_id_apart(plant):
+    anna, bert = plant.found(2)
+
+    async def story():
+        requests = anna.registry().create("/anna"), bert.registry().create("/bert")
+        assert int(requests[0]) == int(requests[1])
+        return [each.parts[0].path for each in await asyncio.gather(*requests)]
+
+    assert asyncio.run(story()) == ["/anna", "/bert"]
+
+
+def test_a_request_survives_a_timeout_and_a_cancellation(run):
+    async def story(anna, bert):
+        questions = []
+        bert.on_question(questions.append)
+        request = anna.ask(bert.id(), "volts?", PATIENCE)
+        await until(lambda: questions)
+        descriptors = len(os.listdir("/proc/self/fd"))
+        for _ in range(10):
+            await times_out(request)
+        assert len(os.listdir("/proc/self/fd")) < descriptors + 5
+        bert.answer(questions[0].question, "230")
+        assert (await request).data == b"230"
+
+    run(story)
+
+
+def test_awaits_the_result_of_a_vote(run):
+    async def story(anna, bert):
+        vote = anna.request_vote("open", kind="consensus", timeout=PATIENCE)
+        poll = (await vote).poll
+        await times_out(vote.result())
+        await asyncio.gather(anna.send_vote(poll, True), bert.send_vote(poll, True))
+        result = await vote.result()
+        assert (result.poll, result.yes(), result.yes_votes) == (poll, True, 2)
+        assert (await anna.request_vote("ignored", timeout=0.01).result()).outcome == "timeout"
+        with pytest.raises(TypeError, match="request_vote"):
+            await anna.sync().result()
+
+    run(story)
+
+
+def test_a_failed_vote_raises_and_is_no_event(plant):
+    group = plant.join("anna", 2, kind="membership")
+    results = []
+    group.on_vote_result(results.append)
+    with pytest.raises(quorate.Error, match="not_coordinated"):
+        asyncio.run(group.request_vote("x").result())
+    plant.coordinators[0].dispatch()
+    assert results == []
+
+
+def test_close_ends_every_wait(run, plant):
+    async def story(anna, bert):
+        async def watch():
+            return [change async for change in anna.registry().watch("/none")]
+
+        async with quorate.Lock(bert.registry(), "/disk"):
+            vote = anna.request_vote("x", timeout=PATIENCE)
+            waits = [anna.ask(bert.id(), "?", PATIENCE), vote.result(),
+                     quorate.Lock(anna.registry(), "/disk").__aenter__(), watch()]
+            outcomes = asyncio.gather(*waits, return_exceptions=True)
+            await until(lambda: len(quorate.contenders(bert.registry(), "/disk")) == 2)
+            await asyncio.to_thread(plant.coordinators[0].close)
+        *errors, changes = await outcomes
+        assert [each.code for each in errors] == ["left"] * 3 and len(changes) == 1
+
+    run(story)
+
+
+def test_a_group_can_be_joined_again_after_awaiting_the_leave(run, plant):
+    async def story(anna, bert):
+        me = plant.coordinators[0]
+        spec = anna.spec()
+        assert (await me.leave_group(anna)).ok()
+        assert me.join_group("feeder", "A", spec) is anna
+
+    run(story)
+
+
+@pytest.mark.parametrize("share_a_lock", [False, True])
+def test_tasks_hold_a_lock_one_at_a_time_and_in_turn(run, share_a_lock):
+    async def story(anna, bert):
+        shared, holders = quorate.Lock(anna.registry(), "/disk"), []
+
+        async def work(name):
+            for _ in range(3):
+                async with shared if share_a_lock else quorate.Lock(anna.registry(), "/disk") as lock:
+                    holders.append(name)
+                    await anna.registry().commit(quorate.Transaction().held(lock))
+                    assert holders[-1] == name
+
+        await asyncio.gather(*map(work, "abc"))
+        assert "".join(holders) == "abc" * 3
+
+    run(story)
+
+
+def test_a_cancelled_wait_leaves_the_locks_queue(run):
+    async def story(anna, bert):
+        lock = quorate.Lock(anna.registry(), "/disk")
+        async with quorate.Lock(bert.registry(), "/disk"):
+            waiting = [asyncio.create_task(lock.__aenter__()) for _ in range(2)]
+            await until(lambda: len(quorate.contenders(bert.registry(), "/disk")) == 2)
+            for each in waiting:
+                each.cancel()
+            await until(lambda: len(quorate.contenders(bert.registry(), "/disk")) == 1)
+        async with lock:
+            with pytest.raises(quorate.Error, match="already inside"):
+                await lock.__aenter__()
+        with pytest.raises(quorate.Error, match="bad_argument"):
+            await quorate.Lock(anna.registry(), "no path").__aenter__()
+
+    run(story)
+
+
+def test_a_blocking_with_raises_instead_of_freezing_the_loop():
+    ran = run_python("""
+        import asyncio, quorate
+        registry = quorate.Coordinator(beacon="").join_group("feeder", "A", size=1).registry()
+        async def work(path, **options):
+            with quorate.Lock(registry, path, **options):
+                await asyncio.sleep(0)
+        async def main():
+            tasks = [work("/a"), work("/a"), work("/b", shared=True), work("/b", shared=True)]
+            tasks += [work("/c", holders=2) for _ in range(3)]
+            for outcome in await asyncio.gather(*tasks, return_exceptions=True):
+                print(outcome and "async with" in outcome.message)
+        asyncio.run(main())
+        """)
+    assert ran.stdout.split() == ["None", "True", "None", "None", "None", "None", "True"]
+
+
+def test_async_for_reports_the_state_and_merges_changes(run):
+    async def story(anna, bert):
+        registry = anna.registry()
+        for name in ("kept", "removed"):
+            await registry.create(f"/web/{name}", make_parents=True)
+        with registry.watch("/web") as watch:
+            assert (await anext(watch)).joined == ["kept", "removed"]
+            await times_out(anext(watch))
+            await registry.create("/web/brief")
+            await registry.create("/web/new")
+            await registry.set("/web/new", "x")
+            await registry.set("/web/kept", "x")
+            await registry.remove("/web/removed")
+            await registry.remove("/web/brief")
+            await registry.commit(quorate.Transaction().check("/"))  # the watch has now seen all the changes
+            async for change in watch:
+                assert (change.joined, change.left, change.changed) == (["new"], ["removed"], ["kept"])
+                watch.close()
+        async for state in registry.watch_session():
+            assert state == "connected"
+            break
+        async for change in registry.watch_tree("/"):
+            if "web/new/below" in change.joined:
+                break
+            await bert.registry().create("/web/new/below")
+
+    run(story)
+
+
+def test_events_wait_for_a_loop_whose_body_awaits(plant):
+    (anna,) = plant.found(1)
+
+    async def story():
+        heard, events = [], aiter(anna)
+        await anna.send_ordered("0")
+        async for event in events:
+            if isinstance(event, quorate.Message):
+                heard.append(int(event.data))
+                if len(heard) == 5:
+                    return heard
+                async with quorate.Lock(anna.registry(), "/disk"):
+                    await anna.send_ordered(str(len(heard)))
+
+    assert asyncio.run(asyncio.wait_for(story(), PATIENCE)) == [0, 1, 2, 3, 4]
+
+
+def test_a_full_buffer_of_pulled_events_reports_the_loss(plant):
+    (anna,) = plant.found(1, mailbox_events=16)
+    anna.pull_events()
+
+    async def story():
+        for _ in range(20):
+            await anna.send_ordered("x")
+
+    asyncio.run(story())
+    events = list(iter(anna.next_event, None))
+    assert isinstance(events[16], quorate.EventsLost) and 16 + events[16].count + len(events[17:]) >= 39
+
+
+def test_a_handlers_exception_does_not_end_an_unrelated_await(plant, caplog):
+    (anna,) = plant.found(1)
+    anna.on_message(lambda message: 1 / 0)
+
+    async def story():
+        anna.send_ordered("x")
+        return await anna.registry().create("/a")
+
+    assert asyncio.run(story()).ok()
+    assert [each.exc_info[0] for each in caplog.records] == [ZeroDivisionError]
+
+
+def test_the_manuals_program_runs():
+    manual = (Path(__file__).parents[2] / "docs/how-to/python.md").read_text()
+    program = manual.partition("runs this program -->\n```python")[2].partition("```")[0]
+    program = program.replace("Coordinator()", "Coordinator(beacon='')").replace('7")', '7", timeout=20)', 1)
+    ran = run_python(program)
+    assert (ran.stdout, ran.stderr) == ("b'open'\n", "")

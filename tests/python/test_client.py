@@ -1,0 +1,229 @@
+"""Client: the blocking registry API."""
+
+import gc
+import json
+import os
+import re
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+from members import CALM, PATIENCE, free_beacon, run_python, until
+
+import quorate
+
+MANUAL = (Path(__file__).parents[2] / "docs/how-to/python_registry.md").read_text()
+pytestmark = pytest.mark.filterwarnings("error")
+
+
+@pytest.fixture
+def connect():
+    beacon, clients = free_beacon(), []
+
+    def make(size, **options):
+        options = {"timeout": PATIENCE, "timing": CALM if size > 1 else quorate.Timing(), **options}
+        clients.append(quorate.Client("plant.A", size=size, beacon=beacon, **options))
+        return clients[-1]
+
+    yield make
+    for each in clients:
+        each.close()
+
+
+@pytest.fixture
+def zk(connect):
+    return connect(1)
+
+
+@pytest.mark.parametrize("program", re.findall(r"```python\n(.*?)```", MANUAL, re.DOTALL), ids=["kazoo", "zc.zk"])
+def test_the_manuals_program_prints_what_its_comments_show(program):
+    ran = run_python(program.replace("size=1", 'size=1, beacon=""'))
+    shown = re.findall(r"print.*# (.*)", program)
+    assert ran.stdout.splitlines()[: len(shown)] == shown and ran.stderr == ""
+
+
+def test_calls_block_and_another_member_reads_their_effect(connect):
+    anna, bert = connect(2), connect(2)
+    anna.ensure_path("/a/b")
+    bert.ensure_path("/a/b")
+    assert anna.create("/a/b/n-", "x", sequence=True, ephemeral=True) == "/a/b/n-0000000000"
+    for version in range(1, 30):
+        assert anna.set("/a", str(version)) == version
+        data, stat = bert.get("/a")
+        assert (int(data), stat.version) == (version, version)
+    assert list(bert.walk("/a")) == ["/a", "/a/b", "/a/b/n-0000000000"] and bert.exists("/a/b/n-0000000000").ephemeral
+    bert.delete("/a", recursive=True)
+    assert anna.exists("/a") is None and anna.get_children("/") == []
+
+
+@pytest.mark.parametrize(
+    "call, code",
+    [
+        ("zk.create('/a')", "node_exists"),
+        ("zk.create('/x/y')", "no_node"),
+        ("zk.get('/x')", "no_node"),
+        ("zk.get('x')", "bad_argument"),
+        ("zk.get_children('/x')", "no_node"),
+        ("zk.set('/a', 'x', version=7)", "bad_version"),
+        ("zk.delete('/a')", "not_empty"),
+        ("zk.delete('/a', version=7, recursive=True)", "bad_version"),
+        ("zk.delete('/x', recursive=True)", "no_node"),
+        ("zk.commit(quorate.Transaction().remove('/a/b').check('/a', 7))", "bad_version"),
+        ("zk.children('/x')", "no_node"),
+        ("zk.properties('a')", "bad_argument"),
+        ("zk.properties('/a/b').update(x=1)", "bad_argument"),
+        ("zk.register_server('a', 'x:1')", "bad_argument"),
+        ("quorate.Client('127.0.0.1:2181')", "bad_argument"),
+    ],
+)
+def test_a_failure_raises_and_changes_nothing(zk, caplog, call, code):
+    zk.create("/a/b", "not JSON", makepath=True)
+    with pytest.raises(quorate.Error) as raised:
+        eval(call, {"zk": zk, "quorate": quorate})
+    assert raised.value.code == code and zk.get("/a/b")[0] == b"not JSON" and not caplog.messages
+
+
+def test_names_the_reason_why_the_group_is_unusable(connect):
+    with pytest.raises(quorate.Error, match="no_quorum: .* 3 members"):
+        connect(3, timeout=0.1).create("/a")
+    with quorate.Client("other.A", kind="membership", beacon="") as zk, pytest.raises(quorate.Error, match="coordin"):
+        zk.create("/a")
+    with pytest.raises(quorate.Error, match="closed"):
+        zk.get("/a")
+
+
+def test_changes_are_applied_once_across_changes_of_leader(connect):
+    clients = [connect(3) for _ in range(3)]
+    clients[0].create("/log")
+    until(lambda: all(each.group.status().may_fail for each in clients))
+    leader = until(lambda: next((each for each in clients if each.group.am_leader()), None))
+    writer = next(each for each in clients if each is not leader)
+    stop, made = threading.Event(), []
+
+    def write():
+        while not stop.is_set():
+            made.append(writer.create("/log/", sequence=True).removeprefix("/log/"))
+
+    with ThreadPoolExecutor() as pool:
+        writing = [pool.submit(write) for _ in range(3)]
+        try:
+            until(lambda: len(made) > 10)
+            leader.close()
+            count = len(made)
+            until(lambda: len(made) > count + 10)
+        finally:
+            stop.set()
+    assert [each.result() for each in writing] and writer.get_children("/log") == sorted(made)
+
+
+def test_decorated_watches_report_until_they_return_false(zk):
+    values, names, states = [], [], []
+    zk.add_listener(states.append)
+    zk.DataWatch("/a")(lambda data, stat: values.append((data, stat and stat.version)) or data != b"stop")
+    zk.ChildrenWatch("/a")(names.append)
+    gc.collect()
+    assert (values, names) == ([(None, None)], [[]])
+    zk.create("/a/child", makepath=True)
+    until(lambda: len(values) == len(names) == 2)
+    zk.set("/a/child", "neither watch reports this")
+    zk.set("/a", "stop")
+    until(lambda: len(values) == 3)
+    zk.delete("/a", recursive=True)
+    until(lambda: len(names) == 3)
+    assert values == [(None, None), (b"", 0), (b"stop", 1)] and names == [[], ["child"], []]
+    assert states == ["connected"] == [zk.state]
+
+
+def test_a_one_time_watch_fires_once(zk):
+    created, changed, children = [], [], []
+    zk.exists("/a", watch=created.append)
+    zk.create("/a", "0")
+    until(lambda: created)
+    zk.get("/a", watch=changed.append)
+    zk.get_children("/a", watch=children.append)
+    zk.set("/a", "1")
+    until(lambda: changed)
+    zk.delete("/a")
+    until(lambda: children)
+    assert [[node.data() for node in each] for each in (created, changed, children)] == [[b"0"], [b"1"], [b""]]
+
+
+def test_a_callback_may_block_and_may_fail(zk, caplog):
+    zk.create("/source", "{}")
+    zk.create("/copy")
+
+    @zk.properties("/source")
+    def source(now):
+        with zk.Lock("/lock"):
+            zk.properties("/copy").update(now, result=1 / now.get("n", 1))
+
+    source["n"] = 0
+    until(lambda: caplog.records)
+    source["n"] = 2
+    copy = zk.properties("/copy")
+    until(lambda: copy == {"n": 2, "result": 0.5})
+    assert [each.exc_info[0] for each in caplog.records] == [ZeroDivisionError]
+
+
+def test_servers_come_and_go_in_a_live_list(connect):
+    anna, bert = connect(2), connect(2)
+    anna.ensure_path("/web")
+    addresses, seen = bert.children("/web"), []
+    addresses(lambda now: seen.append(list(now)))
+    presence = anna.register_server("/web", ("127.0.0.1", 80), weight=2, path="/status")
+    assert anna.properties("/web/127.0.0.1:80") == {"weight": 2, "path": "/status", "pid": os.getpid()}
+    until(lambda: len(seen) == 2)
+    assert len(addresses) == 1 and "127.0.0.1:80" in addresses
+    bert.timeout = 1.0
+    with pytest.raises(quorate.Error, match="node_exists"):
+        bert.register_server("/web", "127.0.0.1:80")
+    presence.close()
+    until(lambda: len(seen) == 3)
+    assert seen == [[], ["127.0.0.1:80"], []]
+
+
+def test_concurrent_updates_of_properties_are_all_kept(connect):
+    clients = connect(2), connect(2)
+    clients[0].create("/web")
+
+    def update(client, prefix):
+        settings = client.properties("/web")
+        for number in range(10):
+            settings.update({f"{prefix}{number}": number})
+
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(update, clients * 2, "abcd"))
+    settings = clients[0].properties("/web")
+    assert len(settings) == 40
+    settings.set({"on": True}, ratio=0.5)
+    del settings["ratio"]
+    with pytest.raises(TypeError):
+        settings["bad"] = object()
+    assert json.loads(clients[1].get("/web")[0]) == {"on": True}
+
+
+def test_live_objects_follow_links(zk):
+    zk.create("/db/providers/a:1", makepath=True)
+    zk.create("/web", '{"db ->": "/db", "threads =>": "/db"}')
+    zk.properties("/db")["threads"] = 1
+    threads, providers = [], []
+    zk.properties("/web")(lambda now: threads.append(now["threads"]))
+    zk.children("/web/db/providers")(lambda now: providers.append(list(now)))
+    zk.properties("/web/db")["threads"] = True
+    zk.create("/db/providers/b:1")
+    until(lambda: len(threads) == len(providers) == 2)
+    assert (repr(threads), providers) == ("[1, True]", [["a:1"], ["a:1", "b:1"]])
+
+
+def test_a_client_of_an_existing_group_leaves_it_open(plant):
+    (anna,) = plant.found(1)
+    seen = []
+    with quorate.Client(anna) as zk:
+        zk.register_server("/web", "127.0.0.1:80")
+        zk.ChildrenWatch("/web")(seen.append)
+        anna.on_message(lambda message: zk.create("/web/from-a-handler"))
+        anna.send_ordered("now")
+        plant.until(lambda: len(seen) == 2)
+    plant.until(lambda: [each.name() for each in anna.registry().find("/web").children()] == ["from-a-handler"])
+    assert len(seen) == 2

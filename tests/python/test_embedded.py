@@ -1,0 +1,58 @@
+"""An application that embeds the interpreter, as mod_wsgi and uWSGI do."""
+
+import os
+import subprocess
+import sys
+import sysconfig
+from pathlib import Path
+
+import pytest
+from members import PATIENCE
+
+# Each argument is one step: "sub" and "again" change the interpreter, and anything else is Python source.
+HOST = """
+#include <Python.h>
+int main(int count, char** steps) {
+    Py_Initialize();
+    for (int i = 1; i < count; ++i) {
+        if (!strcmp(steps[i], "sub")) Py_NewInterpreter();
+        else if (!strcmp(steps[i], "again")) Py_Finalize(), Py_Initialize();
+        else if (PyRun_SimpleString(steps[i]) != 0) _exit(1);
+    }
+    return Py_FinalizeEx();
+}
+"""
+USE = "import quorate; client = quorate.Client('site.A', size=1, beacon=''); print(client.create('/a'), flush=True)"
+
+
+@pytest.fixture(scope="module")
+def host(tmp_path_factory):
+    folder = sysconfig.get_config_var("LIBDIR")
+    library = Path(folder, f"libpython{sysconfig.get_config_var('LDVERSION')}.so")
+    if not library.exists():
+        pytest.skip(f"this Python cannot be embedded: there is no {library}")
+    program = tmp_path_factory.mktemp("host") / "host"
+    subprocess.run(["gcc", "-o", program, f"-I{sysconfig.get_path('include')}", library, f"-Wl,-rpath,{folder}",
+                    "-Wl,--no-as-needed", library, "-xc", "-"], input=HOST, text=True, check=True)
+    environment = {**os.environ, "PYTHONHOME": sys.base_prefix}
+    return lambda *steps: subprocess.run([program, *steps], capture_output=True, text=True, timeout=PATIENCE,
+                                         env=environment)
+
+
+def test_works_in_the_main_interpreter(host):
+    ran = host(USE)
+    assert (ran.returncode, ran.stdout, ran.stderr) == (0, "/a\n", "")
+
+
+@pytest.mark.parametrize(
+    "steps, cause",
+    [
+        (["sub", USE], "subinterpreter"),
+        ([USE, "sub", USE], "subinterpreter"),
+        ([USE, "again", USE], "Py_Finalize"),
+    ],
+)
+def test_import_names_the_reason_why_it_cannot_work(host, steps, cause):
+    ran = host(*steps)
+    error = ran.stderr.splitlines()[-1]
+    assert ran.returncode == 1 and error.startswith("ImportError") and cause in error

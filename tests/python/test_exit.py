@@ -1,0 +1,82 @@
+"""Coordinators close last: after atexit functions, logging handlers and the threads of a pool's worker."""
+
+import textwrap
+
+import pytest
+from members import Plant, run_python
+
+JOIN = """
+import quorate
+from members import CALM, until
+me = quorate.Coordinator(beacon=sys.argv[1])
+feeder = me.join_group("feeder", "A", size=3, timing=CALM)
+until(lambda: feeder.size() == 3 and feeder.registry().session() == "connected", me)
+send = feeder.send
+"""
+JOIN_WITH_RIAPS = """
+from quorate import riaps
+from members import CALM, until
+riaps.configure(beacon=sys.argv[1], timing=CALM)
+feeder = riaps.Component().joinGroup("feeder", "A")
+until(lambda: feeder.groupSize() == 3)
+send = feeder.send
+"""
+SEND_AT_EXIT = """
+import atexit, logging, logging.handlers, sys
+class ToGroup(logging.Handler):
+    def emit(self, record): send(record.getMessage().encode())
+log = logging.getLogger("program")
+log.addHandler(logging.handlers.MemoryHandler(100, target=ToGroup()))
+log.warning("buffered")
+atexit.register(lambda: send(b"from atexit"))
+"""
+
+
+class Peers:
+    """Two members that record the messages and the departure of a third."""
+
+    def __init__(self, plant: Plant):
+        self.heard, self.left = [], []
+        anna, _ = plant.join("anna", 3), plant.join("bert", 3)
+        anna.on_message(lambda message: self.heard.append(message.data))
+        anna.on_member_left(self.left.append)
+        for each in plant.coordinators:
+            each.dispatch_in_background()
+
+
+@pytest.mark.parametrize("join", [JOIN, JOIN_WITH_RIAPS], ids=["native", "riaps"])
+def test_exit_functions_that_precede_the_import_can_send(plant, join):
+    peers = Peers(plant)
+    assert run_python(SEND_AT_EXIT + join, plant.beacon).stderr == ""
+    plant.until(lambda: peers.left and len(peers.heard) == 2)
+    assert (peers.heard, peers.left[0].reason) == ([b"from atexit", b"buffered"], "left")
+
+
+def test_networkzero_works_in_an_exit_function_that_precedes_the_import(plant):
+    ran = run_python("""
+        import atexit, os, sys
+        atexit.register(lambda: print(nw0.wait_for_message_from(address, 0.01)))
+        os.environ["QUORATE_BEACON"] = sys.argv[1]
+        from quorate import networkzero as nw0
+        address = nw0.advertise("first", "127.0.0.1")
+        """, plant.beacon)
+    assert (ran.stdout, ran.stderr) == ("None\n", "")
+
+
+@pytest.mark.parametrize("method", [pytest.param("fork", marks=pytest.mark.forks), "forkserver", "spawn"])
+def test_a_pools_worker_leaves_cleanly_after_its_threads(plant, tmp_path, method):
+    peers = Peers(plant)
+    (tmp_path / "work.py").write_text("import sys, threading\ndef work():\n    global feeder\n" + textwrap.indent(
+        JOIN + "threading.Thread(target=lambda: threading.main_thread().join() or send('from a thread')).start()",
+        "    "))
+    ran = run_python("""
+        import multiprocessing, sys, quorate
+        from concurrent.futures import ProcessPoolExecutor
+        sys.path.append(sys.argv[3])
+        from work import work
+        with ProcessPoolExecutor(1, multiprocessing.get_context(sys.argv[2])) as pool:
+            pool.submit(work).result()
+        """, plant.beacon, method, tmp_path)
+    assert ran.stderr == ""
+    plant.until(lambda: peers.left and peers.heard)
+    assert (peers.heard, peers.left[0].reason) == ([b"from a thread"], "left")

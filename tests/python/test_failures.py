@@ -1,0 +1,114 @@
+"""A failure that the program does not receive is logged, and one that it receives is not."""
+
+import asyncio
+
+import pytest
+from members import CALM, run_python
+
+import quorate
+
+
+@pytest.fixture
+def anna(plant):
+    return plant.found(1)[0]
+
+
+def drain(plant, group):
+    """Dispatches the outcomes of all earlier requests."""
+    outcomes = []
+    group.registry().commit(quorate.Transaction().check("/"), outcomes.append)
+    plant.until(lambda: outcomes)
+
+
+@pytest.mark.parametrize(
+    "call, line",
+    [
+        ("registry.create('/a/b')", "feeder.A: Registry.create() failed: no_node: /a"),
+        ("registry.set('/a', 'x')", "feeder.A: Registry.set() failed: no_node: /a"),
+        ("anna.send_to_member('1' * 32, 'x')", "feeder.A: Group.send_to_member() failed: unknown_member"),
+        ("quorate.Queue(registry, 'jobs').put('x')", "feeder.A: Queue.put() failed: bad_argument"),
+        ("quorate.remove_all(registry, '/a')", "feeder.A: remove_all() failed: no_node"),
+        ("quorate.update(registry, 'a', lambda now: 'x')", "feeder.A: update() failed: bad_argument"),
+        ("quorate.add(registry, 'a', 1)", "feeder.A: add() failed: bad_argument"),
+        ("[quorate.advertise(anna, str(n), 'x') for n in range(17)] and None", "Group.set_property() failed"),
+        ("kept.append(registry.announce('a'))", "Registry.announce() failed: bad_argument"),
+        ("kept.append(quorate.register_server(registry, 'a', 'x:1'))", "register_server() failed: bad_argument"),
+        ("kept.append(quorate.Lock(registry, 'a')) or kept[0].acquire()", "Lock failed: bad_argument"),
+        ("kept.append(quorate.Barrier(registry, 'a', 2)) or kept[0].enter()", "Barrier failed: bad_argument"),
+        ("kept.append(quorate.Partition(registry, 'a', ['x']))", "Partition failed: bad_argument"),
+    ],
+)
+def test_logs_a_failure_without_a_receiver(plant, anna, caplog, call, line):
+    names = {"quorate": quorate, "anna": anna, "registry": anna.registry(), "kept": []}
+    eval(call, names)
+    record = plant.until(lambda: caplog.records)[0]
+    assert (record.name, record.levelname) == ("quorate", "WARNING") and line in record.getMessage()
+
+
+def test_does_not_log_a_failure_that_is_received(plant, anna, caplog):
+    registry, received = anna.registry(), []
+    registry.remove("/by-callback", done=received.append)
+    dispatched, awaited = registry.remove("/by-late-wait"), registry.remove("/by-await")
+    pending = quorate.remove_all(registry, "/by-pending")
+    drain(plant, anna)
+
+    async def read():
+        await awaited
+
+    for wait in (lambda: anna.wait(registry.remove("/by-wait")), lambda: anna.wait(dispatched), pending.wait,
+                 lambda: asyncio.run(read())):
+        with pytest.raises(quorate.Error, match="no_node"):
+            wait()
+    anna.on_request_done(received.append)
+    registry.remove("/by-handler")
+    drain(plant, anna)
+    anna.on_request_done(None)
+    anna.pull_events()
+    request = registry.remove("/by-pulling")
+    plant.until(lambda: getattr(anna.next_event(), "request", None) == request)
+    plant.coordinators[0].close()
+    quorate._failures._log_unread()  # as at exit
+    assert caplog.messages == []
+
+
+def test_logs_a_kept_request_when_it_is_dropped(plant, anna, caplog):
+    request = anna.registry().remove("/a")
+    drain(plant, anna)
+    assert not caplog.messages
+    del request
+    assert len(caplog.messages) == 1
+
+
+def test_limits_the_rate_of_the_log(plant, anna, caplog):
+    for _ in range(100):
+        anna.registry().set_access("/a", [])
+    drain(plant, anna)
+    assert len(caplog.messages) == 21 and "keeps failing" in caplog.messages[-1]
+
+
+def test_logs_the_refusal_of_a_member(plant, caplog):
+    plant.found(2)
+    plant.coordinators.append(quorate.Coordinator(beacon=plant.beacon))
+    plant.coordinators[-1].join_group("feeder", "A", size=3, timing=CALM)
+    assert "feeder.A: join_group() failed: refused" in plant.until(lambda: caplog.messages)[0]
+
+
+@pytest.mark.parametrize(
+    "size, ending, line",
+    [
+        (1, "until(group.am_leader); group.registry().create('/a/b')", "no_node: /a"),
+        (1, "until(group.am_leader); group.registry().create('/a/b'); me.close()", "no_node: /a"),
+        (1, "kept = group.registry().create('/a/b'); until(lambda: group.metrics().commit_latency.count(), me)",
+         "no_node: /a"),
+        (3, "group.registry().create('/a')", "may not have been applied"),
+    ],
+)
+def test_logs_an_unread_write_at_exit(size, ending, line):
+    ran = run_python(f"""
+        import quorate
+        from members import until
+        me = quorate.Coordinator(beacon="")
+        group = me.join_group("feeder", "A", size={size})
+        {ending}
+        """)
+    assert ran.stderr.count("Registry.create() failed") == 1 and line in ran.stderr

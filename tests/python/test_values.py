@@ -1,0 +1,58 @@
+"""The values that handlers receive can be kept, compared, hashed, copied and pickled."""
+
+import copy
+import dataclasses
+import pickle
+
+import pytest
+
+import quorate
+
+
+def test_a_change_is_a_value(plant):
+    (anna,) = plant.found(1)
+    registry, changes = anna.registry(), []
+    anna.wait(registry.create("/web/a/b", "data", make_parents=True))
+    anna.wait(registry.set("/web", '{"threads": 1}'))
+
+    @registry.watch("/web")
+    def view(change):
+        changes.append(change)
+
+    (change,) = plant.until(lambda: changes)
+    assert change.node == registry.find("/web") != registry.find("/web/a") and change.node in {registry.find("/web")}
+    assert copy.deepcopy(change) == change and dataclasses.asdict(change)["node"] == change.node
+    pickled = pickle.dumps(change)
+    anna.wait(registry.set("/web", '{"threads": 2}'))
+    assert change.node != registry.find("/web")
+    plant.coordinators[0].close()
+    assert quorate.properties_of(change.node) == {"threads": "1"}
+    restored = pickle.loads(pickled)
+    assert restored == change and restored.node.below("a/b").data() == b"data" and not restored.node.child("none")
+
+
+def test_events_and_errors_are_values(plant):
+    (anna,) = plant.found(1)
+    received = []
+    anna.on_message(received.append)
+    anna.send_ordered("x")
+    anna.registry().remove("/none", done=received.append)
+    message, done = plant.until(lambda: len(received) == 2 and received)
+    for value in (message, done.error, anna.fencing_token()):
+        assert pickle.loads(pickle.dumps(value)) in {value}
+    assert pickle.loads(pickle.dumps(done)) == done
+
+
+def test_a_lease_can_be_copied_and_shown(plant):
+    (anna,) = plant.found(1)
+    leases = []
+    quorate.Lease.take(anna.registry(), "/lease", quorate.LeaseOptions("anna", 60), leases.append)
+    (lease,) = plant.until(lambda: leases)
+    assert copy.deepcopy(lease) == lease and str(lease.token()) in repr(lease) and not quorate.Lease().held
+
+
+@pytest.mark.parametrize("outcome", ["yes", "no"])
+def test_a_predicate_without_parentheses_is_not_always_true(outcome):
+    result = quorate.VoteResult(outcome=outcome)
+    assert bool(result.yes) is result.yes() is quorate.VoteResult.yes(result) is (outcome == "yes")
+    assert not quorate.Node().exists and quorate.RequestDone().ok
