@@ -438,3 +438,25 @@ def test_the_program_of_the_manual_runs_both_ways(plant: Plant, tmp_path: Path) 
                             f"runpy.run_path('{file}', run_name='__main__')")
     by_command = plant.actor(file, "--timer", "clock=100", "--size", "Feeder=3")
     by_itself.says(by_command.says(r"vote \w+: yes")[0])
+
+
+def test_the_coordinator_manages_the_components_groups(plant):
+    component = plant.make(Recorder)
+    coord = component.coord
+    assert isinstance(coord, riaps.Coordinator) and coord.getGroup("Feeder", "A") is component.group
+    other = coord.joinGroup(None, "Feeder", "B", component.getLocalID(), 2)
+    assert component.joinGroup("Feeder", "B") is other is coord.groupMembers[coord.groupName("Feeder", "B")]
+    coord.leaveGroup(other)
+    assert coord.getGroup("Feeder", "B") is None and list(coord.groupMembers) == ["Feeder.A"]
+
+
+def test_changed_group_parameters_are_the_default_timing(plant, monkeypatch):
+    assert (Group.GROUP_PARAMETERS["heartbeat"], Group.GROUP_MSG) == (1000, b"msg")
+    riaps.configure(beacon=plant.beacon, groups={"Own": GroupType(timing=CALM)})
+    component = plant.make(Component)
+    assert component.joinGroup("Before", "A").core.spec().timing == quorate.Timing()
+    monkeypatch.setitem(Group.GROUP_PARAMETERS, "heartbeat", 200)
+    monkeypatch.setitem(Group.GROUP_PARAMETERS, "consensusTimeout", 700)
+    group = component.joinGroup("After", "A")
+    assert {name: getattr(group, name) for name in Group.GROUP_PARAMETERS} == Group.GROUP_PARAMETERS
+    assert group.core.spec().timing.heartbeat == 0.2 and component.joinGroup("Own", "A").heartbeat == 50

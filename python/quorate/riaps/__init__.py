@@ -16,6 +16,7 @@ work of the RIAPS platform, and take times in seconds.
 """
 
 from .component import Component, run, start, stop, wait
+from .coordinator import Coordinator
 from .errors import BuildError, OperationError, PortError, RIAPSError
 from .fsm import FSM
 from .group import Group, Poll
@@ -23,6 +24,6 @@ from .ports import Publisher, Subscriber, Timer
 from .settings import GroupType, configure
 
 __all__ = [
-    "BuildError", "Component", "FSM", "Group", "GroupType", "OperationError", "Poll", "PortError", "Publisher",
-    "RIAPSError", "Subscriber", "Timer", "configure", "run", "start", "stop", "wait",
+    "BuildError", "Component", "Coordinator", "FSM", "Group", "GroupType", "OperationError", "Poll", "PortError",
+    "Publisher", "RIAPSError", "Subscriber", "Timer", "configure", "run", "start", "stop", "wait",
 ]

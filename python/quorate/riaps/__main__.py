@@ -34,7 +34,7 @@ def _parser() -> argparse.ArgumentParser:
              "(default: 3, or joinGroup's groupMinSize if that is larger)")
     add("--timer", action="append", default=[], metavar="NAME[=MS]",
         help="set the period of timer NAME in milliseconds; without MS, the timer is sporadic")
-    add("--profile", choices=["rt", "lan", "wan", "riaps"], default="lan",
+    add("--profile", choices=["rt", "lan", "wan", "riaps"],
         help="timing profile for groups whose timing the model does not set (default: lan)")
     for name in ("listen", "advertise", "beacon", "beacon-interface", "key", "authorized-keys", "token-file"):
         add(f"--{name}", help="see `quorate member --help`")
@@ -62,7 +62,7 @@ def _settings(asked: argparse.Namespace, groups: dict[str, riaps.GroupType]) -> 
     security = quorate.Security(secret_key=quorate.load_secret_key(asked.key) if asked.key else "",
                                 authorized_keys=asked.authorized_keys or "",
                                 token=quorate.load_token(asked.token_file) if asked.token_file else "")
-    timing = quorate.find_timing(asked.profile)
+    timing = quorate.find_timing(asked.profile) if asked.profile else None
     return {**settings, "groups": groups, "seeds": asked.seed, "security": security, "timing": timing}
 
 

@@ -10,8 +10,10 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 import quorate
+from quorate import _exit
 
 from . import settings
+from .coordinator import Coordinator
 from .errors import BuildError
 from .group import Group, GroupHandlers
 from .loop import Loop, endings
@@ -72,12 +74,12 @@ class _Runtime:
         self.component = component
         self.settings = settings.current
         self.name = self.settings.name or type(component).__name__
-        self.groups: dict[tuple[str, str], Group] = {}
         self.active = False
         whole_name = f"{self.settings.actor}.{self.name}"
         # clock_error defaults to 0: RIAPS does not check clocks before an action vote, and no actuator runs here.
         options = {"component": whole_name[-64:], "clock_error": 0.0, **self.settings.options}
         self.loop = Loop(options, _Logger(whole_name), self.end)
+        self.groups: dict[str, Group] = {}  # keyed by TYPE.INSTANCE
 
     def activate(self, timers: Mapping[str, float | None], publishes: Mapping[str, str],
                  subscribes: Mapping[str, str]) -> None:
@@ -107,7 +109,7 @@ class _Runtime:
         if self.active:
             self.loop.call(self.component.handleDeactivate)
         self.loop.call(self.component.__destroy__)
-        for group in self.groups.values():
+        for group in () if self.loop.stays_joined else self.groups.values():
             # Only mark the group as left. Loop.close() then leaves all groups together by closing the coordinator.
             group._retire()
         _running.discard(self.loop)
@@ -125,6 +127,7 @@ class Component(GroupHandlers, metaclass=_Threaded):
     def __init__(self) -> None:
         self._riaps = _Runtime(self)
         self.logger = self._riaps.loop.logger
+        self.coord = Coordinator(self)
 
     def getName(self) -> str:
         return self._riaps.name
@@ -156,13 +159,7 @@ class Component(GroupHandlers, metaclass=_Threaded):
 
         The group's size is max(3, groupMinSize) unless configure() sets it. `groupPriority` has no effect.
         """
-        life = self._riaps
-        with life.loop.lock:
-            if (groupName, instName) not in life.groups:
-                core = life.loop.join(groupName, instName, life.settings.spec(groupName, groupMinSize))
-                vote_timeout = life.settings.group_type(groupName).vote_timeout
-                life.groups[groupName, instName] = Group(self, life.loop, core, vote_timeout)
-            return life.groups[groupName, instName]
+        return Coordinator(self).joinGroup(None, groupName, instName, self.getLocalID(), groupMinSize)
 
     def leaveGroup(self, group: Group) -> bool:
         """Leaves `group` and returns True. No handler is called for it afterwards, unless a call is already underway.
@@ -170,10 +167,7 @@ class Component(GroupHandlers, metaclass=_Threaded):
         Blocks until this member has left, which takes at most about 2 s. Leaving can be immediate, for example if the
         group has not formed yet or can no longer reach a quorum.
         """
-        life = self._riaps
-        with life.loop.lock:
-            life.groups = {key: other for key, other in life.groups.items() if other is not group}
-            group._leave()
+        Coordinator(self).leaveGroup(group)
         return True
 
     def handleActivate(self) -> None:
@@ -243,9 +237,9 @@ def run(component: Component, *, timers: Mapping[str, float | None] | None = Non
     wait(component)
 
 
-@atexit.register
 def _stop_all() -> None:
     for loop in list(_running):
+        loop.stays_joined = True
         loop.stop()
 
 
@@ -256,4 +250,6 @@ def _reset_in_child() -> None:
         _running.pop().leave_to_parent()
 
 
+atexit.register(_stop_all)  # before the logging module shuts down, because the last handlers may log
+_exit.register(_stop_all)  # for a process that skips atexit
 os.register_at_fork(after_in_child=_reset_in_child)

@@ -5,13 +5,20 @@ from __future__ import annotations
 import pickle
 import time
 from collections.abc import Callable
-from typing import Any, Final
+from typing import Any, ClassVar, Final
 
 import quorate
 
 from .errors import PortError, as_port_error
 from .loop import Loop
 from .ports import Inbox, checked
+
+# The default timing of a group in RIAPS, in milliseconds.
+RIAPS_PARAMETERS: Final = {"heartbeat": 1000, "electionMin": 1500, "electionMax": 2000, "peerTimeout": 3000,
+                           "consensusTimeout": 1500}
+# The field of quorate.Timing for each parameter that has one.
+TIMING_FIELDS: Final = {"heartbeat": "heartbeat", "electionMin": "election_min", "electionMax": "election_max",
+                        "peerTimeout": "peer_timeout"}
 
 
 class Poll:
@@ -62,12 +69,25 @@ class Group(Inbox):
 
     Any thread may send and query, but call recv() only in the handler for the message. `core` is the underlying
     quorate.Group. It can be used for requests and queries, but this object consumes its events.
+
+    The attributes named in GROUP_PARAMETERS hold the group's timing when it was joined, in milliseconds.
     """
+
+    # Changing a value before joinGroup() sets the default for groups whose timing is not configured.
+    GROUP_PARAMETERS: ClassVar[dict[str, int]] = dict(RIAPS_PARAMETERS)
+
+    # The tags of RIAPS's internal messages. Quorate never sends them, but a component may use them in its own.
+    GROUP_ACK, GROUP_ERR, GROUP_NLD, GROUP_MSG, GROUP_UPD = b"ack", b"err", b"nld", b"msg", b"upd"
+    GROUP_MTL, GROUP_MFL, GROUP_RFV, GROUP_RCM, GROUP_RTC = b"mtl", b"mfl", b"rfv", b"rcm", b"rtc"
+    GROUP_ANN, GROUP_MJD, GROUP_MLT, GROUP_LEL, GROUP_LEX = b"ann", b"mjd", b"mlt", b"lel", b"lex"
 
     def __init__(self, component: GroupHandlers, loop: Loop, core: quorate.Group, vote_timeout: float) -> None:
         super().__init__()
         self.core = core
         self.coordinated = core.spec().kind == "coordinated"
+        self.heartbeat, self.electionMin, self.electionMax, self.peerTimeout = (
+            round(1000 * getattr(core.spec().timing, name)) for name in TIMING_FIELDS.values())
+        self.consensusTimeout = round(1000 * vote_timeout)
         # The default recipient of sendToMember(): the last member that sent a message to this leader, or the last
         # explicit recipient if that is more recent.
         self.identity: bytes | None = None

@@ -14,13 +14,12 @@ from dataclasses import dataclass, field
 import quorate
 
 from .errors import BuildError
+from .group import TIMING_FIELDS
 from .settings import GroupType
 
 _STRING = r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'"""
 _ARGUMENTS = r"(?:\(([^)]*)\))?"
 _SECONDS = {"": 0.001, "msec": 0.001, "sec": 1.0, "min": 60.0}
-_TIMING = {"heartbeat": "heartbeat", "electionMin": "election_min", "electionMax": "election_max",
-           "peerTimeout": "peer_timeout"}
 
 
 @dataclass
@@ -130,7 +129,8 @@ def _group_type(coordinated: bool, parameters: str) -> GroupType:
     given = {name: int(number) / 1000 for name, number in re.findall(r"(\w+)\s*=\s*(\d+)", parameters) if int(number)}
     timing = None
     # If the model sets any timing value, take the omitted values from the RIAPS defaults, as the model expects.
-    if given.keys() & _TIMING:
+    if given.keys() & TIMING_FIELDS:
         usual = quorate.Timing.riaps()
-        timing = quorate.Timing(**{ours: given.get(theirs, getattr(usual, ours)) for theirs, ours in _TIMING.items()})
+        timing = quorate.Timing(**{ours: given.get(theirs, getattr(usual, ours))
+                                   for theirs, ours in TIMING_FIELDS.items()})
     return GroupType(None, coordinated, timing, given.get("consensusTimeout", GroupType.vote_timeout))
