@@ -108,6 +108,8 @@ def test_a_forked_child_leaves_its_parents_member_alone(plant: Plant) -> None:
         """
         def dispatch():
             while True: me.dispatch(1000)
+        import warnings
+        warnings.filterwarnings("ignore", "This process .* is multi-threaded")  # since Python 3.12
         lock = quorate.lock_within(me, feeder.registry(), "/disk", 20)
         threading.Thread(target=dispatch, daemon=True).start()
         for _ in range(3):
