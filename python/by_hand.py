@@ -36,7 +36,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Generic, NoReturn, Optional, TypeAlias, TypeVar, Union, overload
 
 from . import _native
-from . import _failures, _green, _properties
+from . import _exit, _failures, _green, _properties
 from ._client import Children as Children, Client as Client, Properties as Properties, Stat as Stat
 from ._dispatcher import SHORT_SLEEP, Dispatcher, supervise
 from ._events import Events
@@ -728,8 +728,15 @@ class Lock(_Closing):
     async def __aenter__(self) -> Lock:
         with self._queueing() as is_first:
             await self._dispatcher.until_async(is_first)
-            with self._acquiring() as is_held:
-                await self._dispatcher.until_async(is_held)
+            try:
+                with self._acquiring() as is_held:
+                    await self._dispatcher.until_async(is_held)
+            except BaseException:
+                from ._asyncio import dispatch_earlier_writes
+
+                # If the contender's node is still being created, only a later dispatch removes it.
+                dispatch_earlier_writes(self._group.registry())
+                raise
         return self
 
     def __exit__(self, *exception: object) -> None:

@@ -8,9 +8,13 @@ import os
 from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
+import quorate
+
 from ._dispatcher import Dispatcher
 
 _T = TypeVar("_T")
+
+_tasks: set[asyncio.Task[None]] = set()  # an event loop keeps only weak references to its tasks
 
 
 @contextlib.contextmanager
@@ -52,6 +56,19 @@ async def until(dispatcher: Dispatcher, condition: Callable[[], _T | None]) -> _
         del waiters.conditions[future]
         if not waiters.conditions:
             waiters.close()
+
+
+def dispatch_earlier_writes(registry: quorate.Registry) -> None:
+    """Starts a task that dispatches until the writes that were submitted so far are complete."""
+
+    async def follow() -> None:
+        with contextlib.suppress(quorate.Error):
+            await registry.commit(quorate.Transaction().check("/"), lambda _: None)
+
+    with contextlib.suppress(RuntimeError):  # the caller is being garbage-collected outside its event loop
+        task = asyncio.get_running_loop().create_task(follow())
+        _tasks.add(task)
+        task.add_done_callback(_tasks.discard)
 
 
 class Waiters:

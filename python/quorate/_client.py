@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import inspect
 import time
 import weakref
@@ -18,9 +17,7 @@ from . import _failures, _green, _native, _properties
 _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
 
-# After these errors a change may have been applied, so only Registry.retry() may repeat it.
-_UNKNOWN = ("unknown_outcome", "no_leader")
-_TRANSIENT = (*_UNKNOWN, "no_quorum", "would_block")
+_TRANSIENT = ("unknown_outcome", "no_leader", "no_quorum", "would_block")
 _RETRY_PAUSE = 0.02  # seconds
 
 
@@ -113,9 +110,12 @@ class Client:
 
     def ensure_path(self, path: str) -> None:
         """Creates the node and its missing parents, unless the node exists."""
-        if not self._find(path):
-            with _ignoring("node_exists"):
+        try:
+            if not self._find(path):
                 self.create(path, makepath=True)
+        except quorate.Error as error:
+            if error.code not in ("node_exists", "rolled_back") or not self._find(path):
+                raise
 
     def set(self, path: str, value: bytes | str, version: int = -1) -> int:
         """Replaces a node's data and returns its new version. A `version` other than -1 must match the node's."""
@@ -205,11 +205,11 @@ class Client:
         reports: list[quorate.PartDone] = []
         is_waiting = True
 
-        def receive(report: quorate.PartDone) -> None:
+        def receive(report: quorate.PartDone) -> None:  # its reference to `self` keeps the Presence alive
             if is_waiting:
                 reports.append(report)
-            else:
-                _failures.or_log(None, "Client.register_server()")(report)
+            elif report.error:
+                _failures.log(self.group._outcomes.source("register_server"), report.error)
 
         def is_decided() -> bool:
             error = reports[-1].error if reports else None
@@ -276,23 +276,27 @@ class Client:
     def _change(self, submit: Callable[[], quorate.Request], is_idempotent: bool = False) -> quorate.RequestDone:
         """Submits a request until it has a definite outcome or `timeout` has passed."""
         deadline = time.monotonic() + self.timeout
-        unknown = 0  # the id of an attempt that may have been applied, or 0
+        attempt = 0  # the id of a change that must be repeated with Registry.retry(), or 0
+        may_be_applied = False
         while self._await_quorum(deadline):
             request = 0
             try:
-                request = self.registry.retry(unknown) if unknown else submit()
-                return self.group.wait(request)
+                request = self.registry.retry(attempt) if attempt else submit()
+                return self.group.wait(request, max(deadline - time.monotonic(), _RETRY_PAUSE))
             except quorate.Error as error:
-                if unknown and error.code == "too_late":  # the group no longer knows that attempt
-                    break
-                if error.code not in _TRANSIENT:
+                if attempt and error.code == "too_late":  # the group no longer knows that attempt
+                    if may_be_applied:
+                        break
+                    attempt = 0
+                elif error.code not in _TRANSIENT and not (is_idempotent and error.code == "lost"):
                     raise
-                if error.code in _UNKNOWN and not is_idempotent:
-                    unknown = unknown or request
+                elif not is_idempotent:
+                    attempt = attempt or request
+                    may_be_applied |= error.code == "unknown_outcome"
             if time.monotonic() >= deadline:
                 break
             _green.sleep(_RETRY_PAUSE)
-        if unknown:
+        if may_be_applied:
             raise _error("unknown_outcome", "the change may or may not have been applied: read the registry to check")
         raise self._timed_out()
 
@@ -337,15 +341,6 @@ class Client:
 def _check_callback(function: object) -> None:
     if not callable(function) or inspect.iscoroutinefunction(function):
         raise TypeError(f"a callback must be a regular function, not {function!r}")
-
-
-@contextlib.contextmanager
-def _ignoring(code: str) -> Iterator[None]:
-    try:
-        yield
-    except quorate.Error as error:
-        if error.code != code:
-            raise
 
 
 class _Subscription(Generic[_T]):

@@ -6,6 +6,7 @@ import _thread
 import contextlib
 import math
 import os
+import sys
 import threading
 import time
 import warnings
@@ -31,6 +32,11 @@ SHORT_SLEEP = 0.005
 _PAUSE_AFTER_JOIN = 0.05
 # How long close() waits for outstanding registry writes, in seconds.
 _LAST_WRITES = 1.0
+
+
+def _can_run_threads() -> bool:
+    """Returns False in uWSGI without --enable-threads, where a thread stalls and can deadlock the forked workers."""
+    return bool(getattr(sys.modules.get("uwsgi"), "has_threads", True))
 
 
 class Dispatcher:
@@ -128,8 +134,14 @@ class Dispatcher:
     def until(self, condition: Callable[[], object], timeout: float = math.inf) -> bool:
         """Blocks until `condition` is true, and dispatches unless the background thread does. False on timeout."""
         deadline = time.monotonic() + timeout
-        dispatched = threading.Event()
-        with self.listening(dispatched.set):
+        # Unlocked after a dispatch. An Event could deadlock if a signal handler closes the Coordinator.
+        dispatched = _thread.allocate_lock()
+
+        def wake_up() -> None:
+            with contextlib.suppress(RuntimeError):  # it is already unlocked
+                dispatched.release()
+
+        with self.listening(wake_up):
             while not condition():
                 self.check_can_wait()
                 left = max(0.0, deadline - time.monotonic())
@@ -139,8 +151,7 @@ class Dispatcher:
                 elif _green.is_active():
                     _green.sleep(min(left, SHORT_SLEEP))
                 else:
-                    dispatched.wait(min(left, LONGEST_SLEEP))
-                    dispatched.clear()
+                    dispatched.acquire(timeout=min(left, LONGEST_SLEEP))
                 if left <= 0:
                     return bool(condition())
         return True
@@ -159,6 +170,9 @@ class Dispatcher:
 
     def start_thread(self) -> None:
         """Starts the background thread, or defers that until the first group has been joined."""
+        if not _can_run_threads():
+            raise quorate.Error(quorate.ErrorCode.not_permitted,
+                                "cannot dispatch in the background: start uWSGI with --enable-threads")
         self._wants_thread = True
         if self.descriptor >= 0 and not self._thread:
             thread = self._thread = threading.Thread(target=self._run, name="quorate.dispatch", daemon=True)
@@ -231,26 +245,29 @@ class _Watchdog:
     def __init__(self) -> None:
         self.dispatchers: weakref.WeakValueDictionary[int, Dispatcher] = weakref.WeakValueDictionary()
         self._checks_left: weakref.WeakKeyDictionary[Dispatcher, int] = weakref.WeakKeyDictionary()
-        self._is_running = False
+        self._process = 0  # the process in which the thread runs, or 0; a forked child has no such thread
 
     def add(self, dispatcher: Dispatcher) -> None:
         self.dispatchers[id(dispatcher)] = dispatcher
         self._checks_left[dispatcher] = self._CHECKS_AT_START
-        if not self._is_running:
-            self._is_running = True
+        if self._process != os.getpid() and _can_run_threads():
+            self._process = os.getpid()
             try:
                 # Not a threading.Thread: some programs join every thread in threading.enumerate().
                 _thread.start_new_thread(self._run, ())
             except RuntimeError:  # the interpreter is exiting, or the process has no threads left
-                self._is_running = False
+                self._process = 0
 
     def _run(self) -> None:
+        process = os.getpid()
         while True:
             _green.sleep(self._PERIOD)
+            if process != os.getpid():  # unlike a thread, a greenlet survives fork()
+                return
             for reference in self._checks_left.keyrefs():
                 self._check(reference())
             if not self._checks_left:
-                self._is_running = False
+                self._process = 0
                 return
 
     def _check(self, dispatcher: Dispatcher | None) -> None:
@@ -276,8 +293,8 @@ class _Watchdog:
     @staticmethod
     def _warn(groups: str) -> None:
         message = (f"events of {groups} are waiting, but the program does not dispatch them, so handlers, watches, "
-                   "locks and registrations make no progress: call dispatch() regularly, or use "
-                   "Coordinator(background=True)")
+                   "locks and registrations make no progress: call dispatch() regularly, run "
+                   "dispatch_forever() as a task, or use Coordinator(background=True)")
         try:
             warnings.warn_explicit(message, RuntimeWarning, "quorate", 0, "quorate")
         except RuntimeWarning:  # warnings are errors, but this thread has no caller to receive one
@@ -299,10 +316,4 @@ def _finish_all_writes() -> None:
             dispatcher.finish_writes()
 
 
-def _reset_in_child() -> None:
-    global _watchdog
-    _watchdog = _Watchdog()
-
-
 _exit.register(_finish_all_writes)
-os.register_at_fork(after_in_child=_reset_in_child)

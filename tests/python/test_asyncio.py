@@ -179,6 +179,25 @@ def test_a_cancelled_wait_leaves_the_locks_queue(run):
     run(story)
 
 
+def test_a_wait_that_is_cancelled_in_flight_does_not_block_other_members(plant):
+    anna, bert = plant.found(2)
+
+    async def story():
+        lock = quorate.Lock(anna.registry(), "/disk")
+        waiting = lock.__aenter__()
+        waiting.send(None)  # drives the coroutine by hand, so that the loop cannot dispatch before the cancellation
+        plant.coordinators[0].dispatch()  # requests the contender's node
+        with pytest.raises(asyncio.CancelledError):
+            waiting.throw(asyncio.CancelledError())
+        async for change in bert.registry().watch("/disk"):
+            if change.node:
+                break
+        async with quorate.Lock(bert.registry(), "/disk"):
+            pass
+
+    asyncio.run(asyncio.wait_for(story(), PATIENCE))
+
+
 def test_a_blocking_with_raises_instead_of_freezing_the_loop():
     ran = run_python("""
         import asyncio, quorate

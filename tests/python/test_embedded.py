@@ -1,13 +1,16 @@
 """An application that embeds the interpreter, as mod_wsgi and uWSGI do."""
 
 import os
+import shutil
+import signal
 import subprocess
 import sys
 import sysconfig
+import urllib.request
 from pathlib import Path
 
 import pytest
-from members import PATIENCE
+from members import PATIENCE, Program
 
 # Each argument is one step: "sub" and "again" change the interpreter, and anything else is Python source.
 HOST = """
@@ -56,3 +59,36 @@ def test_import_names_the_reason_why_it_cannot_work(host, steps, cause):
     ran = host(*steps)
     error = ran.stderr.splitlines()[-1]
     assert ran.returncode == 1 and error.startswith("ImportError") and cause in error
+
+
+SERVICE = """
+import quorate
+before_fork = quorate.Coordinator(beacon="")
+
+def create():
+    with quorate.Client("site.A", size=1, beacon="") as client, client.Lock("/lock"):
+        return client.create("/a")
+
+def application(environ, respond):
+    respond("200 OK", [])
+    for call in (before_fork.dispatch, create):
+        try: yield f"{call()}\\n".encode()
+        except quorate.Error as error: yield f"{error}\\n".encode()
+"""
+
+
+@pytest.mark.forks
+@pytest.mark.parametrize("options, outcome", [(["--enable-threads"], "/a"), ([], "start uWSGI with --enable-threads")])
+def test_a_uwsgi_worker_runs_or_names_the_missing_option(tmp_path, options, outcome):
+    if not (uwsgi := shutil.which(f"uwsgi_python3{sys.version_info.minor}")):
+        pytest.skip("script/bootstrap --clients installs uWSGI for the system's Python")
+    (tmp_path / "service.py").write_text(SERVICE)
+    server = Program(uwsgi, "--http-socket=127.0.0.1:0", "--master", "--die-on-term",
+                     f"--wsgi-file={tmp_path / 'service.py'}", *options)
+    try:
+        address = server.says(r"bound to TCP address (127.0.0.1:\d+)")[1]
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        inherited, own = direct.open(f"http://{address}", timeout=PATIENCE).read().decode().splitlines()
+    finally:
+        server.end(signal.SIGTERM)
+    assert "after fork()" in inherited and own.endswith(outcome)
