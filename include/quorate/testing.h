@@ -11,8 +11,8 @@
 // The network, the clocks and the disks are simulated. One seed gives one run.
 //
 // Everything runs on the thread that created the Cluster. Virtual time advances only while that
-// thread waits: in a run_...() function, in Group::await(), or in Coordinator::dispatch() with a
-// timeout. Component code takes no virtual time.
+// thread waits: in a run_...() function, in sleep(), in Group::await(), or in Coordinator::dispatch()
+// with a timeout. Component code takes no virtual time.
 #pragma once
 
 #include <chrono>
@@ -131,6 +131,12 @@ public:
     void every(Duration period, std::function<void()> task);
     /// Calls `task` once after `delay`, for example to inject a fault while the test waits.
     void after(Duration delay, std::function<void()> task);
+    /// Until the process ends, calls `dispatch` wherever the cluster would call host.dispatch(). It
+    /// must call that itself. Use it if a framework or a language binding wraps dispatch().
+    void set_dispatcher(Coordinator& host, std::function<void()> dispatch);
+    /// Blocks the component's thread of `host` for `time` on its clock, or until its process ends.
+    /// The rest of the cluster runs meanwhile. Handlers and tasks may call it.
+    void sleep(Coordinator& host, Duration time);
 
     // ---- running ----
     // These functions dispatch each Coordinator as soon as it has events or a newer registry.

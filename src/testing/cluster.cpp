@@ -198,6 +198,18 @@ void Cluster::after(Duration delay, std::function<void()> task) {
     simulation.scheduler().after(delay, std::move(task));
 }
 
+void Cluster::set_dispatcher(Coordinator& host, std::function<void()> dispatch) {
+    kit::Process& process = impl_->own_process(host, "set a dispatcher");
+    impl_->check_function("dispatcher", dispatch);
+    process.set_dispatcher(std::move(dispatch));
+}
+
+void Cluster::sleep(Coordinator& host, Duration time) {
+    kit::Process& process = impl_->own_process(host, "sleep");
+    impl_->check_time("time", time);
+    process.sleep(time);
+}
+
 // ---- running ----
 
 bool Cluster::run_until(std::function<bool()> condition, Duration limit) {

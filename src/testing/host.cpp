@@ -37,7 +37,7 @@ void Process::serve() {
     run_deferred();
     if (!may_run_component()) return;
     if (internals().needs_dispatch()) {
-        run_as_component([this] { coordinator_->dispatch(); });
+        run_as_component(std::function(dispatcher_));  // a copy, because it may replace itself
         run_deferred();
         // Time advances between two dispatches, so that a component that always has more to do
         // cannot stall the other hosts.
@@ -74,6 +74,10 @@ void Process::schedule(std::size_t task) {
     simulation_.scheduler().at(host_.clock->when_monotonic(tasks_[task].next), [this, task] {
         if (task < tasks_.size()) tasks_[task].due = true;
     });
+}
+
+void Process::sleep(Nanos time) {
+    run_as_component([&] { block([] { return false; }, host_.clock->monotonic() + time); });
 }
 
 void Process::keep(std::shared_ptr<void> component, const std::type_info& type) {
@@ -147,6 +151,7 @@ bool Process::release() {
 
 void Process::destroy_components() {
     std::exchange(tasks_, {});
+    std::exchange(dispatcher_, [] {});
     // In reverse order, because a later component may refer to an earlier one. Each is removed
     // before it is destroyed, because its destructor may call the cluster.
     while (!kept_.empty()) {

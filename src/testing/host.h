@@ -63,6 +63,8 @@ public:
     /// Runs the handlers of pending events, and the tasks that are due, if the thread is free.
     void serve();
     void add_task(Nanos period, std::function<void()> task);
+    void set_dispatcher(std::function<void()> dispatch) { dispatcher_ = std::move(dispatch); }
+    void sleep(Nanos time);
     void keep(std::shared_ptr<void> component, const std::type_info& type);
     void find_kept(const std::type_info& type, std::vector<void*>& found) const;
     /// Returns whether a call into the component's code or its Coordinator is on the stack.
@@ -136,6 +138,7 @@ private:
     /// When the component's thread last left dispatch(), if it is busy and not waiting there.
     Nanos busy_since_ = base::never;
     std::vector<Worker*> workers_;
+    std::function<void()> dispatcher_ = [this] { coordinator_->dispatch(); };
     std::deque<Task> tasks_;
     std::vector<Kept> kept_;
     std::vector<std::function<void()>> deferred_;  ///< by when_idle()

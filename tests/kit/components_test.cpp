@@ -234,5 +234,41 @@ TEST(Kit, RunUntilLeaderWaitsForThePreferredMemberButNotForASpare) {
     }
 }
 
+TEST_F(KitComponents, ADispatcherReplacesDispatchUntilItsProcessEnds) {
+    bool in_dispatcher = false;
+    std::vector<bool> handled_in_dispatcher;
+    const auto captured = std::make_shared<int>();
+    cluster_.set_dispatcher(b_, [&, captured] {
+        in_dispatcher = true;
+        b_.dispatch();
+        in_dispatcher = false;
+    });
+    at_b_.on_vote_request([&](const auto&) { handled_in_dispatcher.push_back(in_dispatcher); });
+    ASSERT_TRUE(at_a_.request_vote("x"));
+    cluster_.run_for(100ms);
+    EXPECT_EQ(handled_in_dispatcher, std::vector{true});
+
+    cluster_.crash(b_);
+    EXPECT_EQ(captured.use_count(), 1);
+    EXPECT_TRUE(contains(failure_of([&] { cluster_.set_dispatcher(b_, [] {}); }), "has ended"));
+}
+
+TEST_F(KitComponents, SleepDelaysOnlyTheHandlersOfItsHost) {
+    std::string handled;
+    at_b_.on_vote_request([&](const auto&) { handled += "b"; });
+    at_c_.on_vote_request([&](const auto&) { handled += "c"; });
+    ASSERT_TRUE(at_a_.request_vote("x"));
+    const Duration start = cluster_.now();
+    cluster_.sleep(b_, 100ms);
+    EXPECT_EQ(cluster_.now() - start, 100ms);
+    EXPECT_EQ(handled, "c");
+    cluster_.run_for(0s);
+    EXPECT_EQ(handled, "cb");
+
+    cluster_.after(1s, [&] { cluster_.crash(b_); });
+    cluster_.sleep(b_, 10s);
+    EXPECT_EQ(cluster_.now() - start, 1100ms);
+}
+
 }  // namespace
 }  // namespace quorate::testing
