@@ -25,7 +25,6 @@ import inspect
 import math
 import os
 import sys
-import time
 import weakref
 from abc import ABC, abstractmethod
 from collections import deque
@@ -432,11 +431,12 @@ class Group(_Object):
             raise
 
     def _wait_cooperatively(self, request: int, timeout: float) -> RequestDone:
-        deadline = time.monotonic() + timeout
+        dispatcher = self._coordinator._dispatcher
+        deadline = dispatcher.now() + timeout
         while not (outcome := _native.poll_outcome(self, request)):
-            if not time.monotonic() < deadline:
+            if not dispatcher.now() < deadline:
                 return _native.wait(self, request, 0)  # raises the error for a timeout
-            _green.sleep(_green.PAUSE)
+            dispatcher.sleep(_green.PAUSE)
         if outcome.error:
             raise outcome.error
         return outcome

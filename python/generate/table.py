@@ -9,7 +9,7 @@ LEFT_OUT = {
     "zookeeper_servers.h": "only parses zoo.cfg for `quorate serve`",
     "log_to_stderr.h": "any callable that takes a log line, such as print, can be the log sink",
     "safety.h": "an aborting process cannot wait for the GIL; use faulthandler to get a traceback",
-    "testing.h": "quorate.testing wraps it by hand, because it takes templates and runs Python callbacks",
+    "testing.h": "quorate/testing.py and native/testing.cpp bind it by hand, because its Cluster owns the Coordinators",
     "Payload": "mapped to bytes",
     "Result": "errors are raised as exceptions",
     "JoinResult": "errors are raised as exceptions",

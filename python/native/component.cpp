@@ -7,6 +7,7 @@
 
 #include "python/native/convert.h"
 #include "quorate/registry.h"
+#include "quorate/testing.h"
 
 namespace quorate::python {
 
@@ -92,8 +93,15 @@ void Component::disown_all() {
     for (Component* each : all_components()) each->forked_ = true;
 }
 
+void Component::simulate(const testing::Cluster& cluster) {
+    cluster_ = &cluster;
+    cluster_thread_ = std::this_thread::get_id();
+}
+
 bool Component::enter(Duration timeout) {
     const Task me = Task::current();
+    // The garbage collector may run on any thread, and must not touch a simulation from there.
+    if (is_simulated() && me.thread != cluster_thread_) return false;
     constexpr Duration between_signals = 100ms;
     while (holder_ != me && holder_ != Task()) {
         if (timeout <= Duration::zero() || waits_for_this_thread()) return false;
@@ -188,6 +196,7 @@ void Component::check_open() const {
     if (forked_)
         raise_ended("cannot use a Coordinator after fork(): create a new one in the child process");
     if (closed_) raise_ended("the Coordinator is closed");
+    if (is_simulated()) (void)cluster_->seed();  // throws Failure on another thread
 }
 
 // ---- Turn ----

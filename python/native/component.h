@@ -31,6 +31,10 @@
 #include "quorate/log.h"
 #include "quorate/spec.h"
 
+namespace quorate::testing {
+class Cluster;
+}
+
 namespace quorate::python {
 
 class Handle;
@@ -66,6 +70,10 @@ public:
     bool has_ended() const { return closed_ || forked_; }
     bool is_in_turn() const { return holder_ == Task::current(); }
     bool is_in_other_turn() const { return holder_ != Task() && !is_in_turn(); }
+    /// Marks this component as a process of `cluster`, which its first object must keep alive. Only
+    /// the calling thread may use the component from now on.
+    void simulate(const testing::Cluster& cluster);
+    bool is_simulated() const { return cluster_ != nullptr; }
     void count_dispatch() { ++dispatches_; }
     const std::shared_ptr<LogQueue>& log() const { return log_; }
 
@@ -103,6 +111,8 @@ private:
     std::shared_ptr<LogQueue> log_ = std::make_shared<LogQueue>();
     bool closed_ = false;
     bool forked_ = false;
+    const testing::Cluster* cluster_ = nullptr;
+    std::thread::id cluster_thread_;
 };
 
 /// Scope guard for one call from Python into a component. With `needed`, it holds the component's

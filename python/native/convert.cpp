@@ -6,6 +6,8 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "python/native/testing.h"
+
 namespace quorate::python {
 
 namespace {
@@ -316,6 +318,7 @@ void read(py::handle from, std::function<void(Registration&)>& add, const char* 
 std::function<void(const ActionDue&)> read_actuator(py::handle from) {
     const SharedObject function = read_function(from, "actuator");
     if (!function) return {};
+    if (Component::current()->is_simulated()) return simulated_actuator(function);
     return [function](const ActionDue& due) {
         Component::in_actuator = true;  // never reset: the action thread runs no other Python code
         const WithGil locked;

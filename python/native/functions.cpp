@@ -2,6 +2,8 @@
 
 #include <new>
 
+#include "python/native/testing.h"
+
 namespace quorate::python {
 
 void translate(std::exception& thrown) {
@@ -10,6 +12,7 @@ void translate(std::exception& thrown) {
     if (auto* const builtin = dynamic_cast<py::builtin_exception*>(&thrown)) {
         return builtin->set_error();
     }
+    if (translate_failure(thrown)) return;
     const bool is_memory = dynamic_cast<std::bad_alloc*>(&thrown) != nullptr;
     PyErr_SetString(is_memory ? PyExc_MemoryError : PyExc_RuntimeError, thrown.what());
 }

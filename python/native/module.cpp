@@ -12,6 +12,7 @@
 #include "python/native/containers.h"
 #include "python/native/functions.h"
 #include "python/native/state_machine.h"
+#include "python/native/testing.h"
 #include "quorate/version.h"
 
 namespace quorate::python {
@@ -48,7 +49,8 @@ bool is_in_handler(py::handle object) {
 /// true, it returns once the Coordinator's descriptor has become readable, even if no handler ran.
 std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
                      py::handle longest_sleep, py::handle until_woken) {
-    const Clock::time_point deadline = Clock::now() + read_as<Duration>(timeout, "timeout");
+    const auto time = read_as<Duration>(timeout, "timeout");
+    const Clock::time_point deadline = Clock::now() + time;
     const auto longest = read_as<Duration>(longest_sleep, "component_timeout");
     const std::size_t limit = max_events.is_none() ? std::numeric_limits<std::size_t>::max()
                                                    : read_as<std::size_t>(max_events, "max_events");
@@ -61,6 +63,9 @@ std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
             const auto coordinator = object_of<Coordinator>(self, "self");
             turn.component().count_dispatch();
             deliver_log(turn.component());
+            if (turn.component().is_simulated()) {  // virtual time passes only in a C++ wait
+                return raising_deferred([&] { return coordinator->dispatch(time, limit); });
+            }
             const auto run = [&] { return coordinator->dispatch({}, limit); };
             if (const std::size_t handled = raising_deferred(run)) return handled;
             descriptor = coordinator->descriptor();
@@ -131,20 +136,22 @@ py::object poll_outcome(py::handle self, py::handle request) {
 
 py::object wait(py::handle self, py::handle request, py::handle timeout) {
     const auto number = read_as<RequestId>(request, "request");
-    const Clock::time_point deadline = Clock::now() + read_as<Duration>(timeout, "timeout");
+    const auto time = std::max(read_as<Duration>(timeout, "timeout"), Duration::zero());
+    const Clock::time_point deadline = Clock::now() + time;
     const auto state = state_of(request);
+    const bool is_virtual = is_simulated(self);  // then one C++ wait covers the whole timeout
     // This thread holds the component's lock while Group::await() sleeps. Wait in slices of this
     // length and release the lock in between, so that other threads can use the component.
     constexpr Duration longest = std::chrono::milliseconds(2);
     while (true) {
         const Duration left = std::clamp<Duration>(deadline - Clock::now(), {}, longest);
-        fetch_outcome(self, number, left, *state);
+        fetch_outcome(self, number, is_virtual ? time : left, *state);
         if (const KnownOutcome& known = state->read()) {
             if (known->error) raise(*known->error);
             return to_python(*known);
         }
         check_signals();
-        if (Clock::now() >= deadline) {
+        if (is_virtual || Clock::now() >= deadline) {
             raise({ErrorCode::unknown_outcome, "timed out waiting for request " +
                                                    std::to_string(number) +
                                                    ": its outcome will be delivered as an event"});
@@ -214,6 +221,7 @@ PYBIND11_MODULE(_native_checked, module) {
     module.def("copy_histogram", [](py::handle histogram) {
         return to_python(*object_of<DurationHistogram>(histogram, "self"));
     });
+    add_testing(module);
     add_generated(module);
 }
 

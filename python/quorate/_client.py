@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import inspect
-import time
 import weakref
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, MutableMapping
 from dataclasses import dataclass
@@ -12,7 +11,7 @@ from typing import Any, Generic, TypeVar
 
 import quorate
 
-from . import _failures, _green, _native, _properties
+from . import _failures, _native, _properties
 
 _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
@@ -268,21 +267,21 @@ class Client:
                 raise problem
             if not self.group._coordinator.get_group(*self.group.name().split(".")):
                 raise _error("left", f"this member has left {self.group.name()}")
-            if time.monotonic() >= deadline:
+            if self._dispatcher.now() >= deadline:
                 return False
-            _green.sleep(_RETRY_PAUSE / 4)
+            self._dispatcher.sleep(_RETRY_PAUSE / 4)
         return True
 
     def _change(self, submit: Callable[[], quorate.Request], is_idempotent: bool = False) -> quorate.RequestDone:
         """Submits a request until it has a definite outcome or `timeout` has passed."""
-        deadline = time.monotonic() + self.timeout
+        deadline = self._dispatcher.now() + self.timeout
         attempt = 0  # the id of a change that must be repeated with Registry.retry(), or 0
         may_be_applied = False
         while self._await_quorum(deadline):
             request = 0
             try:
                 request = self.registry.retry(attempt) if attempt else submit()
-                return self.group.wait(request, max(deadline - time.monotonic(), _RETRY_PAUSE))
+                return self.group.wait(request, max(deadline - self._dispatcher.now(), _RETRY_PAUSE))
             except quorate.Error as error:
                 if attempt and error.code == "too_late":  # the group no longer knows that attempt
                     if may_be_applied:
@@ -293,9 +292,9 @@ class Client:
                 elif not is_idempotent:
                     attempt = attempt or request
                     may_be_applied |= error.code == "unknown_outcome"
-            if time.monotonic() >= deadline:
+            if self._dispatcher.now() >= deadline:
                 break
-            _green.sleep(_RETRY_PAUSE)
+            self._dispatcher.sleep(_RETRY_PAUSE)
         if may_be_applied:
             raise _error("unknown_outcome", "the change may or may not have been applied: read the registry to check")
         raise self._timed_out()
@@ -500,8 +499,8 @@ class Properties(_Live, MutableMapping[str, Any]):
 
     def _edit(self, edit: Callable[[dict[str, Any]], dict[str, Any]]) -> None:
         client = self._client
-        deadline = time.monotonic() + client.timeout
-        while time.monotonic() < deadline:
+        deadline = client._dispatcher.now() + client.timeout
+        while client._dispatcher.now() < deadline:
             target = client.resolve(self.path)
             node = client.registry.find(target)
             stored = _properties.parse(node.data() or b"{}")

@@ -42,6 +42,10 @@ def _can_run_threads() -> bool:
 class Dispatcher:
     """The dispatching of one Coordinator. Any thread may call its methods."""
 
+    # The clock and the sleep for blocking calls. A test cluster replaces them with virtual ones.
+    now: Callable[[], float] = staticmethod(time.monotonic)
+    sleep: Callable[[float], None] = staticmethod(_green.sleep)
+
     def __init__(self, coordinator: quorate.Coordinator) -> None:
         self.coordinator = coordinator
         self.longest_sleep = LONGEST_SLEEP
@@ -133,7 +137,7 @@ class Dispatcher:
 
     def until(self, condition: Callable[[], object], timeout: float = math.inf) -> bool:
         """Blocks until `condition` is true, and dispatches unless the background thread does. False on timeout."""
-        deadline = time.monotonic() + timeout
+        deadline = self.now() + timeout
         # Unlocked after a dispatch. An Event could deadlock if a signal handler closes the Coordinator.
         dispatched = _thread.allocate_lock()
 
@@ -144,7 +148,7 @@ class Dispatcher:
         with self.listening(wake_up):
             while not condition():
                 self.check_can_wait()
-                left = max(0.0, deadline - time.monotonic())
+                left = max(0.0, deadline - self.now())
                 if self._thread in (None, threading.current_thread()):
                     # Sleep only briefly, because another thread may dispatch the event that makes the condition true.
                     self.dispatch(min(left, SHORT_SLEEP), until_woken=True)
@@ -215,7 +219,7 @@ class Dispatcher:
     # ---- closing ----
 
     def finish_writes(self) -> None:
-        deadline = time.monotonic() + _LAST_WRITES
+        deadline = self.now() + _LAST_WRITES
         with contextlib.suppress(quorate.Error):  # the Coordinator is closed, or the caller is an actuator
             for group in list(self.coordinator._groups.values()):
                 group._outcomes.finish_writes(group, deadline)

@@ -126,12 +126,13 @@ class Outcomes:
 
         Waits for outstanding writes until `deadline`, but only while the group has a quorum.
         """
+        dispatcher = group._coordinator._dispatcher
         while self._writes:
             function, request = self._writes.popleft()
             while not (outcome := _native.poll_outcome(group, request)):
-                if not group.has_quorum() or time.monotonic() >= deadline:
+                if not group.has_quorum() or dispatcher.now() >= deadline:
                     break
-                _green.sleep(_green.PAUSE)
+                dispatcher.sleep(_green.PAUSE)
             if not outcome:
                 log(self.source(function), "the Coordinator was closed first, so the change may not have been applied")
             elif outcome.error and not is_already_delivered(outcome.error):

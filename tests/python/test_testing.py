@@ -1,0 +1,572 @@
+"""quorate.testing and its pytest fixture."""
+
+import asyncio
+import gc
+import os
+import random
+import re
+import signal
+import subprocess
+import sys
+import threading
+import time
+import traceback
+import weakref
+from pathlib import Path
+
+import pytest
+
+import quorate
+from quorate.testing import Cluster, Failure
+
+GUIDE = (Path(__file__).parents[2] / "docs/how-to/testing.md").read_text()
+
+
+def join(host):
+    return host.join_group("feeder", "A")
+
+
+def feeder(host):
+    return host.get_group("feeder", "A")
+
+
+@pytest.fixture
+def cluster():
+    """Has the hosts a, b and c, whose components are their Groups. Host a leads."""
+    with Cluster(seed=1) as made:
+        hosts = [made.add(component=name, program=join) for name in "abc"]
+        made.elect(hosts[0])
+        yield made
+
+
+def run_python(*arguments, cwd=None, **environment):
+    inherited = {name: value for name, value in os.environ.items() if name != "QUORATE_TEST_SEED"}
+    inherited["PYTHONPATH"] = str(Path(quorate.__file__).parents[1])
+    return subprocess.run([sys.executable, *arguments], cwd=cwd, env=inherited | environment, text=True, timeout=120,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+
+def run_pytest(folder, source, **environment):
+    (folder / "test_it.py").write_text(source)
+    return run_python("-m", "pytest", "-p", "no:cacheprovider", "--show-capture=no", cwd=folder, **environment)
+
+
+# ---- hosts and faults ----
+
+
+def test_decides_a_vote_if_the_leader_is_cut_off(cluster):
+    leader = cluster.leader()
+    a, b, c = cluster.components()
+    results = []
+    c.on_vote_request(lambda vote: c.send_vote(vote.poll, True))
+    b.on_vote_request(lambda vote: (cluster.isolate(leader), b.send_vote(vote.poll, True)))
+    b.on_vote_result(results.append)
+    a.request_vote("open breaker 7")
+    assert cluster.run_until(lambda: results, 5)
+    assert results[0].yes()
+    assert cluster.run_until_leader() is not leader
+
+
+def test_each_process_has_one_coordinator_object(cluster):
+    a, b, c = cluster.hosts()
+    assert isinstance(a, quorate.Coordinator) and cluster.leader() is cluster.run_until_leader("feeder.A") is a
+    restarted, plain = cluster.restart(b), cluster.add()
+    assert restarted is not b and cluster.hosts() == [a, restarted, c, plain]
+    assert cluster.component(b) is feeder(restarted)
+    assert "host-4" in repr(plain) and join(cluster.restart(plain))
+
+
+def test_a_seed_gives_the_same_run_as_in_cpp():
+    with Cluster(seed=1) as cluster:
+        terms = [0, 0]
+
+        def program(host):
+            group = host.join_group("feeder", "A", refound_after=None)
+            cluster.every(host, 0.001, lambda: group.leader() == group.id() and terms.append(group.status().term))
+
+        for name in "abc":
+            cluster.add(component=name, program=program)
+        with pytest.raises(AssertionError) as raised:
+            cluster.run_with_faults(10, lambda: terms[-1] >= terms[-2])
+    assert re.findall(r"(?ms)^```text\n(.*?)^```", GUIDE)[0] in str(raised.value)
+
+
+@pytest.mark.parametrize("fault, end", [("isolate", "heal"), ("pause", "resume"), ("crash", "restart"),
+                                        ("power_off", "restart"), ("stop", "restart")])
+def test_a_fault_replaces_the_leader(cluster, fault, end):
+    a = cluster.leader()
+    getattr(cluster, fault)(a)
+    assert cluster.run_until(lambda: cluster.leader() not in (a, None))
+    getattr(cluster, end)(*([] if end == "heal" else [a]))
+    cluster.run_for(5)
+    cluster.elect(a)
+    assert cluster.leader() is cluster.hosts()[0]
+
+
+@pytest.mark.parametrize("fault, arrives", [("partition", []), ("partition_one_way", [b"to a"])])
+def test_a_partition_blocks_its_directions(cluster, fault, arrives):
+    a, b, _ = cluster.hosts()
+    received = []
+    getattr(cluster, fault)([a], [b])
+    for sender, receiver, text in (a, b, "to b"), (b, a, "to a"):
+        feeder(receiver).on_message_to_member(lambda message: received.append(message.data))
+        feeder(sender).send_to_member(feeder(receiver).id(), text)
+    cluster.run_for(0.01)
+    assert received == arrives
+
+
+def test_clocks_tasks_and_the_network_use_virtual_time(cluster):
+    a, b, c = cluster.hosts()
+    calls = []
+    cluster.every(c, 0.1, lambda: calls.append("hung"))
+    cluster.every(0.3, lambda: calls.append("plant"))
+    cluster.after(0.5, lambda: cluster.note("half way"))
+    cluster.hang(c)
+    cluster.set_clock_drift(b, 0.01)
+    cluster.step_clock(c, 100)
+    assert feeder(c).action_time() - feeder(a).action_time() == pytest.approx(100)
+    start, on_b = cluster.now(), b.host_clock().now()
+    assert not cluster.run_until(lambda: False, 1)
+    assert (cluster.now() - start, b.host_clock().now() - on_b) == pytest.approx((1, 1.01))
+    assert calls == ["plant"] * 3 and "half way" in cluster.timeline()
+    cluster.set_network(min_delay=0.01, max_delay=0.01)
+    feeder(a).wait(feeder(a).send_ordered("x"))
+    assert cluster.now() - start == pytest.approx(1.02, abs=0.002)
+
+
+@pytest.mark.parametrize("disk, is_kept", [("kept", True), ("erased", False)])
+def test_restart_keeps_or_erases_the_disk(disk, is_kept):
+    def program(host):
+        return quorate.Client(host.join_group("feeder", "A", size=1, durable=True, data_dir="data"))
+
+    with Cluster(seed=1) as cluster:
+        host = cluster.add(program=program)
+        cluster.component(host).create("/x")
+        cluster.restart(host, disk)
+        assert bool(cluster.component(host).exists("/x")) == is_kept
+
+
+@pytest.mark.parametrize("fault", ["crash", "power_off", "stop"])
+def test_a_component_lives_until_its_process_ends(cluster, fault):
+    class Component:
+        def __init__(self, host):
+            cluster.every(host, 1, self.cycle)
+
+        def cycle(self):
+            pass
+
+    host = cluster.add(program=Component)
+    component = weakref.ref(cluster.component(host))
+    gc.collect()
+    assert cluster.components()[3] is component() is not None
+    getattr(cluster, fault)(host)
+    assert component() is None and cluster.component(host) is None and len(cluster.components()) == 3
+
+
+def test_closing_a_coordinator_in_its_handler_stops_its_member(cluster):
+    a, b, _ = cluster.hosts()
+    departures, calls = [], []
+    feeder(a).on_member_left(departures.append)
+    feeder(b).on_message(lambda _: (b.close(), calls.clear()))
+    cluster.every(b, 0.001, lambda: calls.append(1))
+    feeder(a).send_ordered("x")
+    cluster.run_for(0.1)
+    assert len(departures) == 1 and not calls and len(cluster.components()) == 2
+    assert feeder(cluster.restart(b))
+
+
+# ---- the component's API ----
+
+
+def test_blocking_calls_time_out_on_virtual_time(cluster):
+    a, b, _ = cluster.hosts()
+    registry = feeder(a).registry()
+    cluster.pause(b)
+    cluster.isolate(a)
+    calls = [lambda: feeder(a).wait(feeder(a).sync(), 0.02), lambda: quorate.add(registry, "/n", 1).wait(0.02),
+             lambda: quorate.lock_within(a, registry, "/lock", 0.02)]
+    for call in calls:
+        start = cluster.now()
+        with pytest.raises(quorate.Error, match="unknown_outcome|timeout"):
+            call()
+        assert cluster.now() - start == pytest.approx(0.02, abs=1e-5)
+    lonely = cluster.add()
+    start = cluster.now()
+    assert lonely.dispatch(100) == 0
+    assert quorate.discover(lonely, lonely.join_group("other", "A"), "nothing", 2) is None
+    with pytest.raises(quorate.Error, match="no_quorum"):
+        quorate.Client(lonely.get_group("other", "A"), timeout=15).create("/x")
+    assert cluster.now() - start == pytest.approx(117, abs=0.01)
+
+
+def test_locks_discovery_and_pending_outcomes(cluster):
+    a, b, _ = cluster.hosts()
+    held = quorate.lock_within(a, feeder(a).registry(), "/lock", 1)
+    start = cluster.now()
+    cluster.after(2, held.release)
+    with quorate.Lock(feeder(b).registry(), "/lock") as lock:
+        assert lock.held() and 2 < cluster.now() - start < 2.1
+    cluster.after(1, lambda: quorate.advertise(feeder(a), "web", "10.0.0.1:80"))
+    assert quorate.discover(b, feeder(b), "web", 5).address == "10.0.0.1:80"
+    assert quorate.add(feeder(b).registry(), "/n", 7).wait() == 7
+
+
+def test_client_retries_across_an_election_and_runs_its_watches(cluster):
+    a, b, c = cluster.hosts()
+    writer, reader = quorate.Client(feeder(b)), quorate.Client(feeder(c))
+    seen = []
+    reader.DataWatch("/x")(lambda data, _: seen.append(data and reader.get("/x")[0]))
+    cluster.power_off(a)
+    writer.create("/x", "1")
+    cluster.run_for(0.1)
+    assert seen == [None, b"1"]
+
+
+def test_replicated_and_mirror(cluster):
+    class Counter(quorate.StateMachine):
+        value = 0
+
+        def apply(self, command, info):
+            self.value += 1
+            return str(self.value)
+
+        def snapshot(self):
+            return str(self.value)
+
+        def restore(self, snapshot):
+            self.value = int(snapshot)
+
+    groups, machines = cluster.components(), [Counter() for _ in range(3)]
+    replicas = [quorate.Replicated(group, "n", machine) for group, machine in zip(groups, machines)]
+    mirrors = [quorate.Mirror(group, "m", 8) for group in groups]
+    assert cluster.run_until(lambda: all(each.is_current() for each in replicas))
+    assert groups[1].wait(replicas[1].submit("+")).data == b"1"
+    mirrors[0].publish(b"state")
+    cluster.run_for(0.1)
+    assert [each.value for each in machines] == [1, 1, 1] and mirrors[2].read() == b"state"
+
+
+def request_action(cluster, actuator):
+    groups = cluster.components()
+    for group in groups:
+        group.on_vote_request(lambda vote, group=group: group.send_vote(vote.poll, True))
+    groups[1].set_actuator(actuator)
+    groups[0].request_action("trip", groups[0].action_time() + 1.2)
+
+
+def test_an_actuator_is_restricted_only_while_it_runs(cluster):
+    b, start, times = cluster.components()[1], cluster.now(), []
+
+    def actuator(due):
+        times.append(cluster.now() - start)
+        with pytest.raises(quorate.Error, match="an actuator may only"):
+            b.on_message(None)
+
+    request_action(cluster, actuator)
+    cluster.run_for(2)
+    assert times == [pytest.approx(1.2, abs=0.001)]
+    b.on_message(None)
+
+
+def test_a_log_sink_receives_lines(cluster):
+    lines = []
+    lonely = cluster.add(log=quorate.LogOptions(quorate.parse_log_levels("debug"), lines.append))
+    lonely.join_group("other", "A", size=1)
+    cluster.run_for(1)
+    assert lines and isinstance(lines[0], quorate.LogLine)
+
+
+def test_blocking_components_are_deterministic_under_faults():
+    def run(seed):
+        with Cluster(seed) as cluster:
+            def program(host):
+                client = quorate.Client(join(host), timeout=0.3)
+
+                def work():
+                    try:
+                        with quorate.lock_within(host, client.registry, "/lock", 0.1):
+                            cluster.note(client.create("/n", sequence=True))
+                    except quorate.Error as error:
+                        cluster.note(error.code)
+
+                cluster.every(host, 0.5, work)
+
+            for _ in range(3):
+                cluster.add(program=program)
+            cluster.run_with_faults(5, lambda: True, interval=0.3, longest=0.5)
+            return cluster.timeline()
+
+    first = run(1)
+    assert "/n0" in first and first == run(1) != run(2)
+
+
+# ---- exceptions ----
+
+
+@pytest.mark.parametrize("error", [ZeroDivisionError(), quorate.Error("no_node", "x"), pytest.fail.Exception("x")])
+@pytest.mark.parametrize("source", ["handler", "task", "after", "condition", "program", "actuator", "job"])
+def test_an_exception_reaches_the_test_with_its_traceback(cluster, source, error):
+    def culprit(*_):
+        raise error.with_traceback(None)
+
+    a, b, _ = cluster.hosts()
+    start = {"handler": lambda: (feeder(b).on_message(culprit), feeder(a).send_ordered("x")),
+             "task": lambda: cluster.every(b, 1, culprit),
+             "after": lambda: cluster.after(1, culprit),
+             "condition": lambda: cluster.run_until(culprit),
+             "program": lambda: cluster.add(program=culprit),
+             "actuator": lambda: request_action(cluster, culprit),
+             "job": lambda: (quorate.Client(feeder(b)).exists("/x", culprit), feeder(a).registry().create("/x"))}
+    with pytest.raises(type(error)) as raised:
+        start[source]()
+        cluster.run_for(1.5)
+    assert raised.value is error and traceback.extract_tb(raised.tb)[-1].name == "culprit"
+
+
+def test_client_does_not_swallow_the_error_of_another_host(cluster):
+    def task():
+        raise quorate.Error("no_leader", "from the task")
+
+    cluster.after(0, task)
+    with pytest.raises(Failure, match="from the task"):
+        quorate.Client(cluster.components()[1]).create("/x")
+
+
+def test_an_exception_that_leaves_the_with_block_carries_the_report():
+    with pytest.raises(KeyError) as raised, Cluster(seed=5):
+        raise KeyError
+    assert "QUORATE_TEST_SEED=5" in raised.value.__notes__[0]
+
+
+def test_invariants_and_the_time_limit_raise_failure():
+    with Cluster(seed=1, time_limit=2) as cluster:
+        host = cluster.add()
+        with pytest.raises(Failure, match="time limit"):
+            with quorate.Lock(join(host).registry(), "/lock"):
+                pass
+        cluster.add_invariant("is early", lambda: cluster.now() < 1)
+        with pytest.raises(Failure, match='violated the invariant "is early"'):
+            cluster.run_for(0)
+
+
+@pytest.mark.parametrize("is_nested", [False, True])
+def test_ctrl_c_interrupts_a_long_run(is_nested):
+    year = 365 * 86400
+    with Cluster(seed=1, time_limit=year) as cluster:
+        host = cluster.add()
+        join(host)
+        if is_nested:
+            cluster.after(0, lambda: cluster.sleep(host, year))
+        previous = signal.signal(signal.SIGALRM, signal.default_int_handler)
+        try:
+            with pytest.raises(KeyboardInterrupt):
+                signal.setitimer(signal.ITIMER_REAL, 0.05)
+                cluster.run_for(year) if is_nested else cluster.sleep(host, year)
+        finally:
+            signal.setitimer(signal.ITIMER_REAL, 0)
+            signal.signal(signal.SIGALRM, previous)
+        assert cluster.now() < year
+
+
+# ---- misuse and lifetimes ----
+
+
+def test_a_crashed_process_reports_the_crash(cluster):
+    a, group = cluster.leader(), cluster.components()[0]
+    cluster.crash(a)
+    assert not group.am_leader()
+    with pytest.raises(quorate.Error, match="left: .*host a crashed"):
+        group.send_ordered("x")
+    with pytest.raises(Failure, match="host a crashed"):
+        a.dispatch(1)
+
+
+@pytest.mark.parametrize("wait", ["dispatch", "wait", "sleep"])
+def test_a_crash_ends_a_blocked_task_quietly(cluster, wait):
+    a, group = cluster.leader(), cluster.components()[0]
+    waits = {"dispatch": lambda: a.dispatch(1), "wait": lambda: group.wait(group.sync()),
+             "sleep": lambda: cluster.sleep(a, 1)}
+    started = []
+
+    def task():
+        started.append(True)
+        while True:
+            waits[wait]()
+
+    cluster.every(a, 0.01, task)
+    cluster.after(0.02, lambda: cluster.crash(a))
+    cluster.run_for(1)
+    assert started == [True] and "FAILED" not in cluster.timeline()
+
+
+def test_rejects_background_dispatch_asyncio_and_descriptors(cluster):
+    a, group = cluster.leader(), cluster.components()[0]
+
+    async def awaiting():
+        await group.sync()
+
+    async def iterating():
+        async for _ in group:
+            pass
+
+    for call, message in [(lambda: cluster.add(background=True), "background=True"),
+                          (a.dispatch_in_background, "in the background"),
+                          (lambda: asyncio.run(awaiting()), "asyncio"),
+                          (lambda: asyncio.run(iterating()), "event loop"),
+                          (lambda: asyncio.run(a.dispatch_forever()), "event loop"),
+                          (a.descriptor, "descriptor"), (group.descriptor, "descriptor")]:
+        with pytest.raises(Failure, match=message):
+            call()
+
+
+def test_rejects_invalid_arguments(cluster):
+    async def coroutine():
+        pass
+
+    a = cluster.leader()
+    for call in [lambda: cluster.crash("a"), lambda: cluster.after(1, None), lambda: cluster.every(1),
+                 lambda: cluster.add(program=coroutine), lambda: cluster.add(priority="high"),
+                 lambda: cluster.run_for("1"), lambda: Cluster(seed="1")]:
+        with pytest.raises(TypeError):
+            call()
+    assert len(cluster.hosts()) == 3
+    with Cluster(seed=1) as other, pytest.raises(Failure, match="does not belong"):
+        other.crash(a)
+    cluster.after(0, lambda: cluster.run_for(1))
+    with pytest.raises(Failure, match="cannot run the Cluster from a handler"):
+        cluster.run_for(1)
+
+
+def test_a_call_from_another_thread_fails_there_and_in_the_test(cluster):
+    a, group = cluster.leader(), cluster.components()[0]
+    calls = [group.am_leader, group.sync, a.dispatch, a.close, cluster.now, cluster.close]
+    errors = []
+
+    def misuse():
+        for call in calls:
+            try:
+                call()
+            except Failure as error:
+                errors.append(str(error))
+
+    thread = threading.Thread(target=misuse)
+    thread.start()
+    thread.join()
+    assert len(errors) == len(calls) and all("another thread" in each for each in errors)
+    with pytest.raises(Failure, match="another thread"):
+        cluster.run_for(1)
+
+
+def test_another_thread_may_drop_the_last_reference_to_a_lock(cluster):
+    a, b, _ = cluster.hosts()
+    locks = [quorate.lock_within(a, feeder(a).registry(), "/lock", 1)]
+    thread = threading.Thread(target=locks.clear)
+    thread.start()
+    thread.join()
+    assert quorate.lock_within(b, feeder(b).registry(), "/lock", 1).held()
+
+
+@pytest.mark.forks
+def test_a_forked_child_cannot_use_the_cluster(cluster):
+    group = cluster.components()[0]
+    if (child := os.fork()) == 0:
+        status = 1
+        try:
+            pytest.raises(Failure, cluster.run_for, 1).match("fork")
+            pytest.raises(quorate.Error, group.sync).match("fork")
+            cluster.close()
+            status = 0
+        finally:
+            os._exit(status)
+    assert os.waitpid(child, 0)[1] == 0
+
+
+def test_close_is_immediate_and_final(cluster):
+    a, group = cluster.leader(), cluster.components()[0]
+    cluster.isolate(a)
+    group.registry().create("/never")
+    start = time.monotonic()
+    cluster.close()
+    assert time.monotonic() - start < 0.5  # a real Coordinator would wait 1 s for the write
+    with pytest.raises(Failure, match="the Cluster is closed"):
+        cluster.run_for(1)
+    with pytest.raises(quorate.Error, match="closed"):
+        group.sync()
+
+
+@pytest.mark.parametrize("waits_in", ["run_for", "dispatch", "wait"])
+def test_a_handler_may_close_the_cluster(cluster, waits_in):
+    a, (at_a, at_b, _) = cluster.leader(), cluster.components()
+    at_b.on_question(lambda _: cluster.close())
+    request = at_a.ask(at_b.id(), "?")
+    with pytest.raises(Failure, match="the Cluster is closed"):
+        {"run_for": lambda: cluster.run_for(1), "dispatch": lambda: a.dispatch(1),
+         "wait": lambda: at_a.wait(request)}[waits_in]()
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_objects_may_be_dropped_in_any_order(seed):
+    cluster = Cluster(seed)
+    host = cluster.add()
+    group = host.join_group("feeder", "A", size=1)
+    held = {"cluster": cluster, "host": host, "group": group, "view": group.registry().watch("/", lambda _: None),
+            "mirror": quorate.Mirror(group, "m", 8), "lock": quorate.lock_within(host, group.registry(), "/lock", 5)}
+    references = [weakref.ref(each) for each in held.values()]
+    steps = [*held, cluster.close, *([host.close] if seed % 3 else [])]
+    if seed % 2:
+        cluster.crash(host)
+    del cluster, host, group
+    random.Random(seed).shuffle(steps)
+    while steps:
+        held.pop(steps.pop()) if isinstance(steps[-1], str) else steps.pop()()
+        gc.collect()
+    assert not any(each() for each in references)
+
+
+def test_an_open_cluster_ends_quietly_at_exit():
+    ran = run_python("-c", """if True:
+        import quorate.testing
+        cluster = quorate.testing.Cluster(seed=1)
+        host = cluster.add(program=lambda me: me.join_group("feeder", "A", size=1))
+        lock = quorate.lock_within(host, cluster.component(host).registry(), "/lock", 5)""")
+    assert (ran.returncode, ran.stdout) == (0, "")
+
+
+# ---- the fixture ----
+
+
+def test_pytest_reports_a_random_seed_that_replays_the_run(tmp_path):
+    source = """
+def test_fails(quorate_cluster):
+    for name in "abc":
+        quorate_cluster.add(component=name).join_group("feeder", "A")
+    assert quorate_cluster.run_until_leader() is None
+"""
+    first = run_pytest(tmp_path, source)
+    assert first.returncode == 1, first.stdout
+    report, seed = re.findall(r"(?s)Quorate cluster -+\n(Timeline.*holds the lease.*QUORATE_TEST_SEED=(\d+))",
+                              first.stdout)[0]
+    assert report in run_pytest(tmp_path, source, QUORATE_TEST_SEED=seed).stdout
+
+
+def test_the_example_of_the_guide_passes_and_finds_the_bug(tmp_path):
+    example = re.findall(r"(?ms)^```python\n(.*?)^```", GUIDE)[0]
+    ran = run_pytest(tmp_path, example)
+    assert ran.returncode == 0 and "3 passed" in ran.stdout, ran.stdout
+    ran = run_pytest(tmp_path, example.replace("feeder.am_leader()", "feeder.leader() == self.feeder.id()"))
+    assert ran.returncode == 1 and "Timeline of seed 1:" in ran.stdout and "Quorate cluster" not in ran.stdout
+
+
+@pytest.mark.parametrize("quorate_cluster", [{"seed": 9, "time_limit": 1}], indirect=True)
+def test_the_fixture_takes_options(quorate_cluster):
+    assert quorate_cluster.seed() == 9
+    with pytest.raises(Failure, match="time limit"):
+        quorate_cluster.run_for(2)
+
+
+def test_the_plugin_does_not_import_quorate(tmp_path):
+    ran = run_pytest(tmp_path, """import sys
+def test_modules():
+    assert "pytest_quorate" in sys.modules and "quorate" not in sys.modules
+""")
+    assert ran.returncode == 0, ran.stdout
