@@ -342,7 +342,15 @@ class Coordinator(_Closing):
         caller, and the remaining events stay queued for the next call. Each call outside a handler resets the
         component_timeout watchdog.
         """
-        return self._dispatcher.dispatch(timeout, max_events)
+        dispatcher = self._dispatcher
+        if "greenlet" in sys.modules:
+            return dispatcher.dispatch(timeout, max_events)
+        try:  # the rest of Dispatcher.dispatch(), inlined: a control loop would pay for the call in every cycle
+            return _native.dispatch(self, timeout, max_events, dispatcher.longest_sleep, dispatcher.pulled)
+        finally:
+            dispatcher.is_attended = True
+            if dispatcher.listeners or dispatcher.jobs:
+                dispatcher.after_dispatch()
 
     def dispatch_in_background(self) -> None:
         """Runs the handlers on a daemon thread until the Coordinator is closed. Their exceptions are logged.

@@ -272,8 +272,10 @@ void Handle::warn_if_unused() const {
 Handle* Handle::of(py::handle object) {
     static PyObject* const name = PyUnicode_InternFromString("_handle");
     const py::object handle = py::getattr(object, name, py::none());
-    py::detail::make_caster<Handle> caster;
-    return caster.load(handle, false) ? static_cast<Handle*>(caster) : nullptr;
+    // Every call from Python comes here, so look the type up only once.
+    static const py::detail::type_info* const type = py::detail::get_type_info(typeid(Handle));
+    py::detail::type_caster_generic caster(type);
+    return caster.load(handle, false) ? static_cast<Handle*>(caster.value) : nullptr;
 }
 
 std::shared_ptr<void> Handle::object() const {

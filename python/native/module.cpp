@@ -55,6 +55,7 @@ std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
     const std::size_t limit = max_events.is_none() ? std::numeric_limits<std::size_t>::max()
                                                    : read_as<std::size_t>(max_events, "max_events");
     if (is_in_handler(self)) return 0;
+    const Handle* const handle = Handle::of(self);
     bool is_last = limit == 0;
     while (true) {
         int descriptor = -1;
@@ -71,11 +72,11 @@ std::size_t dispatch(py::handle self, py::handle timeout, py::handle max_events,
             descriptor = coordinator->descriptor();
         }
         const Duration left = deadline - Clock::now();
-        if (is_last || left <= Duration::zero() || has_ended(self)) return 0;
+        if (is_last || left <= Duration::zero() || handle->has_ended()) return 0;
         const int woken = sleep_on(descriptor, std::min(left, longest));
         check_signals();
-        if (has_ended(self)) return 0;
-        is_last = woken < 0 || (woken > 0 && until_woken.ptr() == Py_True);
+        if (handle->has_ended()) return 0;
+        is_last = woken < 0 || (woken > 0 && PyObject_IsTrue(until_woken.ptr()) == 1);
     }
 }
 
