@@ -405,7 +405,7 @@ class Group(_Object):
         self._coordinator, self._name = coordinator, name
         self._group = self  # every object that submits requests has this attribute
         self._events = Events(self, lambda: _native.Group_next_event(self), options.mailbox_events)
-        self._outcomes = _failures.Outcomes(name, options.mailbox_commands)
+        self._outcomes = _failures.Outcomes(name)
 
     def __repr__(self) -> str:
         return f"<quorate.Group {self._name}>"

@@ -345,23 +345,25 @@ Asking::Asking(py::handle of, const char* function, py::handle done)
 
 Completion Asking::completion() const {
     if (done_) {
-        return [done = done_, state = state_](const RequestDone& told) {
-            if (state.use_count() > 1) state->outcome = told;
-            if (handlers_may_run()) run_handler(done, {to_python(told)});
+        return [done = done_, state = state_](const RequestDone& result) {
+            if (state.use_count() > 1) state->outcome = result;
+            if (handlers_may_run()) run_handler(done, {to_python(result)});
         };
     }
     // The completion must not refer to the Group, or the Coordinator could not be collected.
     static PyObject* const name = PyUnicode_InternFromString("_outcomes");
     return [outcomes = keep(group_.attr(name)), function = function_,
-            state = state_](const RequestDone& told) {
+            state = state_](const RequestDone& result) {
         // Create the report first. It runs Python code, so another thread could read the outcome
         // in between, and would miss the report that it must cancel.
-        if (told.error) {
+        if (result.error) {
             const py::object report = call(py::handle(outcomes.get()).attr("unread"),
-                                           {py::str(function), to_python(*told.error)});
+                                           {py::str(function), to_python(*result.error)});
             if (!report.is_none()) state->unread = keep(report);
         }
-        if (state.use_count() > 1) state->outcome = told;
+        if (state.use_count() > 1) state->outcome = result;
+        static PyObject* const untrack = PyUnicode_InternFromString("untrack");
+        call(py::handle(outcomes.get()).attr(untrack), {py::int_(result.request), py::none()});
     };
 }
 

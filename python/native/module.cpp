@@ -117,6 +117,15 @@ void fetch_outcome(py::handle self, RequestId request, Duration timeout, Request
         }
         return Done{};
     });
+    if (!state.outcome) return;
+    static PyObject* const outcomes = PyUnicode_InternFromString("_outcomes");
+    static PyObject* const untrack = PyUnicode_InternFromString("untrack");
+    call(self.attr(outcomes).attr(untrack), {py::int_(request), py::none()});
+}
+
+/// Returns whether `request` has been dispatched or waited for. Its failure stays unread.
+bool is_complete(py::handle request) {
+    return state_of(request)->outcome.has_value();
 }
 
 /// Returns the outcome of `request` if it has been dispatched or waited for, and otherwise None.
@@ -211,6 +220,7 @@ PYBIND11_MODULE(_native_checked, module) {
     define<dispatch>(module, "dispatch");
     define<wait>(module, "wait");
     define<known_outcome>(module, "known_outcome");
+    define<is_complete>(module, "is_complete");
     define<poll_outcome>(module, "poll_outcome");
     define<children>(module, "children");
     define<replicate>(module, "replicate");

@@ -87,14 +87,14 @@ class Outcomes:
     C++ holds references to this object, which the garbage collector cannot see, so it must not refer to the Group.
     """
 
-    def __init__(self, group_name: str, capacity: int) -> None:
+    def __init__(self, group_name: str) -> None:
         self._group_name = group_name
         self.has_handler = False  # whether on_request_done() is set
         self.are_pulled = False
         self.departures = 0  # the number of Left events, which complete leave_group()
         self.refusal: quorate.Error | None = None  # set if the group refused this member, and no handler was set
-        # The function name and id of the latest registry writes that have no callback.
-        self._writes: deque[tuple[str, int]] = deque(maxlen=capacity)
+        self._writes: dict[int, str] = {}  # the function of each outstanding registry write that has no callback
+        self.untrack = self._writes.pop  # C++ calls untrack(request, None) when it delivers an outcome
 
     def source(self, function: str) -> str:
         return f"{self._group_name}: {function}()"
@@ -118,7 +118,9 @@ class Outcomes:
     def track(self, function: str, done: object, request: quorate.Request) -> quorate.Request:
         """Records a registry write for finish_writes(), unless it has the callback `done`. Returns `request`."""
         if done is None:
-            self._writes.append((function, int(request)))
+            self._writes[int(request)] = function
+            if _native.is_complete(request):  # another thread has dispatched it already
+                self.untrack(int(request), None)
         return request
 
     def finish_writes(self, group: quorate.Group, deadline: float) -> None:
@@ -127,15 +129,14 @@ class Outcomes:
         Waits for outstanding writes until `deadline`, but only while the group has a quorum.
         """
         dispatcher = group._coordinator._dispatcher
-        while self._writes:
-            function, request = self._writes.popleft()
-            while not (outcome := _native.poll_outcome(group, request)):
+        for request, function in self._writes.copy().items():
+            while not (outcome := _native.poll_outcome(group, request)) and request in self._writes:
                 if not group.has_quorum() or dispatcher.now() >= deadline:
                     break
                 dispatcher.sleep(_green.PAUSE)
-            if not outcome:
+            if self.untrack(request, None):
                 log(self.source(function), "the Coordinator was closed first, so the change may not have been applied")
-            elif outcome.error and not is_already_delivered(outcome.error):
+            elif outcome and outcome.error and not is_already_delivered(outcome.error):
                 log(self.source(function), outcome.error)
 
 

@@ -1,9 +1,10 @@
 """A failure that the program does not receive is logged, and one that it receives is not."""
 
 import asyncio
+import threading
 
 import pytest
-from members import CALM, run_python
+from members import CALM, PATIENCE, run_python
 
 import quorate
 
@@ -106,9 +107,26 @@ def test_logs_the_refusal_of_a_member(plant, caplog):
 def test_logs_an_unread_write_at_exit(size, ending, line):
     ran = run_python(f"""
         import quorate
-        from members import until
+        from members import PATIENCE, until
+        quorate._dispatcher._LAST_WRITES = PATIENCE
         me = quorate.Coordinator(beacon="")
         group = me.join_group("feeder", "A", size={size})
         {ending}
         """)
     assert ran.stderr.count("Registry.create() failed") == 1 and line in ran.stderr
+
+
+def test_completed_writes_are_not_logged_while_a_handler_runs(plant, anna, caplog):
+    registry, me = anna.registry(), plant.coordinators[0]
+    anna.wait(registry.create("/waited"))
+    anna.wait(int(registry.create("/waited-by-id")))
+    registry.create("/dispatched")
+    drain(plant, anna)
+    inside, finished = threading.Event(), threading.Event()
+    anna.on_message(lambda _: inside.set() or finished.wait(PATIENCE))
+    me.dispatch_in_background()
+    anna.send_ordered("x")
+    assert inside.wait(PATIENCE)
+    me._dispatcher.finish_writes()  # the first step of close() and of the exit
+    finished.set()
+    assert caplog.messages == []
