@@ -249,30 +249,42 @@ class _Watchdog:
     def __init__(self) -> None:
         self.dispatchers: weakref.WeakValueDictionary[int, Dispatcher] = weakref.WeakValueDictionary()
         self._checks_left: weakref.WeakKeyDictionary[Dispatcher, int] = weakref.WeakKeyDictionary()
-        self._process = 0  # the process in which the thread runs, or 0; a forked child has no such thread
+        self._threads: dict[int, object] = {}  # keyed by process id, because a forked child has no thread
 
     def add(self, dispatcher: Dispatcher) -> None:
         self.dispatchers[id(dispatcher)] = dispatcher
         self._checks_left[dispatcher] = self._CHECKS_AT_START
-        if self._process != os.getpid() and _can_run_threads():
-            self._process = os.getpid()
+        if _can_run_threads() and self._claim_thread():
+            import signal  # imported lazily, to keep `import quorate` fast
+
+            mask = signal.pthread_sigmask(signal.SIG_BLOCK, ())
             try:
+                # The thread inherits this mask, so it cannot take a signal that the program collects with sigwait().
+                signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
                 # Not a threading.Thread: some programs join every thread in threading.enumerate().
                 _thread.start_new_thread(self._run, ())
             except RuntimeError:  # the interpreter is exiting, or the process has no threads left
-                self._process = 0
+                del self._threads[os.getpid()]
+            finally:
+                signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+
+    def _claim_thread(self) -> bool:
+        """Returns True if this process has no watchdog thread, in which case the caller must provide it."""
+        claim = object()
+        return self._threads.setdefault(os.getpid(), claim) is claim
 
     def _run(self) -> None:
         process = os.getpid()
         while True:
-            _green.sleep(self._PERIOD)
+            _green.sleep_as_daemon(self._PERIOD)
             if process != os.getpid():  # unlike a thread, a greenlet survives fork()
                 return
             for reference in self._checks_left.keyrefs():
                 self._check(reference())
             if not self._checks_left:
-                self._process = 0
-                return
+                del self._threads[process]
+                if not (self._checks_left and self._claim_thread()):  # add() may have run in between
+                    return
 
     def _check(self, dispatcher: Dispatcher | None) -> None:
         if not dispatcher:

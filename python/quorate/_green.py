@@ -52,6 +52,14 @@ def sleep(seconds: float) -> None:
     (_library if is_active() else time).sleep(seconds)
 
 
+def sleep_as_daemon(seconds: float) -> None:
+    """Like sleep(), but gevent.wait() does not wait for the calling greenlet."""
+    if is_active() and _library.__name__ == "gevent" and _library.getcurrent().parent:
+        _library.sleep(seconds, ref=False)
+    else:
+        sleep(seconds)
+
+
 def wait_readable(descriptors: Sequence[int], timeout: float) -> list[int]:
     """Waits up to `timeout` seconds until one of `descriptors` is readable. Returns the readable ones."""
     if not is_active():

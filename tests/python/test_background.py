@@ -102,3 +102,16 @@ def test_warns_once_for_each_coordinator_that_is_never_dispatched(me, plant):
     assert [(each.category, str(each.message).split()[2]) for each in caught] == [
         (RuntimeWarning, "first.A"), (RuntimeWarning, "second.A")]
     assert "background=True" in str(caught[0].message)
+
+
+def test_the_watchdog_does_not_take_a_signal_that_the_program_waits_for():
+    ran = run_python("""
+        import os, signal, quorate
+        from members import until
+        with quorate.Coordinator(beacon="") as me:
+            until(me.join_group("site", "A", size=1).am_leader, me)
+            print(signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM}))
+            os.kill(os.getpid(), signal.SIGTERM)
+            print(signal.sigwait({signal.SIGTERM}).name)
+        """)
+    assert ran.stdout.split() == ["set()", "SIGTERM"]

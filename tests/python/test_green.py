@@ -184,3 +184,13 @@ def test_gunicorns_gevent_workers_hold_a_tooz_lock_one_at_a_time(tmp_path, optio
         status = server.end(signal.SIGTERM)
     assert all(earlier[1] <= later[0] for earlier, later in zip(held, held[1:]))
     assert status == 0 and "Traceback" not in "".join(server.lines)
+
+
+def test_gevent_wait_returns_while_a_coordinator_is_open():
+    run_patched("gevent", """
+        from members import PATIENCE
+        me = quorate.Coordinator(beacon="")
+        me.join_group("feeder", "A", size=1)
+        green.spawn(me.dispatch, 0.01)
+        assert green.wait(timeout=PATIENCE)
+        """)
