@@ -437,6 +437,9 @@ class Group(_Object):
             if getattr(request, "_departure", 0) and _failures.is_already_delivered(error):
                 return RequestDone(int(request))
             raise
+        finally:
+            if _failures.deferred:
+                _failures.flush()
 
     def _wait_cooperatively(self, request: int, timeout: float) -> RequestDone:
         dispatcher = self._coordinator._dispatcher

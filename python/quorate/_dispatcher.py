@@ -53,7 +53,7 @@ class Dispatcher:
         self.pulled: dict[str, quorate.Group] = {}  # the groups that use pull_events()
         # Set by each dispatch, and cleared by the check for undispatched events.
         self.is_attended = False
-        # Called after each dispatch, on the dispatching thread. They only wake up waiters.
+        # Called after each dispatch, on the dispatching thread. They wake up waiters, or log deferred failures.
         self.listeners: set[Callable[[], object]] = set()
         # Run in order after the current dispatch. Unlike a handler, a job may wait and sees the current registry.
         self.jobs: deque[Callable[[], object]] = deque()
@@ -247,12 +247,10 @@ class _Watchdog:
     _CHECKS_LATER = 10
 
     def __init__(self) -> None:
-        self.dispatchers: weakref.WeakValueDictionary[int, Dispatcher] = weakref.WeakValueDictionary()
         self._checks_left: weakref.WeakKeyDictionary[Dispatcher, int] = weakref.WeakKeyDictionary()
         self._threads: dict[int, object] = {}  # keyed by process id, because a forked child has no thread
 
     def add(self, dispatcher: Dispatcher) -> None:
-        self.dispatchers[id(dispatcher)] = dispatcher
         self._checks_left[dispatcher] = self._CHECKS_AT_START
         if _can_run_threads() and self._claim_thread():
             import signal  # imported lazily, to keep `import quorate` fast
@@ -323,13 +321,6 @@ _watchdog = _Watchdog()
 def supervise(dispatcher: Dispatcher) -> None:
     """Subjects a new Coordinator to the check for undispatched events, and to the closing at exit."""
     _exit.arm()
+    _failures.arm()
+    _failures.dispatchers[id(dispatcher)] = dispatcher
     _watchdog.add(dispatcher)
-
-
-def _finish_all_writes() -> None:
-    for reference in _watchdog.dispatchers.valuerefs():
-        if dispatcher := reference():
-            dispatcher.finish_writes()
-
-
-_exit.register(_finish_all_writes)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import os
 import time
 import weakref
@@ -16,10 +17,19 @@ from . import _exit, _green, _native
 if TYPE_CHECKING:
     import logging
 
+    from ._dispatcher import Dispatcher
+
 # Each source logs at most _BURST failures in _PERIOD seconds, because a control loop may fail in every cycle.
 _BURST = 20
 _PERIOD = 10.0
 _periods: dict[str, tuple[float, int]] = {}  # for each source: the end of its period, and its failures in that period
+
+# The Dispatcher of each Coordinator that is not simulated, keyed by id().
+dispatchers: weakref.WeakValueDictionary[int, Dispatcher] = weakref.WeakValueDictionary()
+deferred: deque[tuple[Any, ...]] = deque()  # the format and arguments of each warning that flush() has yet to log
+_armed_process = 0
+_last_handler: logging.Handler | None = None  # exists once the interpreter exits
+_logging_has_ended = False
 
 
 def logger() -> logging.Logger:
@@ -35,9 +45,45 @@ def log(source: str, problem: object) -> None:
         end, count = now + _PERIOD, 0
     _periods[source] = end, count + 1
     if count < _BURST:
-        logger().warning("%s failed: %s", source, problem)
+        deferred.append(("%s failed: %s", source, problem))
     elif count == _BURST:
-        logger().warning("%s keeps failing: its failures are not logged for %.0f s", source, end - now)
+        deferred.append(("%s keeps failing: its failures are not logged for %.0f s", source, end - now))
+    if deferred:
+        flush()
+
+
+def _all_dispatchers() -> list[Dispatcher]:
+    return [each for reference in dispatchers.valuerefs() if (each := reference())]
+
+
+def flush() -> None:
+    """Logs the deferred warnings, or does so after the dispatch if the caller holds a Coordinator's lock.
+
+    Another thread may be waiting for that lock inside a logging handler, and so hold the handler's lock.
+    """
+    everyone = _all_dispatchers()
+    for each in everyone:
+        if _native.is_in_handler(each.coordinator):
+            each.listeners.add(flush)
+            return
+    for each in everyone:
+        each.listeners.discard(flush)
+    while True:
+        try:
+            message, *arguments = deferred.popleft()
+        except IndexError:
+            return
+        if _logging_has_ended:
+            _log_to_last_resort(message % tuple(arguments))
+        else:
+            logger().warning(message, *arguments)
+
+
+def _log_to_last_resort(message: str) -> None:
+    import logging
+
+    if logging.lastResort and logger().isEnabledFor(logging.WARNING):
+        logging.lastResort.handle(logger().makeRecord("quorate", logging.WARNING, __file__, 0, message, (), None))
 
 
 def or_log(handler: Callable[[Any], object] | None, source: str) -> Callable[[Any], object]:
@@ -78,7 +124,38 @@ def _log_unread() -> None:
             unread.log()
 
 
-_exit.register(_log_unread)
+def _report_all() -> None:
+    for each in _all_dispatchers():
+        each.finish_writes()
+    _log_unread()
+    flush()
+
+
+def arm() -> None:
+    """Makes sure that the unread failures are logged at exit, before the program's logging handlers are closed."""
+    global _armed_process
+    if _armed_process != os.getpid():
+        _armed_process = os.getpid()
+        logger()  # imports logging, whose atexit function must be registered first in order to run later
+        atexit.register(_precede_logging_shutdown)
+
+
+def _precede_logging_shutdown() -> None:
+    """Reporting at once would be too early, because another atexit function may still wait for a request."""
+    import logging
+
+    class Reporter(logging.Handler):
+        def flush(self) -> None:
+            global _logging_has_ended
+            _report_all()
+            _logging_has_ended = True
+
+    global _last_handler
+    _last_handler = Reporter()  # logging.shutdown() flushes and closes the newest handler first
+
+
+_exit.register(_report_all)
+os.register_at_fork(after_in_child=deferred.clear)
 
 
 class Outcomes:

@@ -130,3 +130,48 @@ def test_completed_writes_are_not_logged_while_a_handler_runs(plant, anna, caplo
     me._dispatcher.finish_writes()  # the first step of close() and of the exit
     finished.set()
     assert caplog.messages == []
+
+
+def test_a_logging_handler_may_wait_for_the_coordinator_on_another_thread():
+    ran = run_python("""
+        import logging, threading, quorate
+        from members import PATIENCE, until
+        me = quorate.Coordinator(beacon="")
+        group = me.join_group("feeder", "A", size=1)
+        until(group.am_leader, me)
+        failed, lines = threading.Event(), []
+        class Ship(logging.Handler):
+            def filter(self, record):  # runs before the handler's lock is taken
+                return record.name != "quorate" or failed.set() or True
+            def emit(self, record):
+                if record.name != "quorate":
+                    group.registry().remove("/absent")
+                    me.dispatch_in_background()
+                    assert failed.wait(PATIENCE)
+                    group.registry().find("/")  # needs the Coordinator's lock
+                lines.append(record.getMessage())
+        logging.getLogger().addHandler(Ship())
+        logging.warning("first")
+        print(until(lambda: lines[1:]))
+        """)
+    assert "Registry.remove() failed: no_node" in ran.stdout
+
+
+def test_a_failure_at_exit_reaches_the_log_file_or_else_standard_error(tmp_path):
+    ran = run_python("""
+        import atexit, sys
+        atexit.register(lambda: registry.remove("/after-shutdown"))
+        import logging, quorate
+        from members import PATIENCE, until
+        logging.basicConfig(filename=sys.argv[1], filemode="w")
+        atexit.register(lambda: print(group.wait(kept, PATIENCE).ok()))
+        quorate._dispatcher._LAST_WRITES = PATIENCE
+        me = quorate.Coordinator(beacon="")
+        group = me.join_group("feeder", "A", size=1)
+        until(group.am_leader, me)
+        registry = group.registry()
+        kept = registry.create("/kept")
+        registry.remove("/before-shutdown")
+        """, tmp_path / "log")
+    assert "no_node: /before-shutdown" in (tmp_path / "log").read_text()
+    assert ran.stdout == "True\n" and "no_node: /after-shutdown" in ran.stderr
