@@ -44,7 +44,7 @@ class Dispatcher:
 
     # The clock and the sleep for blocking calls. A test cluster replaces them with virtual ones.
     now: Callable[[], float] = staticmethod(time.monotonic)
-    sleep: Callable[[float], None] = staticmethod(_green.sleep)
+    sleep: Callable[[float], None] = staticmethod(_green.sleep_anywhere)
 
     def __init__(self, coordinator: quorate.Coordinator) -> None:
         self.coordinator = coordinator
@@ -202,8 +202,13 @@ class Dispatcher:
     def _run(self) -> None:
         try:
             while not self.has_ended():
-                with self.logging_exceptions():
-                    self._run_once()
+                try:
+                    with self.logging_exceptions():
+                        self._run_once()
+                except BaseException as error:  # such as gevent.Timeout or asyncio.CancelledError
+                    if isinstance(error, SystemExit) or _green.is_kill(error):
+                        raise
+                    _failures.logger().exception("a handler raised an exception")
         except SystemExit:
             if not self.has_ended():
                 _failures.logger().error("a handler called sys.exit(), which ends only the background thread")
@@ -229,7 +234,10 @@ class Dispatcher:
         try:
             self.finish_writes()
         finally:
-            _native.close(self.coordinator)
+            # The hub cannot wait for a suspended handler. The Coordinator is marked as closed all the same, and its
+            # objects are destroyed when that handler returns.
+            with contextlib.suppress(quorate.Error):
+                _native.close(self.coordinator)
             self.notify()
         # The thread needs at most LONGEST_SLEEP, unless a job waits for the caller. A greenlet is not joined, because
         # the caller may be a signal handler in the hub, which cannot wait.

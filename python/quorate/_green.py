@@ -14,6 +14,8 @@ import time
 from collections.abc import Sequence
 from typing import Any
 
+import quorate
+
 from . import _native
 
 # The polling interval, in seconds, of a greenlet that waits for something without a descriptor.
@@ -21,6 +23,7 @@ PAUSE = 0.001
 
 _library: Any = None  # the module gevent or eventlet, once its patch has been detected
 _selectors: Any = None  # that library's version of the module `selectors`
+_unpatched_sleep = time.sleep
 
 
 def is_active() -> bool:
@@ -29,18 +32,40 @@ def is_active() -> bool:
 
 
 def _detect() -> bool:
-    global _library, _selectors
+    global _library, _selectors, _unpatched_sleep
     gevent = getattr(sys.modules.get("gevent.monkey"), "is_module_patched", None)
     eventlet = getattr(sys.modules.get("eventlet.patcher"), "is_monkey_patched", None)
     if gevent and any(map(gevent, ("threading", "socket", "select"))):
         name, selectors = "gevent", "gevent.selectors"
+        _unpatched_sleep = sys.modules["gevent.monkey"].get_original("time", "sleep")
     elif eventlet and any(map(eventlet, ("thread", "socket", "select"))):
         name, selectors = "eventlet", "eventlet.green.selectors"
+        _unpatched_sleep = sys.modules["eventlet.patcher"].original("time").sleep
     else:
         return False
     _selectors, _library = importlib.import_module(selectors), sys.modules[name]
-    _native.use_greenlets(sys.modules["greenlet"].getcurrent, lambda: sleep(PAUSE))
+    _native.use_greenlets(sys.modules["greenlet"].getcurrent, _wait_for_turn)
     return True
+
+
+def _is_in_hub() -> bool:
+    """Returns whether the caller runs in the hub, as a signal handler usually does. The hub cannot yield."""
+    if not is_active():
+        return False
+    hub = _library.get_hub() if _library.__name__ == "gevent" else sys.modules["eventlet.hubs"].get_hub().greenlet
+    return sys.modules["greenlet"].getcurrent() is hub
+
+
+def _wait_for_turn() -> None:
+    if _is_in_hub():
+        raise quorate.Error(quorate.ErrorCode.would_block,
+                            "cannot wait for a running handler from the hub: make this call in a new greenlet")
+    sleep(PAUSE)
+
+
+def is_kill(error: BaseException) -> bool:
+    """Returns whether `error` is the exception with which a greenlet is killed."""
+    return isinstance(error, getattr(sys.modules.get("greenlet"), "GreenletExit", ()))
 
 
 def get_ident() -> int:
@@ -50,6 +75,11 @@ def get_ident() -> int:
 
 def sleep(seconds: float) -> None:
     (_library if is_active() else time).sleep(seconds)
+
+
+def sleep_anywhere(seconds: float) -> None:
+    """Like sleep(), but blocks all greenlets if called in the hub. Use it only in a wait that has a deadline."""
+    (_unpatched_sleep if _is_in_hub() else sleep)(seconds)
 
 
 def sleep_as_daemon(seconds: float) -> None:

@@ -194,3 +194,51 @@ def test_gevent_wait_returns_while_a_coordinator_is_open():
         green.spawn(me.dispatch, 0.01)
         assert green.wait(timeout=PATIENCE)
         """)
+
+
+@pytest.mark.parametrize("patch", ["gevent", "eventlet"])
+@pytest.mark.parametrize("in_handler", [False, True])
+def test_a_signal_handler_can_close_the_coordinator(patch, in_handler):
+    ran = run_patched(patch, f"""
+        import signal, threading
+        from members import PATIENCE, until
+        me = quorate.Coordinator(beacon="", background=True)
+        group = me.join_group("feeder", "A", size=1)
+        registry, inside, closed = group.registry(), threading.Event(), []
+        until(lambda: registry.session() == "connected")
+        if {in_handler}:
+            group.on_message(lambda _: inside.set() or until(lambda: closed))
+            group.send_ordered("x")
+            assert inside.wait(PATIENCE)
+        def stop(*_):
+            registry.create("/stopped")
+            me.close()
+            closed.append(True)
+        signal.signal(signal.SIGUSR1, stop)
+        if green.__name__ == "gevent":  # raises the signal in the hub
+            green.get_hub().loop.run_callback(signal.raise_signal, signal.SIGUSR1)
+        else:
+            green.hubs.get_hub().schedule_call_global(0, signal.raise_signal, signal.SIGUSR1)
+        until(lambda: closed)
+        assert not group.am_leader()
+        """)
+    assert "Traceback" not in ran.stderr
+
+
+@pytest.mark.parametrize("patch", ["gevent", "eventlet"])
+def test_a_timeout_in_a_callback_does_not_end_the_background_thread(patch):
+    ran = run_patched(patch, """
+        from members import PATIENCE, until
+        zk, seen = quorate.Client("feeder.A", size=1, beacon=""), []
+        @zk.DataWatch("/a")
+        def changed(data, stat):
+            seen.append(data)
+            if data == b"1":
+                with green.Timeout(0.01):
+                    green.sleep(PATIENCE)
+        zk.create("/a", "1")
+        until(lambda: b"1" in seen)
+        zk.set("/a", "2")
+        until(lambda: b"2" in seen)
+        """)
+    assert "a handler raised an exception" in ran.stderr
