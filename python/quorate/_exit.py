@@ -62,18 +62,14 @@ def _arm_in_worker() -> None:
     if _armed_worker == os.getpid():
         return
     _armed_worker = os.getpid()
-    # The child calls its finalizers when its target has returned, and then joins its threads.
-    start = threading.Thread(target=_run_steps_after_threads, name="quorate.exit", daemon=False).start
-    util = sys.modules["multiprocessing.util"]
-    if util.is_exiting():
-        start()
-    else:
-        util.Finalize(None, start, exitpriority=0)
+    # The child's last action is to join its threads with this function. A thread that waited for the others instead
+    # would deadlock with a program that joins every thread.
+    join_threads = getattr(threading, "_shutdown")
 
+    def shut_down() -> None:
+        try:
+            join_threads()
+        finally:
+            _run_steps()
 
-def _run_steps_after_threads() -> None:
-    me = threading.current_thread()
-    threading.main_thread().join()
-    while busy := [each for each in threading.enumerate() if each.is_alive() and not each.daemon and each is not me]:
-        busy[0].join()
-    _run_steps()
+    setattr(threading, "_shutdown", shut_down)

@@ -80,3 +80,25 @@ def test_a_pools_worker_leaves_cleanly_after_its_threads(plant, tmp_path, method
     assert ran.stderr == ""
     plant.until(lambda: peers.left and peers.heard)
     assert (peers.heard, peers.left[0].reason) == ([b"from a thread"], "left")
+
+
+@pytest.mark.forks
+def test_a_workers_thread_may_join_all_other_threads():
+    ran = run_python("""
+        import multiprocessing, threading, quorate
+        from members import PATIENCE
+        def join_all():
+            threading.main_thread().join()
+            for each in threading.enumerate():
+                if each is not threading.current_thread() and not each.daemon:
+                    each.join()
+        def work():
+            global me
+            me = quorate.Coordinator(beacon="")
+            threading.Thread(target=join_all).start()
+        worker = multiprocessing.get_context("fork").Process(target=work, daemon=True)
+        worker.start()
+        worker.join(PATIENCE)
+        print(worker.exitcode)
+        """)
+    assert (ran.stdout, ran.stderr) == ("0\n", "")

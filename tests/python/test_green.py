@@ -242,3 +242,20 @@ def test_a_timeout_in_a_callback_does_not_end_the_background_thread(patch):
         until(lambda: b"2" in seen)
         """)
     assert "a handler raised an exception" in ran.stderr
+
+
+@pytest.mark.parametrize("patch", ["gevent", "eventlet"])
+def test_a_multiprocessing_worker_runs_the_exit_steps(patch):
+    ran = run_patched(patch, """
+        import multiprocessing
+        from members import PATIENCE
+        def work():
+            global me
+            me = quorate.Coordinator(beacon="")
+            me.join_group("feeder", "A", size=3).registry().create("/a")
+        worker = multiprocessing.get_context("fork").Process(target=work, daemon=True)
+        worker.start()
+        worker.join(PATIENCE)
+        assert worker.exitcode == 0
+        """)
+    assert "Registry.create() failed" in ran.stderr and "Traceback" not in ran.stderr
