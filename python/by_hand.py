@@ -51,6 +51,8 @@ _T = TypeVar("_T")
 _ObjectT = TypeVar("_ObjectT", bound="_Object")
 _IdT = TypeVar("_IdT", bound="Id")
 
+_OMITTED: Any = object()  # the default of an argument for which None is an error
+
 
 def _with(kind: Callable[..., _T], given: _T | None, fields: dict[str, Any]) -> _T:
     if given is None:
@@ -155,7 +157,8 @@ class Request(int):
 
     def __eq__(self, other: object) -> bool:
         # Each group numbers its own requests, and asyncio.gather() awaits equal arguments only once.
-        if isinstance(other, Request) and vars(other).get("_group") is not vars(self).get("_group"):
+        own, others = getattr(self, "_group", None), getattr(other, "_group", None)
+        if own and others and own is not others:
             return False
         return int(self) == other
 
@@ -555,9 +558,9 @@ class Registry(_Object):
     def watch(self, path: str, changed: Callable[[Change], object]) -> View:
         ...
 
-    def watch(self, path: str, changed: Callable[[Change], object] | None = None) -> View | Watch[Change]:
+    def watch(self, path: str, changed: Callable[[Change], object] = _OMITTED) -> View | Watch[Change]:
         _check_path(path)
-        if changed is None:
+        if changed is _OMITTED:
             return Watch(self._group._coordinator._dispatcher, lambda f: self.watch(path, f), merge_changes)
         return _native.Registry_watch(self, path, self._placing(changed))
 
@@ -569,9 +572,9 @@ class Registry(_Object):
     def watch_tree(self, path: str, changed: Callable[[Change], object]) -> View:
         ...
 
-    def watch_tree(self, path: str, changed: Callable[[Change], object] | None = None) -> View | Watch[Change]:
+    def watch_tree(self, path: str, changed: Callable[[Change], object] = _OMITTED) -> View | Watch[Change]:
         _check_path(path)
-        if changed is None:
+        if changed is _OMITTED:
             return Watch(self._group._coordinator._dispatcher, lambda f: self.watch_tree(path, f), merge_changes)
         return _native.Registry_watch_tree(self, path, self._placing(changed))
 
@@ -583,13 +586,14 @@ class Registry(_Object):
     def watch_session(self, handler: Callable[[Session], object]) -> View:
         ...
 
-    def watch_session(self, handler: Callable[[Session], object] | None = None) -> View | Watch[Session]:
-        if handler is None:
+    def watch_session(self, handler: Callable[[Session], object] = _OMITTED) -> View | Watch[Session]:
+        if handler is _OMITTED:
             return Watch(self._group._coordinator._dispatcher, self.watch_session)
         return _native.Registry_watch_session(self, handler)
 
     def _placing(self, changed: Callable[[Change], object]) -> Callable[[Change], object]:
-        _check_function(changed, "changed")
+        if not callable(changed):
+            raise TypeError(f"changed must be a function, not {type(changed).__name__}")
 
         def tell(change: Change) -> object:
             change.node._at(self, change.path)
@@ -1005,14 +1009,14 @@ def advertise(group: Group, name: str, address: str, options: AdvertOptions | No
 
 
 def advertise(
-    group: Group, name: str, address: str | None = None, options: AdvertOptions | None = None, **fields: Any
+    group: Group, name: str, address: str = _OMITTED, options: AdvertOptions | None = None, **fields: Any
 ) -> Request | str:
     # The C++ function takes no callback, without which its request could be neither awaited nor logged.
     _check_type(group, Group, "group")
     options, name = _with(AdvertOptions, options, fields), os.fsdecode(name)
     if options.fail_if_exists and (known := discover(group, name)):
         raise Error(ErrorCode.node_exists, f"{name} is already advertised at {known.address}")
-    if address is not None:
+    if address is not _OMITTED:
         return group.set_property(f"advert:{name}", address)
     chosen: str = _native.address(group.status().endpoint.removeprefix("tcp://").rpartition(":")[0])
     advertise(group, name, chosen)
@@ -1084,7 +1088,8 @@ def register_server(
     if (address := os.fsdecode(address)).startswith(":"):
         with contextlib.suppress(Error):
             address = _native.address(address)
-    server = Registration(f"{os.fsdecode(path)}/{address}", {**(properties or {}), **values})
+    given = {os.fsdecode(name): value for name, value in dict(properties or {}).items()}
+    server = Registration(f"{os.fsdecode(path)}/{address}", given | values)
     node = server.path
     if hook := _registration_hook:
         hook(server)
@@ -1105,8 +1110,8 @@ def properties_of(registry: Registry, path: str) -> dict[str, str]:
 
 def properties_of(*given: Any, **named: Any) -> dict[str, str]:
     """Like typed_properties_of(), but returns each value that is not a string as JSON text."""
-    typed = typed_properties_of(*given, **named)
-    return {name: value if isinstance(value, str) else _properties.to_json(value) for name, value in typed.items()}
+    typed = sorted(typed_properties_of(*given, **named).items())
+    return {name: value if isinstance(value, str) else _properties.to_json(value) for name, value in typed}
 
 
 @overload

@@ -486,7 +486,7 @@ class Properties(_Live, MutableMapping[str, Any]):
     def update(self, data: Mapping[str, Any] | Iterable[tuple[str, Any]] = (), /,  # type: ignore[override]
                **values: Any) -> None:
         """Sets the given properties and keeps the others, including those that another member sets concurrently."""
-        given = dict(data, **values)
+        given = _properties.parse(_properties.encode(dict(data, **values))) or {}
         self._edit(lambda stored: stored | given)
 
     def set(self, data: Mapping[str, Any] | Iterable[tuple[str, Any]] = (), /, **values: Any) -> None:
@@ -507,7 +507,8 @@ class Properties(_Live, MutableMapping[str, Any]):
             if stored is None:
                 raise _error("bad_argument", f"{target}: the data is not a JSON object: use set() to replace it")
             try:
-                client.set(target, _properties.encode(edit(stored)), node.version())
+                # A lone surrogate in a stored value was read from an escape, and must be written back as one.
+                client.set(target, _properties.encode(edit(stored), "backslashreplace"), node.version())
                 return
             except quorate.Error as error:
                 # A view's handler keeps reading the state that it was called for, so another attempt would fail too.

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import functools
+import math
 import os
 import posixpath
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import quorate
@@ -13,12 +15,23 @@ LINK = " =>"  # the suffix of a property that names another node's property
 _MOST_LINKS = 32  # a longer chain counts as a cycle
 
 
-def parse(data: bytes) -> dict[str, Any] | None:
-    """Returns the JSON object in `data`, or None if `data` is anything else."""
+def _finite(text: str) -> float:
+    if not math.isfinite(number := float(text)):
+        raise ValueError(f"{text} is not a finite number")
+    return number
+
+
+@functools.cache
+def _decoder() -> Callable[[str], Any]:
     import json  # imported lazily, to keep `import quorate` fast
 
+    return json.JSONDecoder(parse_float=_finite, parse_constant=_finite).decode
+
+
+def parse(data: bytes) -> dict[str, Any] | None:
+    """Returns the JSON object in `data`, or None for anything else. As in C++, every number must be finite."""
     try:
-        value = json.loads(data.decode("utf-8-sig"), parse_constant=int)  # int() rejects NaN and Infinity
+        value = _decoder()(data.decode().removeprefix("\ufeff"))
     except (ValueError, RecursionError):
         return None
     return value if isinstance(value, dict) else None
@@ -37,11 +50,12 @@ def to_json(value: object) -> str:
                       default=as_text)
 
 
-def encode(properties: Mapping[str, object]) -> bytes:
+def encode(properties: Mapping[str, object], errors: str = "replace") -> bytes:
+    """Returns the data of a node. `errors` applies to lone surrogates, whose escapes the C++ parser would reject."""
     for name in properties:
         if not isinstance(name, str):
             raise TypeError(f"a property's name must be str, not {type(name).__name__}")
-    return to_json(dict(properties)).encode(errors="replace")
+    return to_json(dict(properties)).encode(errors=errors)
 
 
 def own(registry: quorate.Registry, path: str) -> dict[str, Any]:

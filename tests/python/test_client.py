@@ -227,3 +227,9 @@ def test_a_client_of_an_existing_group_leaves_it_open(plant):
         plant.until(lambda: len(seen) == 2)
     plant.until(lambda: [each.name() for each in anna.registry().find("/web").children()] == ["from-a-handler"])
     assert len(seen) == 2
+
+
+def test_an_update_keeps_the_other_values(zk):
+    zk.create("/a", r'{"half":"\ud83d"}')
+    zk.properties("/a").update(new="\ud83d")
+    assert zk.get("/a")[0] == rb'{"half":"\ud83d","new":"?"}'

@@ -238,3 +238,28 @@ def test_reads_reject_an_invalid_path(plant, path):
     with pytest.raises(quorate.Error, match="relative path"):
         registry.find("/").below("/china")
     assert not registry.find("/china/") and not registry.find("/").child("..")
+
+
+@pytest.mark.parametrize(
+    "data, expected",
+    [('{"a": 1e999, "b": 1}', []), ('{"a": NaN}', []), ('\ufeff{"b": 0.5, "a": "x"}', [("a", "x"), ("b", "0.5")])],
+)
+def test_properties_are_sorted_and_finite_as_in_cpp(plant, data, expected):
+    (anna,) = plant.found(1)
+    anna.wait(anna.registry().create("/a", data))
+    assert list(quorate.properties_of(anna.registry(), "/a").items()) == expected
+
+
+def test_a_servers_properties_may_be_bytes(plant):
+    registry = plant.found(1)[0].registry()
+    with quorate.register_server(registry, "/web", "127.0.0.1:80", {b"rack": b"7"}):
+        assert quorate.properties_of(plant.until(lambda: registry.find("/web/127.0.0.1:80")))["rack"] == "7"
+
+
+def test_none_is_not_an_omitted_handler_or_address(plant):
+    (anna,) = plant.found(1)
+    registry = anna.registry()
+    for call in (lambda: registry.watch("/a", None), lambda: registry.watch_tree("/a", None),
+                 lambda: registry.watch_session(None), lambda: quorate.advertise(anna, "web", None)):
+        with pytest.raises(TypeError):
+            call()

@@ -56,3 +56,8 @@ def test_a_predicate_without_parentheses_is_not_always_true(outcome):
     result = quorate.VoteResult(outcome=outcome)
     assert bool(result.yes) is result.yes() is quorate.VoteResult.yes(result) is (outcome == "yes")
     assert not quorate.Node().exists and quorate.RequestDone().ok
+
+
+def test_a_request_equals_its_id_unless_that_belongs_to_another_group(plant):
+    first, second = (group.sync() for group in plant.found(2))
+    assert first == quorate.Request(int(first)) == first and first != second

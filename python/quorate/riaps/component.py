@@ -7,6 +7,7 @@ import sys
 import uuid
 from abc import ABCMeta
 from collections.abc import Callable, Mapping
+from functools import cached_property
 from typing import Any
 
 import quorate
@@ -127,7 +128,11 @@ class Component(GroupHandlers, metaclass=_Threaded):
     def __init__(self) -> None:
         self._riaps = _Runtime(self)
         self.logger = self._riaps.loop.logger
-        self.coord = Coordinator(self)
+
+    @cached_property  # unlike an assignment in __init__, it does not replace a component's own `coord`
+    def coord(self) -> Coordinator:
+        """The groups of this component."""
+        return Coordinator(self)
 
     def getName(self) -> str:
         return self._riaps.name
