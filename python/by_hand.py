@@ -178,7 +178,7 @@ class Pending(Generic[_T]):
     def __init__(self, registry: Registry, function: str, done: Callable[[Any], object] | None) -> None:
         _check_type(registry, Registry, "registry")
         _check_function(done, "done")
-        self._dispatcher = registry._group._coordinator._dispatcher
+        self._group, self._dispatcher = registry._group, registry._group._coordinator._dispatcher
         source = registry._group._outcomes.source(function)
         # Empty, or one tuple of the value, the error and the report of that error.
         self._outcome: list[tuple[_T, Error | None, _failures.Unread | None]] = []
@@ -197,7 +197,7 @@ class Pending(Generic[_T]):
 
     def wait(self, timeout: float = math.inf) -> _T:
         """Dispatches until the outcome is known, and returns it. Raises its error, or unknown_outcome on timeout."""
-        if not self._dispatcher.until(lambda: self._outcome, timeout):
+        if not self._dispatcher.until(lambda: self._outcome, timeout, self._group):
             raise Error(ErrorCode.unknown_outcome, f"no outcome within {timeout} s: the change may still be applied")
         value, error, report = self._outcome[0]
         if report:
@@ -314,7 +314,7 @@ class Coordinator(_Closing):
         agreed = {name: fields.pop(name) for name in list(fields) if name in GroupSpec.__dataclass_fields__}
         options = _with(MemberOptions, options or self._member, fields)
         spec, dispatcher = _with(GroupSpec, spec, agreed), self._dispatcher
-        with dispatcher.joining():
+        with contextlib.nullcontext() if self.get_group(type, instance) else dispatcher.joining():
             made: Group = _native.Coordinator_join_group_2(self, type, instance, spec, options)
             made._set_up(self, f"{type}.{instance}", options)
             joined = self._groups.setdefault(made._name, made)
@@ -346,7 +346,7 @@ class Coordinator(_Closing):
         component_timeout watchdog.
         """
         dispatcher = self._dispatcher
-        if "greenlet" in sys.modules:
+        if "greenlet" in sys.modules or dispatcher.jobs:
             return dispatcher.dispatch(timeout, max_events)
         try:  # the rest of Dispatcher.dispatch(), inlined: a control loop would pay for the call in every cycle
             return _native.dispatch(self, timeout, max_events, dispatcher.longest_sleep, dispatcher.pulled)
@@ -358,7 +358,7 @@ class Coordinator(_Closing):
     def dispatch_in_background(self) -> None:
         """Runs the handlers on a daemon thread until the Coordinator is closed. Their exceptions are logged.
 
-        An event without a handler is dropped, so the thread pauses for 50 ms after each join_group(). To be certain of
+        An event without a handler is dropped, so the thread pauses for 50 ms after joining a group. To be certain of
         receiving a group's first events, call this function only after setting the handlers.
         """
         self.descriptor()  # raises Error if the Coordinator is closed
@@ -561,7 +561,7 @@ class Registry(_Object):
     def watch(self, path: str, changed: Callable[[Change], object] = _OMITTED) -> View | Watch[Change]:
         _check_path(path)
         if changed is _OMITTED:
-            return Watch(self._group._coordinator._dispatcher, lambda f: self.watch(path, f), merge_changes)
+            return Watch(self._group, lambda f: self.watch(path, f), merge_changes)
         return _native.Registry_watch(self, path, self._placing(changed))
 
     @overload
@@ -575,7 +575,7 @@ class Registry(_Object):
     def watch_tree(self, path: str, changed: Callable[[Change], object] = _OMITTED) -> View | Watch[Change]:
         _check_path(path)
         if changed is _OMITTED:
-            return Watch(self._group._coordinator._dispatcher, lambda f: self.watch_tree(path, f), merge_changes)
+            return Watch(self._group, lambda f: self.watch_tree(path, f), merge_changes)
         return _native.Registry_watch_tree(self, path, self._placing(changed))
 
     @overload
@@ -588,7 +588,7 @@ class Registry(_Object):
 
     def watch_session(self, handler: Callable[[Session], object] = _OMITTED) -> View | Watch[Session]:
         if handler is _OMITTED:
-            return Watch(self._group._coordinator._dispatcher, self.watch_session)
+            return Watch(self._group, self.watch_session)
         return _native.Registry_watch_session(self, handler)
 
     def _placing(self, changed: Callable[[Change], object]) -> Callable[[Change], object]:

@@ -216,7 +216,7 @@ class Client:
 
         presence = quorate.register_server(self.registry, path, address, properties, receive)
         try:
-            self._dispatcher.until(is_decided, self.timeout)
+            self._dispatcher.until(is_decided, self.timeout, self.group)
             if not presence.exists():
                 raise reports and reports[-1].error or self._timed_out()
         except BaseException:

@@ -60,6 +60,7 @@ class Dispatcher:
         self.forever_tasks = 0  # the number of running dispatch_forever() calls
         self.waiters: dict[object, Waiters] = {}  # keyed by event loop
         self._runs_jobs = _thread.allocate_lock()
+        self._waiting: list[int] = []  # the threads that dispatch inside until()
         self._wants_thread = False
         self._thread: threading.Thread | None = None
         self._paused_until = 0.0
@@ -79,6 +80,8 @@ class Dispatcher:
     def dispatch(self, timeout: float = 0.0, max_events: int | None = None, until_woken: bool = False) -> int:
         """Implements Coordinator.dispatch(). With `until_woken`, any wake-up ends the wait, even without a handler."""
         until_woken = until_woken or bool(self.pulled)
+        if timeout and self.jobs:  # until() may have left them, and they would not end the wait
+            self.after_dispatch()
         if timeout and _green.is_active():
             return self._dispatch_cooperatively(timeout, max_events, until_woken)
         try:
@@ -108,6 +111,8 @@ class Dispatcher:
 
     def after_dispatch(self) -> None:
         self.notify()
+        if self.jobs and _green.get_ident() in self._waiting:
+            return  # a job might wait for the lock that its own thread is queued for
         while self.jobs and not _native.is_in_handler(self.coordinator) and self._runs_jobs.acquire(False):
             try:
                 with self.logging_exceptions():
@@ -135,8 +140,12 @@ class Dispatcher:
         finally:
             self.listeners.discard(listener)
 
-    def until(self, condition: Callable[[], object], timeout: float = math.inf) -> bool:
-        """Blocks until `condition` is true, and dispatches unless the background thread does. False on timeout."""
+    def until(self, condition: Callable[[], object], timeout: float = math.inf,
+              group: quorate.Group | None = None) -> bool:
+        """Blocks until `condition` is true, and dispatches unless the background thread does. False on timeout.
+
+        If `group` uses pull_events(), its events are buffered meanwhile, so that its callbacks run.
+        """
         deadline = self.now() + timeout
         # Unlocked after a dispatch. An Event could deadlock if a signal handler closes the Coordinator.
         dispatched = _thread.allocate_lock()
@@ -149,9 +158,9 @@ class Dispatcher:
             while not condition():
                 self.check_can_wait()
                 left = max(0.0, deadline - self.now())
-                if self._thread in (None, threading.current_thread()):
-                    # Sleep only briefly, because another thread may dispatch the event that makes the condition true.
-                    self.dispatch(min(left, SHORT_SLEEP), until_woken=True)
+                pulled = group and self.pulled.get(group._name)
+                if pulled or self._thread in (None, threading.current_thread()):
+                    self._dispatch_while_waiting(left, pulled)
                 elif _green.is_active():
                     _green.sleep(min(left, SHORT_SLEEP))
                 else:
@@ -159,6 +168,20 @@ class Dispatcher:
                 if left <= 0:
                     return bool(condition())
         return True
+
+    def _dispatch_while_waiting(self, timeout: float, pulled: quorate.Group | None) -> None:
+        # Sleep only briefly, because another thread may dispatch the event that the caller waits for.
+        timeout = min(timeout, SHORT_SLEEP)
+        self._waiting.append(me := _green.get_ident())
+        try:
+            if self._thread in (None, threading.current_thread()):
+                self.dispatch(timeout, until_woken=True)
+            else:
+                self.sleep(timeout)
+            if pulled and not self.has_ended():
+                pulled._events.buffer()
+        finally:
+            self._waiting.remove(me)
 
     async def until_async(self, condition: Callable[[], _T | None]) -> _T:
         """Like until(), for an asyncio task. Returns the condition's value."""

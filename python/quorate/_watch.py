@@ -8,8 +8,6 @@ from typing import Generic, TypeVar
 
 import quorate
 
-from ._dispatcher import Dispatcher
-
 _T = TypeVar("_T")
 
 
@@ -17,13 +15,14 @@ class Watch(Generic[_T]):
     """A watch without a handler. Iterate over it with `async for`, or use it to decorate a handler.
 
     The watch starts with the first iteration, which reports the current state. Iteration ends when the watch or its
-    Coordinator is closed. Registry changes that arrive while the loop's body runs are merged into one Change. As a
-    decorator, it returns the View, which the handler's name then keeps alive.
+    Coordinator is closed, or when the member has left the group. Registry changes that arrive while the loop's body
+    runs are merged into one Change. As a decorator, it returns the View, which the handler's name then keeps alive.
     """
 
-    def __init__(self, dispatcher: Dispatcher, start: Callable[[Callable[[_T], object]], quorate.View],
+    def __init__(self, group: quorate.Group, start: Callable[[Callable[[_T], object]], quorate.View],
                  merge: Callable[[_T, _T], _T] | None = None) -> None:
-        self._dispatcher, self._start, self._merge = dispatcher, start, merge
+        self._group, self._start, self._merge = group, start, merge
+        self._dispatcher = group._coordinator._dispatcher
         self._view: quorate.View | None = None
         self._waiting: deque[_T] = deque()
         self._is_closed = False
@@ -44,7 +43,9 @@ class Watch(Generic[_T]):
             try:
                 return self._waiting.popleft()
             except IndexError:
-                await self._dispatcher.until_async(lambda: bool(self._waiting) or self._has_ended())
+                if self._has_left():
+                    break
+                await self._dispatcher.until_async(lambda: bool(self._waiting) or self._has_ended() or self._has_left())
         raise StopAsyncIteration
 
     def close(self) -> None:
@@ -62,6 +63,9 @@ class Watch(Generic[_T]):
 
     def _has_ended(self) -> bool:
         return self._is_closed or self._dispatcher.has_ended()
+
+    def _has_left(self) -> bool:
+        return not self._dispatcher.coordinator.get_group(*self._group._name.split("."))
 
 
 def _collector(waiting: deque[_T], merge: Callable[[_T, _T], _T] | None) -> Callable[[_T], None]:

@@ -292,3 +292,20 @@ def test_the_manuals_program_runs():
     program = program.replace("Coordinator()", "Coordinator(beacon='')").replace('7")', '7", timeout=20)', 1)
     ran = run_python(program)
     assert (ran.stdout, ran.stderr) == ("b'open'\n", "")
+
+
+def test_a_watch_ends_when_the_member_leaves(plant):
+    (anna,) = plant.found(1)
+
+    async def read(watch):
+        return [each async for each in watch]
+
+    async def leave():
+        registry = anna.registry()
+        watches = [registry.watch("/a"), registry.watch_session()]
+        for each in watches:
+            await anext(each)
+        await asyncio.gather(*map(read, watches), plant.coordinators[0].leave_group(anna))
+        await read(registry.watch("/a"))
+
+    asyncio.run(asyncio.wait_for(leave(), PATIENCE))

@@ -233,3 +233,35 @@ def test_an_update_keeps_the_other_values(zk):
     zk.create("/a", r'{"half":"\ud83d"}')
     zk.properties("/a").update(new="\ud83d")
     assert zk.get("/a")[0] == rb'{"half":"\ud83d","new":"?"}'
+
+
+def test_a_callback_does_not_run_inside_the_wait_for_a_lock(plant):
+    (anna,) = plant.found(1)
+    me, order = plant.coordinators[0], []
+    with quorate.Client(anna) as zk:
+
+        @zk.DataWatch("/a")
+        def changed(data, stat):
+            if data:
+                with quorate.lock_within(me, zk.registry, "/lock", PATIENCE):
+                    order.append("callback")
+
+        zk.create("/a", "x")
+        with quorate.lock_within(me, zk.registry, "/lock", PATIENCE):
+            order.append("caller")
+        plant.until(lambda: len(order) == 2)
+    assert order == ["caller", "callback"]
+
+
+@pytest.mark.parametrize("background", [False, True])
+def test_blocking_calls_work_on_a_pulled_group_and_keep_its_events(plant, background):
+    (anna,) = plant.found(1)
+    anna.pull_events()
+    if background:
+        plant.coordinators[0].dispatch_in_background()
+    anna.send_ordered("kept")
+    assert quorate.add(anna.registry(), "/count", 2).wait(PATIENCE) == 2
+    with quorate.Client(anna, timeout=PATIENCE) as zk:
+        zk.delete("/count", recursive=True)
+        zk.register_server("/web", "127.0.0.1:80")
+    until(lambda: getattr(anna.next_event(), "data", None) == b"kept")
