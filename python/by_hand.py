@@ -606,14 +606,13 @@ class Node(_Object):
     """A registry node. The object is false if the node does not exist.
 
     The data and metadata are a snapshot taken when the node was found. children(), child() and below() read the current
-    registry on each call. Nodes are immutable, and equal if their path and snapshot are. Pickling a Node includes its
-    current descendants.
+    registry on each call. Nodes are immutable, and equal if their path and snapshot are. Pickling keeps only the
+    snapshot, so an unpickled Node cannot read its children.
     """
 
     _read: dict[str, Any]
     _registry: Registry | None = None
     _path = ""
-    _children: Sequence[Node] = ()  # used in place of the registry after unpickling
 
     def __init__(self) -> None:
         """Creates a Node that represents a missing node."""
@@ -640,33 +639,31 @@ class Node(_Object):
         return self
 
     def __reduce__(self) -> Any:
-        return Node, (), {"_read": self._read, "_path": self._path, "_children": self.children()}
+        return Node, (), {"_read": self._read, "_path": self._path}
 
     def __repr__(self) -> str:
         return f"<quorate.Node {self._path} {self.data()[:40]!r}>" if self else "<quorate.Node, absent>"
 
+    def _source(self) -> Registry:
+        if self._registry is None:
+            raise Error(ErrorCode.bad_argument, f"{self._path}: an unpickled Node has no registry: use Registry.find()")
+        return self._registry
+
     def children(self) -> list[Node]:
         """Returns the node's children, sorted by name."""
-        if self._registry is None:
-            return list(self._children)
-        found: list[Node] = _native.children(self._registry, self._path)
-        return [each._at(self._registry, f"{self._path.rstrip('/')}/{each.name()}") for each in found]
+        found: list[Node] = _native.children(self._source(), self._path) if self else []
+        return [each._at(self._source(), f"{self._path.rstrip('/')}/{each.name()}") for each in found]
 
     def child(self, name: str) -> Node:
         """Returns the child called `name`. The result is false if there is no such child."""
-        if self._registry is None:
-            return next((each for each in self._children if each.name() == name), Node())
-        return self._registry._find(f"{self._path.rstrip('/')}/{name}") if name and "/" not in name else Node()
+        return self.below(name) if name and "/" not in name else Node()
 
     def below(self, path: str) -> Node:
         if path.startswith("/"):
             raise Error(ErrorCode.bad_argument, f'"{path}": expected a relative path, without the leading /')
-        if not path:
+        if not path or not self:
             return self
-        if self._registry is None:
-            name, _, rest = path.partition("/")
-            return self.child(name).below(rest.lstrip("/"))
-        return self._registry._find(f"{self._path.rstrip('/')}/{path.removesuffix('/')}")
+        return self._source()._find(f"{self._path.rstrip('/')}/{path.removesuffix('/')}")
 
 
 class Lease(_Object):

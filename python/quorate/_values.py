@@ -17,6 +17,12 @@ class _Bound:
 
     __bool__ = __call__
 
+    def __eq__(self, other: object) -> bool:
+        return self() == other
+
+    def __hash__(self) -> int:
+        return hash(self())
+
     def __repr__(self) -> str:
         return repr(self())
 

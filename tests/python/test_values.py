@@ -22,13 +22,14 @@ def test_a_change_is_a_value(plant):
     (change,) = plant.until(lambda: changes)
     assert change.node == registry.find("/web") != registry.find("/web/a") and change.node in {registry.find("/web")}
     assert copy.deepcopy(change) == change and dataclasses.asdict(change)["node"] == change.node
-    pickled = pickle.dumps(change)
     anna.wait(registry.set("/web", '{"threads": 2}'))
     assert change.node != registry.find("/web")
     plant.coordinators[0].close()
     assert quorate.properties_of(change.node) == {"threads": "1"}
-    restored = pickle.loads(pickled)
-    assert restored == change and restored.node.below("a/b").data() == b"data" and not restored.node.child("none")
+    restored = pickle.loads(pickle.dumps(change))
+    assert restored == change and not quorate.Node().child("a") and quorate.Node().children() == []
+    with pytest.raises(quorate.Error, match="unpickled"):
+        restored.node.children()
 
 
 def test_events_and_errors_are_values(plant):
@@ -55,6 +56,7 @@ def test_a_lease_can_be_copied_and_shown(plant):
 def test_a_predicate_without_parentheses_is_not_always_true(outcome):
     result = quorate.VoteResult(outcome=outcome)
     assert bool(result.yes) is result.yes() is quorate.VoteResult.yes(result) is (outcome == "yes")
+    assert result.yes == (outcome == "yes")
     assert not quorate.Node().exists and quorate.RequestDone().ok
 
 
