@@ -754,7 +754,7 @@ class Lock(_Closing):
     def __exit__(self, *exception: object) -> None:
         try:
             if not _native.has_ended(self):
-                self.release()
+                self._withdraw()
         finally:
             if self._users:
                 self._users.popleft()
@@ -762,6 +762,12 @@ class Lock(_Closing):
 
     async def __aexit__(self, *exception: object) -> None:
         self.__exit__()
+
+    def _contend(self) -> None:
+        self.acquire()
+
+    def _withdraw(self) -> None:
+        self.release()
 
     @contextlib.contextmanager
     def _queueing(self) -> Iterator[Callable[[], bool]]:
@@ -795,23 +801,26 @@ class Lock(_Closing):
 
         _native.Lock_on_refused(self, refusals.append)
         try:
-            self.acquire()
+            self._contend()
             yield is_held
         except BaseException:
             if not _native.has_ended(self):
-                self.release()
+                self._withdraw()
             raise
         finally:
             if not _native.has_ended(self):
                 self.on_refused(self._refused)
 
-    def _within(self, wait: float) -> Lock:
+    def _check_not_pulled(self) -> None:
         if (name := self._group._name) in self._dispatcher.pulled:
             raise Error(
                 ErrorCode.bad_argument,
                 f"{self._path}: cannot wait for a lock because group {name} uses pull_events(): use on_granted() or "
                 "`async with`",
             )
+
+    def _within(self, wait: float) -> Lock:
+        self._check_not_pulled()
         with self._acquiring() as is_held:
             if not self._dispatcher.until(is_held, wait):
                 raise Error(ErrorCode.timeout, f"{self._path}: could not acquire the lock within {wait} s")
@@ -836,6 +845,86 @@ class Lock(_Closing):
                 ErrorCode.bad_argument,
                 f"{self._path}: `with` would block the event loop, on which the lock's holder runs: use `async with`",
             )
+
+
+class BlockingLock(Lock):
+    """A Lock whose acquire() waits, as in kazoo. Client.Lock() creates it.
+
+    acquire() and `with` raise no_quorum if the member is without a quorum for longer than the Client's timeout.
+    """
+
+    def __init__(self, client: Client, path: str, options: LockOptions) -> None:
+        super().__init__(client.registry, path, options)
+        self._client = client
+        self._is_acquired = False
+
+    def acquire(self, blocking: bool = True, timeout: float | None = None) -> bool:  # type: ignore[override]
+        """Waits until the lock is held, and returns True. Raises the error `timeout` after `timeout` seconds.
+
+        Without `blocking`, returns False instead of waiting for another contender.
+        """
+        self._check_loop_can_block()
+        self._check_not_pulled()
+        client, dispatcher = self._client, self._dispatcher
+        connected_at = dispatcher.now()
+        deadline = connected_at + (math.inf if timeout is None else timeout)
+
+        def is_contended() -> bool:
+            return not all(each.has_turn for each in contenders(client.registry, self._path, self._holders))
+
+        def wait_for(is_ready: Callable[[], bool], is_blocked: Callable[[], bool]) -> None:
+            def is_decided() -> bool:
+                nonlocal connected_at
+                if is_ready():
+                    return True
+                if client.registry.session() == "connected":
+                    connected_at = dispatcher.now()
+                elif dispatcher.now() - connected_at >= client.timeout:
+                    raise client._timed_out()
+                if not blocking and is_blocked():
+                    raise BlockingIOError
+                return False
+
+            if not dispatcher.until(is_decided, deadline - dispatcher.now()):
+                raise Error(ErrorCode.timeout, f"{self._path}: could not acquire the lock within {timeout} s")
+
+        if not blocking:
+            if self._users:
+                return False
+            client._sync()  # the local copy may still show earlier contenders
+        try:
+            with self._queueing() as is_first:
+                wait_for(is_first, lambda: True)
+                with self._acquiring() as is_held:
+                    wait_for(is_held, is_contended)
+        except BlockingIOError:
+            return False
+        self._is_acquired = True
+        return True
+
+    def release(self) -> None:
+        """Releases the lock, if acquire() or a `with` statement has acquired it."""
+        if self._is_acquired:
+            self._is_acquired = False
+            super().__exit__()
+
+    def __enter__(self) -> BlockingLock:
+        self.acquire()
+        return self
+
+    async def __aenter__(self) -> BlockingLock:
+        await super().__aenter__()
+        self._is_acquired = True
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.release()
+
+    def _contend(self) -> None:
+        super().acquire()
+
+    def _withdraw(self) -> None:
+        super().release()
 
 
 def _current_task() -> object:

@@ -91,6 +91,9 @@ class PythonWriter:
         _document(made, f"{_in_python(scope.doc)}\n\n{listed}".strip(), depth)
         if scope.name in table.BY_HAND:
             return
+        for each in [each for each in into if isinstance(each, ast.ClassDef) and name in map(ast.unparse, each.bases)]:
+            into.remove(each)  # a subclass in by_hand.py must follow its base
+            into.append(each)
         for inner in scope.inner:
             self._add_class(inner, made.body, depth + 1)
         for constant in scope.constants:

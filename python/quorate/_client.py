@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 import weakref
+from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, MutableMapping
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, TypeVar, overload
 
 import quorate
 
@@ -38,6 +40,10 @@ def _stat(node: quorate.Node) -> Stat | None:
 
 def _error(code: str, message: str) -> quorate.Error:
     return quorate.Error(quorate.ErrorCode(code), message)
+
+
+def _is_closed_presence(kept: object) -> bool:
+    return isinstance(kept, quorate.Presence) and _native.has_ended(kept)
 
 
 def _names(node: quorate.Node) -> list[str]:
@@ -73,6 +79,9 @@ class Client:
         self.registry = group.registry()
         self._dispatcher = group._coordinator._dispatcher
         self._kept: set[quorate.View | quorate.Presence | _Subscription[Any]] = set()
+        # The views of collected live objects. A finalizer cannot close one, because that may wait for a handler.
+        self._unused: deque[quorate.View] = deque()
+        self._listeners: dict[object, quorate.View] = {}
 
     @staticmethod
     def _join(name: str, component: str = "", **options: Any) -> quorate.Group:
@@ -109,6 +118,7 @@ class Client:
 
     def ensure_path(self, path: str) -> None:
         """Creates the node and its missing parents, unless the node exists."""
+        path = path.removesuffix("/") or path
         try:
             if not self._find(path):
                 self.create(path, makepath=True)
@@ -158,17 +168,33 @@ class Client:
 
     @property
     def state(self) -> quorate.Session:
-        """The state of the session: connected, suspended or lost."""
-        return self.registry.session()
+        """The state of the session: connected, suspended or lost. It is `lost` once the Coordinator is closed."""
+        return quorate.Session("lost") if self._dispatcher.has_ended() else self.registry.session()
 
     def add_listener(self, listener: Callable[[quorate.Session], object]) -> None:
         """Calls `listener` with the state of the session, unless that is `lost`, and then with each new state."""
         _check_callback(listener)
         jobs = self._dispatcher.jobs
-        self._kept.add(self.registry.watch_session(lambda state: jobs.append(partial(listener, state))))
+        self.remove_listener(listener)
+        view = self.registry.watch_session(lambda state: jobs.append(partial(listener, state)))
+        self._listeners[listener] = view
+        self._kept.add(view)
 
+    def remove_listener(self, listener: Callable[[quorate.Session], object]) -> None:
+        """Stops reporting new states to `listener`. Does nothing if it was not added."""
+        if view := self._listeners.pop(listener, None):
+            self._drop(view)
+
+    @overload
     def DataWatch(self, path: str) -> Callable[[_F], _F]:
-        """Returns a decorator that calls function(data, stat) now and after each change, until it returns False.
+        ...
+
+    @overload
+    def DataWatch(self, path: str, func: _F) -> _F:
+        ...
+
+    def DataWatch(self, path: str, func: Callable[..., object] | None = None) -> Any:
+        """Calls func(data, stat) now and after each change, until it returns False. Without `func`, it is a decorator.
 
         Both arguments are None while the node does not exist.
         """
@@ -177,19 +203,31 @@ class Client:
             node = self.registry.find(path)
             return node.data() if node else None, _stat(node)
 
-        return lambda function: self._subscribe(path, read, function, lambda value: function(*value))
+        if func is None:
+            return partial(self.DataWatch, path)
+        return self._subscribe(path, read, func, lambda value: func(*value))
 
+    @overload
     def ChildrenWatch(self, path: str) -> Callable[[_F], _F]:
-        """Returns a decorator that calls function(names) now and after each change, until it returns False."""
+        ...
+
+    @overload
+    def ChildrenWatch(self, path: str, func: _F) -> _F:
+        ...
+
+    def ChildrenWatch(self, path: str, func: Callable[..., object] | None = None) -> Any:
+        """Calls func(names) now and after each change, until it returns False. Without `func`, it is a decorator."""
 
         def read() -> list[str]:
             return _names(self.registry.find(path))
 
-        return lambda function: self._subscribe(path, read, function, lambda names: function(list(names)))
+        if func is None:
+            return partial(self.ChildrenWatch, path)
+        return self._subscribe(path, read, func, lambda names: func(list(names)))
 
-    def Lock(self, path: str, name: str = "", **options: Any) -> quorate.Lock:
-        """Returns a Lock for use in a `with` statement. `options` are the fields of LockOptions."""
-        return quorate.Lock(self.registry, path, name=name, **options)
+    def Lock(self, path: str, name: str = "", **options: Any) -> quorate.BlockingLock:
+        """Returns a lock with a blocking acquire(), or for `with`. `options` are the fields of LockOptions."""
+        return quorate.BlockingLock(self, path, quorate.LockOptions(name=name, **options))
 
     # ---- services ----
 
@@ -203,12 +241,14 @@ class Client:
         self._dispatcher.check_can_wait()
         reports: list[quorate.PartDone] = []
         is_waiting = True
+        source = self.group._outcomes.source("register_server")
 
-        def receive(report: quorate.PartDone) -> None:  # its reference to `self` keeps the Presence alive
+        # C++ may hold this function beyond close(), so it must not refer to the Client. `kept` holds the Presence.
+        def receive(report: quorate.PartDone, kept: object = self._kept) -> None:
             if is_waiting:
                 reports.append(report)
             elif report.error:
-                _failures.log(self.group._outcomes.source("register_server"), report.error)
+                _failures.log(source, report.error)
 
         def is_decided() -> bool:
             error = reports[-1].error if reports else None
@@ -223,6 +263,7 @@ class Client:
             presence.close()
             raise
         is_waiting = False
+        self._kept.difference_update([each for each in self._kept.copy() if _is_closed_presence(each)])
         self._kept.add(presence)
         return presence
 
@@ -254,6 +295,10 @@ class Client:
 
     # ---- implementation ----
 
+    def _drop(self, view: quorate.View) -> None:
+        self._kept.discard(view)
+        view.close()
+
     def _timed_out(self) -> quorate.Error:
         if self.group.has_quorum():
             return _error("timeout", f"group {self.group.name()} did not respond within {self.timeout} s")
@@ -262,7 +307,7 @@ class Client:
 
     def _await_quorum(self, deadline: float) -> bool:
         """Returns whether the member has a session and a quorum by `deadline`. It works inside a handler too."""
-        while self.state != "connected":
+        while self.registry.session() != "connected":
             if problem := self.registry.problem() or self.group._outcomes.refusal:
                 raise problem
             if not self.group._coordinator.get_group(*self.group.name().split(".")):
@@ -402,7 +447,11 @@ class _Live:
         self._client, self.path = client, path
         # The local copy advances in dispatch(), and only a watched change triggers a dispatch at once.
         view = client.registry.watch(client.resolve(path), lambda _: None)
-        weakref.finalize(self, client._dispatcher.jobs.append, view.close)
+        client._kept.add(view)
+        weakref.finalize(self, client._unused.append, view)
+        with contextlib.suppress(IndexError):
+            while True:
+                client._drop(client._unused.popleft())
 
     def _state(self) -> object:
         """Returns a value that changes whenever this object's content does."""
@@ -434,7 +483,8 @@ class Children(_Live, Collection[str]):
         return name in self._state()
 
     def __repr__(self) -> str:
-        return f"<quorate.Children of {self.path}>"
+        names = "" if self._client._dispatcher.has_ended() else f": {self._state()}"
+        return f"<quorate.Children of {self.path}{names}>"
 
 
 class Properties(_Live, MutableMapping[str, Any]):

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import threading
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -175,9 +176,14 @@ def test_servers_come_and_go_in_a_live_list(connect):
     assert anna.properties("/web/127.0.0.1:80") == {"weight": 2, "path": "/status", "pid": os.getpid()}
     until(lambda: len(seen) == 2)
     assert len(addresses) == 1 and "127.0.0.1:80" in addresses
+
+    def refusal():
+        with pytest.raises(quorate.Error) as raised:
+            bert.register_server("/web", "127.0.0.1:80")
+        return raised.value.code not in ("timeout", "no_quorum") and raised.value.code  # a stall may come first
+
     bert.timeout = 1.0
-    with pytest.raises(quorate.Error, match="node_exists"):
-        bert.register_server("/web", "127.0.0.1:80")
+    assert until(refusal) == "node_exists"
     presence.close()
     until(lambda: len(seen) == 3)
     assert seen == [[], ["127.0.0.1:80"], []]
@@ -265,3 +271,56 @@ def test_blocking_calls_work_on_a_pulled_group_and_keep_its_events(plant, backgr
         zk.delete("/count", recursive=True)
         zk.register_server("/web", "127.0.0.1:80")
     until(lambda: getattr(anna.next_event(), "data", None) == b"kept")
+
+
+def test_acquire_waits_for_the_lock_as_in_kazoo(zk):
+    first, second = zk.Lock("/lock"), zk.Lock("/lock")
+    assert first.acquire(blocking=False) and first.held()
+    assert not second.acquire(blocking=False) and not first.acquire(blocking=False)
+    with pytest.raises(quorate.Error, match="timeout"):
+        second.acquire(timeout=0.05)
+    until(lambda: len(zk.get_children("/lock")) == 1)
+    with ThreadPoolExecutor() as pool:
+        waiting = pool.submit(second.acquire, timeout=PATIENCE)
+        until(lambda: len(zk.get_children("/lock")) == 2)
+        assert not waiting.done()
+        first.release()
+        assert waiting.result() and second.held() and not first.held()
+    second.release()
+    assert first.acquire(timeout=PATIENCE)
+    first.release()
+    with first:
+        zk.commit(quorate.Transaction().held(first))
+
+
+def test_a_lock_waits_for_a_quorum_only_until_the_timeout(connect):
+    with pytest.raises(quorate.Error, match="no_quorum"):
+        connect(3, timeout=0.1).Lock("/lock").acquire(timeout=PATIENCE)
+
+
+def test_accepts_kazoos_other_spellings(zk):
+    values, names, states = [], [], []
+    zk.ensure_path("/a/b/")
+    zk.DataWatch("/a", lambda data, stat: values.append(data))
+    zk.ChildrenWatch("/a", func=names.append)
+    assert (values, names) == ([b""], [["b"]]) and "['b']" in repr(zk.children("/a"))
+    zk.add_listener(states.append)
+    (view,) = zk._listeners.values()
+    zk.remove_listener(states.append)
+    assert quorate._native.has_ended(view)
+    zk.close()
+    assert zk.state == "lost"
+
+
+def test_a_client_does_not_accumulate_objects_or_outlive_close():
+    me = quorate.Coordinator(beacon="")
+    with quorate.Client(me.join_group("plant", "A", size=1), timeout=PATIENCE) as zk:
+        for port in range(1, 10):
+            zk.register_server("/web", ("127.0.0.1", port)).close()
+            zk.properties("/web")
+        assert len(zk._kept) <= 3 and not me._dispatcher.jobs
+        zk.register_server("/web", "127.0.0.1:80")
+    collected = weakref.ref(me)
+    del me, zk
+    gc.collect()
+    assert not collected()
