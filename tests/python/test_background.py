@@ -52,8 +52,8 @@ def test_close_from_a_handler_ends_a_wait_for_a_lock(me):
     group = me.join_group("site", "A", size=1)
     registry = group.registry()
     with registry.watch("/disk", lambda change: len(change.node.children()) == 2 and me.close()):
-        with pytest.raises(quorate.Error, match="closed"), quorate.Lock(registry, "/disk"):
-            quorate.Lock(registry, "/disk").__enter__()
+        with pytest.raises(quorate.Error, match="closed"), quorate.lock_within(me, registry, "/disk", PATIENCE):
+            quorate.lock_within(me, registry, "/disk", PATIENCE)
 
 
 def test_a_leave_can_be_waited_for_after_it_was_dispatched(me):
