@@ -146,7 +146,8 @@ def _precede_logging_shutdown() -> None:
 
     class Reporter(logging.Handler):
         def flush(self) -> None:
-            global _logging_has_ended
+            global _logging_has_ended, _last_handler
+            _last_handler = None  # logging's clean-up of a handler fails once gevent's modules have been finalized
             _report_all()
             _logging_has_ended = True
 

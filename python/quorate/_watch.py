@@ -36,7 +36,7 @@ class Watch(Generic[_T]):
     async def __anext__(self) -> _T:
         import asyncio
 
-        if not self._view and not self._has_ended():
+        if not self._view and not self._has_ended() and not self._has_left():
             self._view = self._start(_collector(self._waiting, self._merge))
         await asyncio.sleep(0)  # a steady stream of changes must not starve the other tasks
         while not self._has_ended():
