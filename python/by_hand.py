@@ -858,7 +858,7 @@ class BlockingLock(Lock):
         self._client = client
         self._is_acquired = False
 
-    def acquire(self, blocking: bool = True, timeout: float | None = None) -> bool:  # type: ignore[override]
+    def acquire(self, blocking: bool = True, timeout: float | None = None) -> Any:  # a bool, unlike in Lock
         """Waits until the lock is held, and returns True. Raises the error `timeout` after `timeout` seconds.
 
         Without `blocking`, returns False instead of waiting for another contender.

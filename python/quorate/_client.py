@@ -205,7 +205,8 @@ class Client:
 
         if func is None:
             return partial(self.DataWatch, path)
-        return self._subscribe(path, read, func, lambda value: func(*value))
+        function = func  # mypy does not narrow `func` inside a lambda
+        return self._subscribe(path, read, func, lambda value: function(*value))
 
     @overload
     def ChildrenWatch(self, path: str) -> Callable[[_F], _F]:
@@ -223,7 +224,8 @@ class Client:
 
         if func is None:
             return partial(self.ChildrenWatch, path)
-        return self._subscribe(path, read, func, lambda names: func(list(names)))
+        function = func
+        return self._subscribe(path, read, func, lambda names: function(list(names)))
 
     def Lock(self, path: str, name: str = "", **options: Any) -> quorate.BlockingLock:
         """Returns a lock with a blocking acquire(), or for `with`. `options` are the fields of LockOptions."""
