@@ -98,6 +98,9 @@ class _Coordinator(quorate.Coordinator):
     def dispatch_in_background(self) -> None:
         self._dispatcher.start_thread()
 
+    def dispatch(self, timeout: float = 0.0, max_events: int | None = None) -> int:
+        return self._dispatcher.dispatch(timeout, max_events)  # the base class's fast path bypasses the Dispatcher
+
 
 class _Process(Dispatcher):
     """One simulated process: the Dispatcher of its Coordinator, which waits on virtual time."""
