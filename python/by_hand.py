@@ -181,7 +181,7 @@ class Pending(Generic[_T]):
         self._group, self._dispatcher = registry._group, registry._group._coordinator._dispatcher
         source = registry._group._outcomes.source(function)
         # Empty, or one tuple of the value, the error and the report of that error.
-        self._outcome: list[tuple[_T, Error | None, _failures.Unread | None]] = []
+        self._outcome: list[tuple[Any, Exception | None, _failures.Unread | None]] = []
         outcome = self._outcome
 
         def complete(value: Any) -> object:  # C++ holds this function, so it must not refer to the Coordinator
@@ -551,7 +551,7 @@ class Registry(_Object):
         return node._at(self, path)
 
     @overload
-    def watch(self, path: str) -> Watch[Change]:
+    def watch(self, path: str, changed: None = None) -> Watch[Change]:
         """Returns a Watch, for use with `async for` or as a decorator."""
 
     @overload
@@ -565,7 +565,7 @@ class Registry(_Object):
         return _native.Registry_watch(self, path, self._placing(changed))
 
     @overload
-    def watch_tree(self, path: str) -> Watch[Change]:
+    def watch_tree(self, path: str, changed: None = None) -> Watch[Change]:
         """Returns a Watch, for use with `async for` or as a decorator."""
 
     @overload
@@ -579,7 +579,7 @@ class Registry(_Object):
         return _native.Registry_watch_tree(self, path, self._placing(changed))
 
     @overload
-    def watch_session(self) -> Watch[Session]:
+    def watch_session(self, handler: None = None) -> Watch[Session]:
         """Returns a Watch, for use with `async for` or as a decorator."""
 
     @overload
@@ -1122,7 +1122,18 @@ def update(
     done: Callable[[RequestDone], object] | None = None,
 ) -> Pending[RequestDone]:
     pending: Pending[RequestDone] = Pending(registry, "update", done)
-    _native.update(registry, path, edit, pending._complete)
+    if not callable(edit):
+        raise TypeError(f"edit must be a function, not {type(edit).__name__}")
+    outcome = pending._outcome
+
+    def edit_or_fail(data: bytes) -> object:
+        try:
+            return edit(data)
+        except Exception as error:  # C++ abandons the update without reporting an outcome
+            outcome.append((None, error, None))
+            raise
+
+    _native.update(registry, path, edit_or_fail, pending._complete)
     return pending
 
 

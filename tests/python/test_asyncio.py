@@ -286,6 +286,18 @@ def test_a_handlers_exception_does_not_end_an_unrelated_await(plant, caplog):
     assert [each.exc_info[0] for each in caplog.records] == [ZeroDivisionError]
 
 
+def test_await_raises_the_exception_of_a_repeated_edit(plant):
+    (anna,) = plant.found(1)
+    registry = anna.registry()
+    registry.create("/count", "no number")  # the first edit does not see this yet, and so is repeated
+
+    async def story():
+        await quorate.update(registry, "/count", lambda now: str(int(now or 0) + 1))
+
+    with pytest.raises(ValueError, match="no number"):
+        asyncio.run(asyncio.wait_for(story(), PATIENCE))
+
+
 def test_the_manuals_program_runs():
     manual = (Path(__file__).parents[2] / "docs/how-to/python.md").read_text()
     program = manual.partition("runs this program -->\n```python")[2].partition("```")[0]
