@@ -11,7 +11,7 @@ from members import CALM, until
 me = quorate.Coordinator(beacon=sys.argv[1])
 feeder = me.join_group("feeder", "A", size=3, timing=CALM)
 until(lambda: feeder.size() == 3 and feeder.registry().session() == "connected", me)
-send = feeder.send
+send = feeder.send_ordered
 """
 JOIN_WITH_RIAPS = """
 from quorate import riaps
@@ -19,7 +19,7 @@ from members import CALM, until
 riaps.configure(beacon=sys.argv[1], timing=CALM)
 feeder = riaps.Component().joinGroup("feeder", "A")
 until(lambda: feeder.groupSize() == 3)
-send = feeder.send
+send = lambda data: feeder.send(b"unordered") and feeder.core.send_ordered(data)
 """
 SEND_AT_EXIT = """
 import atexit, logging, logging.handlers, sys
@@ -33,12 +33,12 @@ atexit.register(lambda: send(b"from atexit"))
 
 
 class Peers:
-    """Two members that record the messages and the departure of a third."""
+    """Two members that record the ordered messages and the departure of a third."""
 
     def __init__(self, plant: Plant):
         self.heard, self.left = [], []
         anna, _ = plant.join("anna", 3), plant.join("bert", 3)
-        anna.on_message(lambda message: self.heard.append(message.data))
+        anna.on_message(lambda message: message.ordered and self.heard.append(message.data))
         anna.on_member_left(self.left.append)
         for each in plant.coordinators:
             each.dispatch_in_background()
