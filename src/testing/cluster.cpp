@@ -93,7 +93,7 @@ public:
         const kit::Host& found = host(coordinator);
         if (found.process->has_ended()) {
             simulation_.fail("cannot " + action + " host " + found.name() +
-                             ", because its process has ended: call Cluster::restart() first");
+                             ", because its process has ended: call cluster.restart() first");
         }
         return *found.process;
     }
@@ -241,8 +241,8 @@ void Cluster::run_with_faults(Duration time, std::function<bool()> invariant,
                               const FaultOptions& faults) {
     kit::Simulation& simulation = impl_->simulation();
     impl_->check_time("time", time);
-    impl_->check_time("FaultOptions::interval", faults.interval, Duration(1));
-    impl_->check_time("FaultOptions::longest", faults.longest);
+    impl_->check_time("fault option interval", faults.interval, Duration(1));
+    impl_->check_time("fault option longest", faults.longest);
     impl_->check_function("invariant", invariant);
     kit::run_with_faults(simulation, time, std::move(invariant), faults);
 }

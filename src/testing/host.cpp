@@ -134,7 +134,7 @@ void Process::end(const std::string& how, bool silently) {
     if (has_ended()) return;
     ended_ = std::make_shared<const Error>(
         Error{ErrorCode::left, "this process has ended, because host " + host_.name() + " " + how +
-                                   ": use the Coordinator that Cluster::restart() returns"});
+                                   ": use the Coordinator that cluster.restart() returns"});
     while (!workers_.empty()) workers_.back()->stop(silently);
     internals().crash(ended_);
     // Deferred actions no longer need to wait, but must not run inside this call.
@@ -194,7 +194,7 @@ group::Woken Process::block(const std::function<bool()>& is_ready, Nanos deadlin
     if (!may_run_component()) {
         simulation_.fail("host " + host_.name() +
                          " is paused or hung, so it cannot wait in await() or dispatch(): call "
-                         "Cluster::resume() first");
+                         "cluster.resume() first");
     }
     const auto ends = [&] { return has_ended() || is_ready(); };
     if (!simulation_.wait(ends, host_.clock->when_monotonic(deadline))) {

@@ -113,7 +113,7 @@ bool Simulation::run(const Condition& done, Nanos end) {
     if (nested) {
         fail(
             "cannot run the Cluster from a handler, task, condition or Program: use "
-            "Cluster::after() to continue later");
+            "cluster.after() to continue later");
     }
     return wait(done, end);
 }
@@ -151,7 +151,7 @@ bool Simulation::run_steps(const Condition& done, Nanos end) {
     if (check(done)) return true;
     if (end <= time_limit_) return false;
     fail("the cluster has reached its time limit of " + format_time(time_limit_) +
-         ": end the loop that is still waiting, or raise ClusterOptions::time_limit");
+         ": end the loop that is still waiting, or raise the option time_limit");
 }
 
 void Simulation::serve_components() {

@@ -37,7 +37,7 @@ void VirtualTime::count_poll() {
     polls_ = 0;
     fail_(
         "a loop is busy-waiting, but virtual time advances only while the thread waits: use "
-        "Cluster::run_until(), dispatch() with a timeout, or after() with a delay above 0");
+        "cluster.run_until(), dispatch() with a timeout, or after() with a delay above 0");
 }
 
 ComponentClock::ComponentClock(VirtualTime& time, sim::SimClock& clock)

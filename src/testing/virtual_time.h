@@ -18,7 +18,7 @@ namespace quorate::kit {
 
 inline constexpr const char* wrong_thread_message =
     "a Cluster, or one of its Coordinators or Groups, was called from another thread: call them "
-    "only from the thread that created the Cluster, and use Cluster::every() for periodic work";
+    "only from the thread that created the Cluster, and use cluster.every() for periodic work";
 
 class VirtualTime {
 public:

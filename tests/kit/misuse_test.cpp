@@ -30,7 +30,7 @@ TEST_F(KitMisuse, CrashedHostRefusesEveryCallAndHoldsNothing) {
     cluster_.crash(a_);
     cluster_.restart(a_);
 
-    const std::string why = "host a crashed: use the Coordinator that Cluster::restart() returns";
+    const std::string why = "host a crashed: use the Coordinator that cluster.restart() returns";
     EXPECT_TRUE(contains(at_a_.send("x").error().message, why));
     EXPECT_TRUE(contains(at_a_.await(at_a_.registry().create("/x")).error().message, why));
     EXPECT_TRUE(contains(a_.join_group("tie", "B").error().message, why));
