@@ -12,14 +12,14 @@ import quorate
 
 @pytest.fixture(params=["awaiting", "dispatch_forever", "background", "pulled"])
 def run(request, plant):
-    """Returns a function that runs story(anna, bert) on an event loop."""
+    """Returns a function that runs scenario(anna, bert) on an event loop."""
     anna, bert = plant.found(2)
 
     async def pull(group):
         async for _ in group:
             pass
 
-    async def with_dispatchers(story):
+    async def with_dispatchers(scenario):
         tasks = [asyncio.create_task(plant.coordinators[1].dispatch_forever())]
         if request.param == "dispatch_forever":
             tasks.append(asyncio.create_task(plant.coordinators[0].dispatch_forever()))
@@ -28,9 +28,9 @@ def run(request, plant):
         elif request.param == "pulled":
             tasks.append(asyncio.create_task(pull(anna)))
         await asyncio.sleep(0)
-        await asyncio.wait_for(story(anna, bert), PATIENCE)
+        await asyncio.wait_for(scenario(anna, bert), PATIENCE)
 
-    return lambda story: asyncio.run(with_dispatchers(story))
+    return lambda scenario: asyncio.run(with_dispatchers(scenario))
 
 
 async def until(condition):
@@ -44,7 +44,7 @@ async def times_out(awaitable):
 
 
 def test_await_returns_the_outcome_or_raises_the_error(run):
-    async def story(anna, bert):
+    async def scenario(anna, bert):
         registry, outcomes = anna.registry(), []
         request = registry.create("/a", "x", done=outcomes.append)
         done = await request
@@ -60,22 +60,22 @@ def test_await_returns_the_outcome_or_raises_the_error(run):
         made = await asyncio.gather(*(registry.create("/a/", sequential=True) for _ in range(500)))
         assert len({each.parts[0].path for each in made}) == 500
 
-    run(story)
+    run(scenario)
 
 
 def test_gather_tells_requests_of_two_groups_with_the_same_id_apart(plant):
     anna, bert = plant.found(2)
 
-    async def story():
+    async def scenario():
         requests = anna.registry().create("/anna"), bert.registry().create("/bert")
         assert int(requests[0]) == int(requests[1])
         return [each.parts[0].path for each in await asyncio.gather(*requests)]
 
-    assert asyncio.run(story()) == ["/anna", "/bert"]
+    assert asyncio.run(scenario()) == ["/anna", "/bert"]
 
 
 def test_a_request_survives_a_timeout_and_a_cancellation(run):
-    async def story(anna, bert):
+    async def scenario(anna, bert):
         questions = []
         bert.on_question(questions.append)
         request = anna.ask(bert.id(), "volts?", PATIENCE)
@@ -87,11 +87,11 @@ def test_a_request_survives_a_timeout_and_a_cancellation(run):
         bert.answer(questions[0].question, "230")
         assert (await request).data == b"230"
 
-    run(story)
+    run(scenario)
 
 
 def test_awaits_the_result_of_a_vote(run):
-    async def story(anna, bert):
+    async def scenario(anna, bert):
         vote = anna.request_vote("open", kind="consensus", timeout=PATIENCE)
         poll = (await vote).poll
         await times_out(vote.result())
@@ -102,7 +102,7 @@ def test_awaits_the_result_of_a_vote(run):
         with pytest.raises(TypeError, match="request_vote"):
             await anna.sync().result()
 
-    run(story)
+    run(scenario)
 
 
 def test_a_failed_vote_raises_and_is_no_event(plant):
@@ -116,7 +116,7 @@ def test_a_failed_vote_raises_and_is_no_event(plant):
 
 
 def test_close_ends_every_wait(run, plant):
-    async def story(anna, bert):
+    async def scenario(anna, bert):
         async def watch():
             return [change async for change in anna.registry().watch("/none")]
 
@@ -130,22 +130,22 @@ def test_close_ends_every_wait(run, plant):
         *errors, changes = await outcomes
         assert [each.code for each in errors] == ["left"] * 3 and len(changes) == 1
 
-    run(story)
+    run(scenario)
 
 
 def test_a_group_can_be_joined_again_after_awaiting_the_leave(run, plant):
-    async def story(anna, bert):
+    async def scenario(anna, bert):
         me = plant.coordinators[0]
         spec = anna.spec()
         assert (await me.leave_group(anna)).ok()
         assert me.join_group("feeder", "A", spec) is anna
 
-    run(story)
+    run(scenario)
 
 
 @pytest.mark.parametrize("share_a_lock", [False, True])
 def test_tasks_hold_a_lock_one_at_a_time_and_in_turn(run, share_a_lock):
-    async def story(anna, bert):
+    async def scenario(anna, bert):
         shared, holders = quorate.Lock(anna.registry(), "/disk"), []
 
         async def work(name):
@@ -158,11 +158,11 @@ def test_tasks_hold_a_lock_one_at_a_time_and_in_turn(run, share_a_lock):
         await asyncio.gather(*map(work, "abc"))
         assert "".join(holders) == "abc" * 3
 
-    run(story)
+    run(scenario)
 
 
 def test_a_cancelled_wait_leaves_the_locks_queue(run):
-    async def story(anna, bert):
+    async def scenario(anna, bert):
         lock = quorate.Lock(anna.registry(), "/disk")
         async with quorate.Lock(bert.registry(), "/disk"):
             waiting = [asyncio.create_task(lock.__aenter__()) for _ in range(2)]
@@ -176,13 +176,13 @@ def test_a_cancelled_wait_leaves_the_locks_queue(run):
         with pytest.raises(quorate.Error, match="bad_argument"):
             await quorate.Lock(anna.registry(), "no path").__aenter__()
 
-    run(story)
+    run(scenario)
 
 
 def test_a_wait_that_is_cancelled_in_flight_does_not_block_other_members(plant):
     anna, bert = plant.found(2)
 
-    async def story():
+    async def scenario():
         lock = quorate.Lock(anna.registry(), "/disk")
         waiting = lock.__aenter__()
         waiting.send(None)  # drives the coroutine by hand, so that the loop cannot dispatch before the cancellation
@@ -195,7 +195,7 @@ def test_a_wait_that_is_cancelled_in_flight_does_not_block_other_members(plant):
         async with quorate.Lock(bert.registry(), "/disk"):
             pass
 
-    asyncio.run(asyncio.wait_for(story(), PATIENCE))
+    asyncio.run(asyncio.wait_for(scenario(), PATIENCE))
 
 
 def test_a_blocking_with_raises_instead_of_freezing_the_loop():
@@ -216,7 +216,7 @@ def test_a_blocking_with_raises_instead_of_freezing_the_loop():
 
 
 def test_async_for_reports_the_state_and_merges_changes(run):
-    async def story(anna, bert):
+    async def scenario(anna, bert):
         registry = anna.registry()
         for name in ("kept", "removed"):
             await registry.create(f"/web/{name}", make_parents=True)
@@ -241,13 +241,13 @@ def test_async_for_reports_the_state_and_merges_changes(run):
                 break
             await bert.registry().create("/web/new/below")
 
-    run(story)
+    run(scenario)
 
 
 def test_events_wait_for_a_loop_whose_body_awaits(plant):
     (anna,) = plant.found(1)
 
-    async def story():
+    async def scenario():
         heard, events = [], aiter(anna)
         await anna.send_ordered("0")
         async for event in events:
@@ -258,18 +258,18 @@ def test_events_wait_for_a_loop_whose_body_awaits(plant):
                 async with quorate.Lock(anna.registry(), "/disk"):
                     await anna.send_ordered(str(len(heard)))
 
-    assert asyncio.run(asyncio.wait_for(story(), PATIENCE)) == [0, 1, 2, 3, 4]
+    assert asyncio.run(asyncio.wait_for(scenario(), PATIENCE)) == [0, 1, 2, 3, 4]
 
 
 def test_a_full_buffer_of_pulled_events_reports_the_loss(plant):
     (anna,) = plant.found(1, mailbox_events=16)
     anna.pull_events()
 
-    async def story():
+    async def scenario():
         for _ in range(20):
             await anna.send_ordered("x")
 
-    asyncio.run(story())
+    asyncio.run(scenario())
     events = list(iter(anna.next_event, None))
     assert isinstance(events[16], quorate.EventsLost) and 16 + events[16].count + len(events[17:]) >= 39
 
@@ -278,11 +278,11 @@ def test_a_handlers_exception_does_not_end_an_unrelated_await(plant, caplog):
     (anna,) = plant.found(1)
     anna.on_message(lambda message: 1 / 0)
 
-    async def story():
+    async def scenario():
         anna.send_ordered("x")
         return await anna.registry().create("/a")
 
-    assert asyncio.run(story()).ok()
+    assert asyncio.run(scenario()).ok()
     assert [each.exc_info[0] for each in caplog.records] == [ZeroDivisionError]
 
 
@@ -291,11 +291,11 @@ def test_await_raises_the_exception_of_a_repeated_edit(plant):
     registry = anna.registry()
     registry.create("/count", "no number")  # the first edit does not see this yet, and so is repeated
 
-    async def story():
+    async def scenario():
         await quorate.update(registry, "/count", lambda now: str(int(now or 0) + 1))
 
     with pytest.raises(ValueError, match="no number"):
-        asyncio.run(asyncio.wait_for(story(), PATIENCE))
+        asyncio.run(asyncio.wait_for(scenario(), PATIENCE))
 
 
 def test_the_manuals_program_runs():
