@@ -551,7 +551,7 @@ class Registry(_Object):
         return node._at(self, path)
 
     @overload
-    def watch(self, path: str, changed: None = None) -> Watch[Change]:
+    def watch(self, path: str) -> Watch[Change]:
         """Returns a Watch, for use with `async for` or as a decorator."""
 
     @overload
@@ -565,7 +565,7 @@ class Registry(_Object):
         return _native.Registry_watch(self, path, self._placing(changed))
 
     @overload
-    def watch_tree(self, path: str, changed: None = None) -> Watch[Change]:
+    def watch_tree(self, path: str) -> Watch[Change]:
         """Returns a Watch, for use with `async for` or as a decorator."""
 
     @overload
@@ -579,7 +579,7 @@ class Registry(_Object):
         return _native.Registry_watch_tree(self, path, self._placing(changed))
 
     @overload
-    def watch_session(self, handler: None = None) -> Watch[Session]:
+    def watch_session(self) -> Watch[Session]:
         """Returns a Watch, for use with `async for` or as a decorator."""
 
     @overload
