@@ -46,6 +46,9 @@ struct Context {
     MemberId self;
     /// A durable member's run: the number of times it has started. 0 for a volatile member.
     std::uint64_t run = 0;
+    /// Returns the number after which this run counts its requests and sync queries. The high bits
+    /// hold the run, which makes those numbers unique across restarts.
+    std::uint64_t numbers_before_run() const { return run << 40; }
     /// The group size that this member was configured with. Every recovery from a data directory
     /// saves it here, and then overwrites options.spec.size with the stored size, which may be the
     /// same. 0 if this process has not recovered from a data directory.

@@ -66,7 +66,7 @@ private:
     std::vector<Waiting> waiting_;  ///< The pending requests, in order of arrival.
     /// The number of the last query sent to the leader. Its high bits are this member's run, so
     /// that a late reply to a query from before a restart cannot complete a new sync.
-    std::uint64_t round_ = context_.run << 40;
+    std::uint64_t round_ = context_.numbers_before_run();
     std::uint64_t answered_ = round_;  ///< The number of the last query that the leader answered.
     Nanos ask_again_at_ = base::never;
     bool synced_ = false;

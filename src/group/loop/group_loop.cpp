@@ -10,9 +10,6 @@ namespace quorate::group {
 namespace {
 /// The longest interval between checks for request timeouts.
 constexpr Nanos request_grain = std::chrono::milliseconds(100);
-/// The number of low bits of a request number that count requests. The higher bits hold the
-/// member's run, which makes request numbers unique across restarts.
-constexpr int requests_bits = 40;
 }  // namespace
 
 GroupLoop::GroupLoop(LoopOptions options, io::Clock& clock, io::Transport& transport,
@@ -116,7 +113,7 @@ GroupLoop::Impl::Impl(LoopOptions options, io::Clock& clock, io::Transport& tran
     context_.self = context_.random.id<MemberId>();
     context_.run = stored.run;
     context_.only_joins = stored.only_joins;
-    context_.outbox.set_requests_before(stored.run << requests_bits);
+    context_.outbox.set_requests_before(context_.numbers_before_run());
     if (stored.base) {
         context_.self = stored.self;
         stored_ = std::move(stored);

@@ -75,8 +75,7 @@ void QuorumWatch::report_leader_lost() {
 bool QuorumWatch::is_possible() const {
     // A member that is still catching up passes through old configurations, whose voters may have
     // been replaced long ago. Until it has joined, only its leader can judge the quorum.
-    const bool is_led = context_.now() < seen_.leader_heard_at + 2 * context_.timing().election_max;
-    if (!context_.joined && !group_.leads() && is_led) return true;
+    if (!context_.joined && !group_.leads() && is_led()) return true;
     return raft::is_quorum(group_.raft->configuration(),
                            [&](MemberId id) { return !peers_.is_dead(id); });
 }
