@@ -42,7 +42,7 @@ TEST(Group, what_a_leader_says_comes_with_its_fencing_token) {
     ASSERT_TRUE(leader.group.await(leader.group.send_ordered_as_leader("b")));
     EXPECT_EQ(last(2), "b leads " + token);
     ASSERT_TRUE(leader.group.await(leader.group.send_ordered("c")));
-    EXPECT_EQ(last(3), "c 0,0") << "that anybody may say";
+    EXPECT_EQ(last(3), "c 0,0") << "any member may send an ordinary ordered message";
     ASSERT_TRUE(follower.group.send("d"));
     EXPECT_EQ(last(4), "d 0,0");
 }

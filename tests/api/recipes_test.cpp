@@ -189,7 +189,7 @@ TEST(Barrier, opens_only_where_it_is_written_down_who_was_there) {
     ASSERT_TRUE(group.await(group.registry().create("/shift/all", "", {.access = {readers}})));
     Barrier barrier(group.registry(), "/shift", 1);
     std::optional<ErrorCode> refused;
-    barrier.on_all_there([] { FAIL() << "who looks later would never know"; });
+    barrier.on_all_there([] { FAIL() << "a later reader could not learn that all had arrived"; });
     barrier.on_refused([&](const Error& why) { refused = why.code; });
     barrier.enter();
     EXPECT_TRUE(room.await([&] { return refused == ErrorCode::no_access; }));
@@ -227,7 +227,7 @@ TEST(Queue, gives_each_thing_to_one_in_their_order) {
     Room room(3);
     Queue in(room[0].group.registry(), "/jobs");
     Queue one(room[1].group.registry(), "/jobs"), other(room[2].group.registry(), "/jobs");
-    std::vector<int> by_one, by_other;  // who hears first of its work is open
+    std::vector<int> by_one, by_other;  // either member may be notified first
     const auto take_for = [](std::vector<int>& taken) {
         return [&taken](const std::string& job) { taken.push_back(std::stoi(job)); };
     };
@@ -280,7 +280,7 @@ TEST(Queue, keeps_what_is_held_until_it_is_finished) {
     jobs.take([&](std::string job) { taken = std::move(job); });
     ASSERT_TRUE(other.group.await(jobs.put("sweep")));
     ASSERT_TRUE(room.await([&] { return !taken.empty(); }));
-    EXPECT_EQ(taken, "sweep") << "nobody else gets what is held";
+    EXPECT_EQ(taken, "sweep") << "no other consumer gets an item that is held";
 
     jobs.hold(keep);
     held.erase(held.begin());
