@@ -1,6 +1,7 @@
 // Defines the inputs that a member collects between two iterations of its loop.
 #pragma once
 
+#include <cstddef>
 #include <vector>
 
 #include "io/log_store.h"
@@ -8,6 +9,10 @@
 #include "io/transport.h"
 
 namespace quorate::io {
+
+/// The maximum number of network events, and of requests, that a worker passes to one loop
+/// iteration. The bound keeps a flood from delaying the timers.
+inline constexpr std::size_t max_inputs_per_turn = 1024;
 
 /// The loop processes these fields in declaration order.
 struct Inputs {

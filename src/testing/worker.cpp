@@ -18,8 +18,6 @@ using namespace std::chrono_literals;
 
 /// The id of requests that the cluster makes itself. No component makes that many requests.
 constexpr RequestId cluster_request = RequestId{1} << 39;
-/// The same bound as GroupThread::turn_inputs.
-constexpr std::size_t requests_per_turn = 1024;
 
 /// One end of an inproc socket that needs no thread and no descriptor.
 class MemorySocket final : public group::InprocSocket {
@@ -207,7 +205,7 @@ void Worker::turn() {
     if (process_.is_paused()) return;
     const auto in_protocol = simulation_.enter_protocol();
     mailbox_.woke_up();
-    mailbox_.take(inputs_, loop_->has_backlog() ? 0 : requests_per_turn);
+    mailbox_.take(inputs_, loop_->has_backlog() ? 0 : io::max_inputs_per_turn);
     for (const io::TransportEvent& event : inputs_.arrived) simulation_.network().taken(event);
     for (const io::Command& command : inputs_.commands) record(narrator_.describe(command));
     loop_->turn(inputs_);

@@ -152,7 +152,7 @@ private:
         wait(idle ? deadline : base::long_ago);
         mailbox_.woke_up();
         inputs_.clear();
-        transport_->collect(inputs_.arrived, turn_inputs);
+        transport_->collect(inputs_.arrived, io::max_inputs_per_turn);
         if (actions) actions_.take(inputs_.commands);
         if (disk_) {
             if (auto written = disk_->take()) inputs_.written.push_back(std::move(*written));
@@ -161,7 +161,7 @@ private:
         if (!write_delay_.goes_on(mailbox_.waiting(), read_monotonic())) {
             // Behind a backlog, requests stay in the mailbox: leave_by_ counts from when one is
             // taken.
-            mailbox_.take(inputs_, loop_->has_backlog() ? 0 : turn_inputs);
+            mailbox_.take(inputs_, loop_->has_backlog() ? 0 : io::max_inputs_per_turn);
         }
         if (leave_by_ == base::never && asks_to_leave(inputs_.commands)) {
             // Later than the loop's own bound, which is the one that should take effect.

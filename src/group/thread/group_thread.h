@@ -89,8 +89,6 @@ public:
     static constexpr std::chrono::milliseconds leave_bound{2000};
     /// How long frames that wait for a link may hold up the end.
     static constexpr std::chrono::milliseconds flush_bound{200};
-    /// Inputs taken in one turn: bounded, so that a flood can't keep timers from being looked at.
-    static constexpr std::size_t turn_inputs = 1024;
 
 private:
     class Worker;
