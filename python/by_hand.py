@@ -1104,7 +1104,7 @@ def advertise(
         raise Error(ErrorCode.node_exists, f"{name} is already advertised at {known.address}")
     if address is not _OMITTED:
         return group.set_property(f"advert:{name}", address)
-    chosen: str = _native.address(group.status().endpoint.removeprefix("tcp://").rpartition(":")[0])
+    chosen: str = group.registry().host_address(group.status().endpoint.removeprefix("tcp://").rpartition(":")[0])
     advertise(group, name, chosen)
     return chosen
 
@@ -1184,13 +1184,13 @@ def register_server(
         address = f"[{host}]:{port}" if ":" in host and not host.startswith("[") else f"{host}:{port}"
     if (address := os.fsdecode(address)).startswith(":"):
         with contextlib.suppress(Error):
-            address = _native.address(address)
+            address = registry.host_address(address)
     given = {os.fsdecode(name): value for name, value in dict(properties or {}).items()}
     server = Registration(f"{os.fsdecode(path)}/{address}", given | values)
     node = server.path
     if hook := _registration_hook:
         hook(server)
-    data = _properties.encode({**server.properties, "pid": os.getpid()})
+    data = _properties.encode({**server.properties, "pid": registry.process_id()})
     access = [Access("world:anyone", read=True), Access("session:own", write=True)]
     return registry.announce(node, data, told=_failures.or_log(told, "register_server()"), access=access)
 

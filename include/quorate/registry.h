@@ -353,6 +353,11 @@ public:
 
     /// Returns the clocks of this component's host, as Coordinator::host_clock() does.
     HostClock host_clock() const;
+    /// Returns address(part) (address.h). In a test cluster, completes `part` with the address and
+    /// an unused port of the simulated host instead, and opens no socket.
+    Result<std::string> host_address(const std::string& part = {}) const;
+    /// Returns the id of this component's process, which in a test cluster is simulated.
+    std::int64_t process_id() const;
 
 private:
     friend class Group;

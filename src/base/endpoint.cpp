@@ -55,6 +55,15 @@ std::optional<HostPort> parse_host_port(std::string_view text) {
     return result;
 }
 
+std::optional<HostPort> parse_partial_address(const std::string& part) {
+    if (part.empty()) return HostPort{"*", 0};
+    if (part.find_first_not_of("0123456789") == part.npos) return parse_host_port("*:" + part);
+    if (part.starts_with(':') && !part.starts_with("::")) return parse_host_port("*" + part);
+    if (auto complete = parse_host_port(part)) return complete;
+    const bool lacks_brackets = part.find(':') != part.npos && part.front() != '[';
+    return parse_host_port((lacks_brackets ? "[" + part + "]" : part) + ":0");
+}
+
 std::optional<HostPort> parse_endpoint(std::string_view text) {
     if (!text.starts_with(scheme)) return std::nullopt;
     return parse_host_port(text.substr(scheme.size()));

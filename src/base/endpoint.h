@@ -28,6 +28,9 @@ struct HostPort {
 
 /// HOST:PORT or [HOST]:PORT, PORT in 0..65535; nothing if it is neither.
 std::optional<HostPort> parse_host_port(std::string_view text);
+/// Parses HOST, PORT, :PORT, HOST:PORT or an empty string, using * for a missing host and 0 for a
+/// missing port. Returns nullopt if `part` is invalid.
+std::optional<HostPort> parse_partial_address(const std::string& part);
 /// tcp://HOST:PORT; nothing if it is anything else.
 std::optional<HostPort> parse_endpoint(std::string_view text);
 /// Whether `text` is an endpoint that can be connected to: its port is not 0.

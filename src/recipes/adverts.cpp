@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "quorate/registry.h"
+
 namespace quorate {
 
 namespace {
@@ -32,7 +34,7 @@ Request advertise(Group& group, const std::string& name, std::string address,
 }
 
 Result<std::string> advertise(Group& group, const std::string& name) {
-    auto made_up = address(host_in(group.status().endpoint));
+    auto made_up = group.registry().host_address(host_in(group.status().endpoint));
     if (!made_up) return made_up;
     const Request asked = advertise(group, name, *made_up);
     if (!asked) return asked.error();

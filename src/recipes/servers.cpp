@@ -1,12 +1,8 @@
 #include "quorate/recipes/servers.h"
 
-#include <unistd.h>
-
 #include <mutex>
 #include <nlohmann/json.hpp>
 #include <utility>
-
-#include "quorate/address.h"
 
 namespace quorate {
 
@@ -24,9 +20,9 @@ Subscriber& subscriber() {
 
 /// Completes ":PORT" with this machine's address, because other machines cannot use an empty host.
 /// Returns `given` unchanged in all other cases, or on failure.
-std::string with_host(const std::string& given) {
+std::string with_host(const Registry& registry, const std::string& given) {
     if (!given.starts_with(':')) return given;
-    const auto whole = address(given);
+    const auto whole = registry.host_address(given);
     return whole ? *whole : given;
 }
 
@@ -40,13 +36,13 @@ void on_registration(std::function<void(Registration&)> add) {
 Presence register_server(Registry& registry, const std::string& path, const std::string& address,
                          std::map<std::string, std::string> properties,
                          std::function<void(const PartDone&)> told) {
-    Registration server{path + "/" + with_host(address), std::move(properties)};
+    Registration server{path + "/" + with_host(registry, address), std::move(properties)};
     std::unique_lock lock(subscriber().mutex);
     const auto add = subscriber().add;  // copied, because it may be replaced while it runs
     lock.unlock();
     if (add) add(server);
     nlohmann::json data(std::move(server.properties));
-    data["pid"] = getpid();
+    data["pid"] = registry.process_id();
     constexpr auto replace = nlohmann::json::error_handler_t::replace;
     const Access others{.who = "world:anyone", .read = true};
     const Access own{.who = "session:own", .write = true};

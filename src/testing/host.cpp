@@ -3,14 +3,22 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/endpoint.h"
+#include "quorate/address.h"
 #include "testing/simulation.h"
 #include "testing/worker.h"
 
 namespace quorate::kit {
 
-Process::Process(Simulation& simulation, Host& host)
+std::string Host::ip_address() const {
+    const sim::Node number = node + 1;
+    return "10.0." + std::to_string(number / 256) + "." + std::to_string(number % 256);
+}
+
+Process::Process(Simulation& simulation, Host& host, std::int64_t id)
     : simulation_(simulation),
       host_(host),
+      id_(id),
       // The process owns the Coordinator, so the pointer to the platform owns nothing.
       coordinator_(CoordinatorInternals::make(host.options, {std::shared_ptr<void>(), this})) {}
 
@@ -161,6 +169,24 @@ void Process::destroy_components() {
 }
 
 // ---- group::Platform ----
+
+/// address() opens no socket for an invalid or a complete address, so it does the validation.
+Result<std::string> Process::complete_address(const std::string& part) {
+    constexpr std::uint32_t first_dynamic_port = 49'152;
+    constexpr std::uint32_t dynamic_ports = 16'384;
+    if (const auto refused = check_request()) return *refused;
+    auto where = base::parse_partial_address(part);
+    if (!where) return address(part);
+    // Every pattern matches, because a component's pattern describes its real network.
+    const bool is_pattern = where->host.find('*') != std::string::npos;
+    const bool is_wildcard = where->host.find_first_not_of("0.:") == std::string::npos;
+    if (is_pattern || is_wildcard) where->host = host_.ip_address();
+    if (where->port == 0) {
+        where->port =
+            static_cast<std::uint16_t>(first_dynamic_port + host_.ports_chosen++ % dynamic_ports);
+    }
+    return address(where->text());
+}
 
 Result<std::uint64_t> Process::random_seed() {
     return simulation_.random().next();

@@ -39,13 +39,15 @@ struct Host {
     std::unique_ptr<ComponentClock> component_clock;  ///< `clock`, with checks for misuse
     std::map<std::string, Directory> directories;     ///< by MemberOptions::data_dir
     Process* process = nullptr;                       ///< the latest one, which may have ended
+    std::uint32_t ports_chosen = 0;                   ///< by Process::complete_address()
 
     const std::string& name() const { return options.component; }
+    std::string ip_address() const;
 };
 
 class Process final : public group::Platform {
 public:
-    Process(Simulation& simulation, Host& host);
+    Process(Simulation& simulation, Host& host, std::int64_t id);
     /// The process must have ended.
     ~Process() override;
 
@@ -97,6 +99,8 @@ public:
     // ---- group::Platform ----
     io::Clock& clock() const override { return *host_.component_clock; }
     HostClock host_clock() const override { return host_.component_clock->handle(); }
+    Result<std::string> complete_address(const std::string& part) override;
+    std::int64_t process_id() const override { return id_; }
     Result<std::uint64_t> random_seed() override;
     Result<std::unique_ptr<group::GroupRunner>> start(
         group::LoopOptions options, const group::ComponentSide& component) override;
@@ -130,6 +134,7 @@ private:
 
     Simulation& simulation_;
     Host& host_;
+    const std::int64_t id_;
     std::shared_ptr<const Error> ended_;  ///< the error for all calls; null while the process lives
     bool releasing_ = false;              ///< true while the destructors of an ended process run
     bool paused_ = false;

@@ -56,7 +56,9 @@ Process& Simulation::process_of(const Coordinator& coordinator) {
 
 Process& Simulation::start(Host& host) {
     network_.set_answering(host.node, true);
-    Process& process = *processes_.emplace_back(std::make_unique<Process>(*this, host));
+    // Above Linux's PID_MAX_LIMIT, so that a component's kill() cannot reach a real process.
+    const std::int64_t id = 5'000'000 + std::ssize(processes_);
+    Process& process = *processes_.emplace_back(std::make_unique<Process>(*this, host, id));
     host.process = &process;
     if (host.program) process.run_as_component([&] { host.program(process.coordinator()); });
     return process;
@@ -94,9 +96,7 @@ std::uint32_t Simulation::number_of(const std::string& group) {
 }
 
 std::string Simulation::endpoint_of(const Host& host, const std::string& group) {
-    const sim::Node number = host.node + 1;
-    return "tcp://10.0." + std::to_string(number / 256) + "." + std::to_string(number % 256) + ":" +
-           std::to_string(5600 + number_of(group));
+    return "tcp://" + host.ip_address() + ":" + std::to_string(5600 + number_of(group));
 }
 
 sim::Life Simulation::add_worker(Worker& worker) {

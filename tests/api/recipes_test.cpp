@@ -98,7 +98,7 @@ TEST(Servers, are_found_with_their_properties) {
     ASSERT_TRUE(room.await([&] { return !found.empty(); }));
     EXPECT_EQ(found["weight"], "2");
     EXPECT_EQ(found["says"], "\"hello\"");
-    EXPECT_EQ(found["pid"], std::to_string(getpid()));
+    EXPECT_EQ(found["pid"], std::to_string(room[0].group.registry().process_id()));
 }
 
 TEST(Servers, are_for_others_to_read) {
@@ -117,7 +117,7 @@ TEST(Servers, are_for_others_to_read) {
     EXPECT_TRUE(room.await([&] { return weight() == "3"; })) << "it is its own";
     const Presence second = register_server(other.registry(), "/web/providers", "10.0.0.8:8080");
     EXPECT_TRUE(room.await([&] { return second.exists(); })) << "the service is for all of them";
-    EXPECT_TRUE(other.await(other.registry().set("/web/providers", "what they have in common")));
+    EXPECT_TRUE(other.await(other.registry().set("/web/providers", "shared settings")));
 }
 
 TEST(Barrier, opens_when_all_are_there_and_closes_when_all_are_gone) {
@@ -315,7 +315,7 @@ TEST(Partition, may_be_ended_by_its_own_handler) {
     const Registry& registry = room[0].group.registry();
     std::optional<Partition> partition(std::in_place, room[0].group.registry(), "/shards",
                                        std::vector<std::string>{"a", "b", "c"});
-    const std::string held = "what the handler holds is there until it returns";
+    const std::string held = "a captured value stays valid until the handler returns";
     std::string told;
     partition->on_changed([&, held](const std::set<std::string>& mine) {
         partition.reset();

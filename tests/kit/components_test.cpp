@@ -4,6 +4,7 @@
 #include "quorate/recipes/adverts.h"
 #include "quorate/recipes/lease.h"
 #include "quorate/recipes/lock_within.h"
+#include "quorate/recipes/servers.h"
 #include "tests/kit/three_hosts.h"
 
 namespace quorate::testing {
@@ -104,6 +105,30 @@ TEST_F(KitComponents, RecipesMeasureTheirTimeoutsInVirtualTime) {
     EXPECT_TRUE(lease.held());
     cluster_.run_for(1s);
     EXPECT_FALSE(lease.held());
+}
+
+TEST_F(KitComponents, RecipesUseTheAddressAndProcessIdOfTheSimulatedHost) {
+    const Presence on_a = register_server(at_a_.registry(), "/web", ":8080");
+    const Presence on_b = register_server(at_b_.registry(), "/web", ":8080");
+    const Registry& registry = at_c_.registry();
+    ASSERT_TRUE(cluster_.run_until([&] { return registry.find("/web").children().size() == 2; }));
+    EXPECT_EQ(properties_of(registry.find("/web/10.0.0.1:8080"))["pid"], "5000000");
+    EXPECT_EQ(properties_of(registry.find("/web/10.0.0.2:8080"))["pid"], "5000001");
+
+    EXPECT_EQ(*advertise(at_b_, "light"), "10.0.0.2:49152");
+    Group& restarted = feeder(cluster_.restart(b_));
+    EXPECT_EQ(*advertise(restarted, "light"), "10.0.0.2:49153");
+    EXPECT_EQ(restarted.registry().process_id(), 5'000'003);
+    EXPECT_EQ(advertise(at_b_, "light").error().code, ErrorCode::left);
+}
+
+TEST_F(KitComponents, HostAddressCompletesOnlyTheMissingParts) {
+    const Registry& registry = at_c_.registry();
+    for (const char* part : {"80", ":80", "0.0.0.0:80", "[::]:80", "192.168.*:80"}) {
+        EXPECT_EQ(*registry.host_address(part), "10.0.0.3:80") << part;
+    }
+    EXPECT_EQ(*registry.host_address("pi-7"), "pi-7:49152");
+    EXPECT_EQ(registry.host_address("70000").error().code, ErrorCode::bad_argument);
 }
 
 TEST_F(KitComponents, LeaseEndIsATimeOnTheHostClock) {

@@ -211,6 +211,15 @@ def test_locks_discovery_and_pending_outcomes(cluster):
     assert quorate.add(feeder(b).registry(), "/n", 7).wait() == 7
 
 
+def test_recipes_use_the_address_and_process_id_of_the_simulated_host(cluster):
+    a, b, c = cluster.components()
+    with quorate.register_server(a.registry(), "/web", ":80"), quorate.register_server(b.registry(), "/web", ("", 80)):
+        assert cluster.run_until(lambda: len(c.registry().find("/web").children()) == 2)
+        servers = {each.name(): int(quorate.properties_of(each)["pid"]) for each in c.registry().find("/web").children()}
+    assert servers == {"10.0.0.1:80": 5000000, "10.0.0.2:80": 5000001}
+    assert quorate.advertise(b, "light") == "10.0.0.2:49152"
+
+
 def test_client_retries_across_an_election_and_runs_its_watches(cluster):
     a, b, c = cluster.hosts()
     writer, reader = quorate.Client(feeder(b)), quorate.Client(feeder(c))

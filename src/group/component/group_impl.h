@@ -306,6 +306,9 @@ private:
              },
          .never = [this] { return find_why_never(); },
          .is_defunct = [this] { return is_defunct(); },
+         .complete_address =
+             [this](const std::string& part) { return platform_.complete_address(part); },
+         .process_id = [this] { return platform_.process_id(); },
          .clock = host_clock()}};
 };
 

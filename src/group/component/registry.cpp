@@ -243,6 +243,12 @@ View Registry::watch_session(std::function<void(Session)> handler) {
 HostClock Registry::host_clock() const {
     return impl_.backend()->clock;
 }
+Result<std::string> Registry::host_address(const std::string& part) const {
+    return impl_.backend()->complete_address(part);
+}
+std::int64_t Registry::process_id() const {
+    return impl_.backend()->process_id();
+}
 Session Registry::session() const {
     return impl_.session();
 }

@@ -3,6 +3,8 @@
 // RegistryBackend and may outlive the group. Once the group is destroyed, `open` is false.
 #pragma once
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <functional>
 #include <memory>
@@ -12,6 +14,7 @@
 #include <vector>
 
 #include "group/thread/published.h"
+#include "quorate/address.h"
 #include "quorate/events.h"
 #include "quorate/group.h"
 #include "quorate/host_clock.h"
@@ -41,6 +44,8 @@ struct RegistryBackend {
     std::function<std::optional<Error>()> never;
     /// Returns true in a forked child of the member's process, and after a simulated crash.
     std::function<bool()> is_defunct;
+    std::function<Result<std::string>(const std::string&)> complete_address = address;
+    std::function<std::int64_t()> process_id = getpid;
     HostClock clock = {};
     std::function<base::Nanos()> monotonic = [clock = clock] {
         return clock.now().time_since_epoch();

@@ -2,6 +2,7 @@
 
 #include <sys/prctl.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <exception>
@@ -20,6 +21,7 @@
 #include "io/blocked_signals.h"
 #include "io/machine_refusals.h"
 #include "net/transport/tcp_transport.h"
+#include "quorate/address.h"
 #include "storage/open_directory.h"
 
 namespace quorate::group {
@@ -258,6 +260,14 @@ Result<> GroupThread::run(LoopOptions options, Shared& shared) {
 
 GroupThread::~GroupThread() {
     if (thread_.joinable()) thread_.join();
+}
+
+Result<std::string> SystemPlatform::complete_address(const std::string& part) {
+    return address(part);
+}
+
+std::int64_t SystemPlatform::process_id() const {
+    return getpid();
 }
 
 Result<std::uint64_t> SystemPlatform::random_seed() {

@@ -105,6 +105,8 @@ class SystemPlatform final : public Platform {
 public:
     io::Clock& clock() const override { return machine_clock(); }
     HostClock host_clock() const override { return {}; }
+    Result<std::string> complete_address(const std::string& part) override;
+    std::int64_t process_id() const override;
     Result<std::uint64_t> random_seed() override;
     Result<std::unique_ptr<GroupRunner>> start(LoopOptions options,
                                                const ComponentSide& component) override {

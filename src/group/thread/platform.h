@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "group/core/options.h"
 #include "group/thread/action_thread.h"
@@ -38,6 +39,9 @@ public:
     virtual io::Clock& clock() const = 0;
     /// Returns the same clock as a value that may outlive the platform.
     virtual HostClock host_clock() const = 0;
+    /// These two implement Registry::host_address() and Registry::process_id().
+    virtual Result<std::string> complete_address(const std::string& part) = 0;
+    virtual std::int64_t process_id() const = 0;
     /// Returns the seed from which a member generates its ids and timeouts.
     virtual Result<std::uint64_t> random_seed() = 0;
     virtual Result<std::unique_ptr<GroupRunner>> start(LoopOptions options,

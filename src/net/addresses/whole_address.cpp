@@ -9,17 +9,6 @@ namespace quorate {
 
 namespace {
 
-/// Completes `part` to HOST:PORT, using * for a missing host and 0 for a missing port.
-std::string filled_up(const std::string& part) {
-    const bool is_port = part.find_first_not_of("0123456789") == part.npos;
-    if (part.empty()) return "*:0";
-    if (is_port) return "*:" + part;
-    if (part.starts_with(':') && !part.starts_with("::")) return "*" + part;
-    if (base::parse_host_port(part)) return part;
-    const bool lacks_brackets = part.find(':') != part.npos && part.front() != '[';
-    return (lacks_brackets ? "[" + part + "]" : part) + ":0";
-}
-
 /// Returns the address that a member listening on all addresses would advertise.
 std::string usual_own_host() {
     for (const char* all : {"tcp://0.0.0.0:1", "tcp://[::]:1"}) {
@@ -48,7 +37,7 @@ Result<std::uint16_t> find_free_port() {
 }  // namespace
 
 Result<std::string> address(const std::string& part) {
-    auto where = base::parse_host_port(filled_up(part));
+    auto where = base::parse_partial_address(part);
     if (!where || (where->ipv6() && !net::numeric_address(*where))) {
         return Error{ErrorCode::bad_argument,
                      "invalid address \"" + part + "\": expected HOST, PORT or HOST:PORT"};

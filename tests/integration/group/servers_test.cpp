@@ -1,6 +1,8 @@
 // What servers say of themselves, and links to what others say.
 #include "quorate/recipes/servers.h"
 
+#include <unistd.h>
+
 #include "members.h"
 #include "quorate/recipes/links.h"
 
@@ -13,6 +15,7 @@ TEST(Servers, without_a_host_have_this_machines) {
     const Presence me = register_server(registry, "/web", ":8080");
     ASSERT_TRUE(room.await([&] { return me.exists(); }));
     EXPECT_EQ(me.path(), "/web/" + *address("8080"));
+    EXPECT_EQ(properties_of(registry.find(me.path()))["pid"], std::to_string(getpid()));
 }
 
 TEST(Servers, say_what_is_added_before_they_are_there) {
