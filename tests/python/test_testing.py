@@ -215,7 +215,8 @@ def test_recipes_use_the_address_and_process_id_of_the_simulated_host(cluster):
     a, b, c = cluster.components()
     with quorate.register_server(a.registry(), "/web", ":80"), quorate.register_server(b.registry(), "/web", ("", 80)):
         assert cluster.run_until(lambda: len(c.registry().find("/web").children()) == 2)
-        servers = {each.name(): int(quorate.properties_of(each)["pid"]) for each in c.registry().find("/web").children()}
+        nodes = c.registry().find("/web").children()
+        servers = {each.name(): int(quorate.properties_of(each)["pid"]) for each in nodes}
     assert servers == {"10.0.0.1:80": 5000000, "10.0.0.2:80": 5000001}
     assert quorate.advertise(b, "light") == "10.0.0.2:49152"
 
