@@ -69,9 +69,11 @@ public:
 
 private:
     using Undo = std::function<void()>;
-    /// Injects a fault and returns the function that ends it. Returns an empty function if the
-    /// fault needs no ending, or is not possible now.
-    using Inject = Undo (RandomFaults::*)();
+    struct Fault {
+        Undo undo = {};              ///< empty if the fault needs no ending, or is not possible now
+        Process* process = nullptr;  ///< set if the fault begins only when this process is idle
+    };
+    using Inject = Fault (RandomFaults::*)();
 
     void after(Nanos delay, std::function<void(RandomFaults&)> action) {
         simulation_.scheduler().after(delay, [weak = weak_from_this(), action = std::move(action)] {
@@ -79,13 +81,18 @@ private:
         });
     }
     void inject() {
-        Undo undo = (this->*kinds_[random_.below(kinds_.size())])();
+        auto [undo, process] = (this->*kinds_[random_.below(kinds_.size())])();
         if (!undo) return;
         active_[++injected_] = std::move(undo);
         // Half of the faults are short, because races happen around the timeouts.
         const Nanos longest = random_.one_in(2) ? options_.longest : options_.longest / 8;
-        after(random_.between(0ns, longest),
-              [fault = injected_](RandomFaults& self) { self.end(fault); });
+        const Nanos duration = random_.between(0ns, longest);
+        const auto schedule_end = [weak = weak_from_this(), duration, fault = injected_] {
+            if (const auto faults = weak.lock()) {
+                faults->after(duration, [fault](RandomFaults& self) { self.end(fault); });
+            }
+        };
+        process != nullptr ? process->when_idle(schedule_end) : schedule_end();
     }
     void end(std::uint64_t fault) {
         if (const auto active = active_.extract(fault)) active.mapped()();
@@ -110,7 +117,7 @@ private:
         return unavailable ? nullptr : &process;
     }
 
-    Undo partition() {
+    Fault partition() {
         Partition partition = Partition::around(simulation_, pick_host());
         if (random_.one_in(2)) {
             // Move some hosts to the chosen host's side, and leave some connected to both sides.
@@ -124,9 +131,9 @@ private:
         partition.both_ways = !random_.one_in(3);
         if (!partition.both_ways && random_.one_in(2)) partition.senders.swap(partition.receivers);
         partition.begin(simulation_);
-        return [this, partition] { partition.end(simulation_); };
+        return {[this, partition] { partition.end(simulation_); }};
     }
-    Undo degrade_network() {
+    Fault degrade_network() {
         if (std::exchange(degraded_, true)) return {};
         const sim::Weather& weather = simulation_.network().weather;
         const testing::NetworkConditions before{weather.delay_min, weather.delay_max,
@@ -134,20 +141,20 @@ private:
         const auto loss = static_cast<std::uint32_t>(random_.one_in(2) ? 3 + random_.below(30) : 0);
         set_network(simulation_,
                     {before.min_delay, before.max_delay + random_.between(0ms, 100ms), loss});
-        return [this, before] {
+        return {[this, before] {
             degraded_ = false;
             set_network(simulation_, before);
-        };
+        }};
     }
-    Undo stall(void (Process::*fault)()) {
+    Fault stall(void (Process::*fault)()) {
         Process* const process = pick_process();
         if (process == nullptr) return {};
         (process->*fault)();
-        return [process] { process->resume(); };
+        return {[process] { process->resume(); }, process};
     }
-    Undo pause() { return stall(&Process::pause); }
-    Undo hang() { return stall(&Process::hang); }
-    Undo crash() {
+    Fault pause() { return stall(&Process::pause); }
+    Fault hang() { return stall(&Process::hang); }
+    Fault crash() {
         Process* const process = pick_process();
         if (process == nullptr || !process->host().program) return {};
         // Not inside a blocking call, because the component's code would continue after the crash.
@@ -157,7 +164,7 @@ private:
             cuts_power ? simulation.power_off(process->host())
                        : simulation.end(process->host(), "crashed");
         });
-        return [process] {
+        const auto restart = [process] {
             process->when_idle([process] {
                 Host& host = process->host();
                 if (!host.process->has_ended()) return;  // the test has restarted it
@@ -165,8 +172,9 @@ private:
                 process->simulation().start(host);
             });
         };
+        return {restart, process};
     }
-    Undo drift() {
+    Fault drift() {
         Host& host = pick_host();
         if (host.clock->rate_error() != 0) return {};
         // The option bounds the difference between two clocks, so each may use half of it.
@@ -178,12 +186,12 @@ private:
         }
         simulation_.set_clock_drift(host, 0.99 * bound * (random_.unit() - 0.5));
         const auto offset = [this, &host] { return host.clock->realtime() - simulation_.now(); };
-        return [this, &host, offset, before = offset()] {
+        return {[this, &host, offset, before = offset()] {
             simulation_.set_clock_drift(host, 0);
             host.clock->step_realtime(before - offset());  // as a time service would
-        };
+        }};
     }
-    Undo transfer() {
+    Fault transfer() {
         Worker* const leader = pick_leader();
         const Host& host = simulation_.hosts()[random_.below(simulation_.hosts().size())];
         const Worker* const successor = leader ? host.process->worker_of(leader->group()) : nullptr;

@@ -217,16 +217,19 @@ group::Woken Process::wait(group::WakeSet& flags, Nanos deadline) {
 /// Runs the rest of the cluster, while this process's own handlers and tasks wait.
 group::Woken Process::block(const std::function<bool()>& is_ready, Nanos deadline) {
     if (has_ended()) return group::Woken::interrupted;
-    if (!may_run_component()) {
-        simulation_.fail("host " + host_.name() +
-                         " is paused or hung, so it cannot wait in await() or dispatch(): call "
-                         "cluster.resume() first");
-    }
-    const auto ends = [&] { return has_ended() || is_ready(); };
-    if (!simulation_.wait(ends, host_.clock->when_monotonic(deadline))) {
-        return group::Woken::timeout;
-    }
+    check_not_suspended();
+    const Simulation::Condition ends = [&] { return has_ended() || is_ready(); };
+    const Nanos end = std::max(host_.clock->when_monotonic(deadline), simulation_.now());
+    const BlockedCalls::Scope blocked(simulation_.blocked_calls(), host_.name(), ends, end);
+    if (!simulation_.wait(ends, end)) return group::Woken::timeout;
     return has_ended() ? group::Woken::interrupted : group::Woken::ready;
+}
+
+void Process::check_not_suspended() {
+    if (has_ended() || may_run_component()) return;
+    simulation_.fail("host " + host_.name() +
+                     " is paused or hung, so it cannot wait or dispatch events: call "
+                     "cluster.resume() first");
 }
 
 std::shared_ptr<const Error> Process::check_request() {
@@ -238,6 +241,7 @@ void Process::check_dispatch() {
     simulation_.check_thread();
     // A destructor must not throw, so it finds no events instead.
     if (ended_ && !releasing_) simulation_.fail("cannot dispatch events: " + ended_->message);
+    check_not_suspended();
     simulation_.time().count_poll();
 }
 

@@ -127,6 +127,7 @@ private:
         return CoordinatorInternals::of(*coordinator_);
     }
     bool may_run_component() const { return !has_ended() && !paused_ && !is_hung(); }
+    void check_not_suspended();
     void schedule(std::size_t task);
     void run_deferred();
     void destroy_components();

@@ -131,9 +131,12 @@ bool Simulation::wait(const Condition& done, Nanos end) {
             if (!escaped_) escaped_ = std::current_exception();
             if (nested) throw;  // the waiting component may be the cause, such as an endless loop
         } catch (...) {
+            if (nested) timeline_.add({}, "FAILED: a callback threw an exception");
             if (!escaped_) escaped_ = std::current_exception();
         }
-        if (!nested) std::rethrow_exception(std::exchange(escaped_, nullptr));
+        if (nested) continue;
+        for (Invariant& invariant : invariants_) invariant.has_failed = false;
+        std::rethrow_exception(std::exchange(escaped_, nullptr));
     }
 }
 
@@ -166,9 +169,12 @@ void Simulation::serve_components() {
 bool Simulation::check(const Condition& done) {
     if (time_.take_misuse()) fail(wrong_thread_message);
     const auto no_waiting = forbid_waiting("a condition or an invariant");
-    for (const Invariant& invariant : invariants_) {
+    for (Invariant& invariant : invariants_) {
+        if (std::exchange(invariant.has_failed, true)) continue;  // stays set if holds() throws
         if (!invariant.holds()) fail("violated " + invariant.description);
+        invariant.has_failed = false;
     }
+    if (const auto deadlock = blocked_calls_.check(now(), timeline_)) fail(*deadlock);
     return done();
 }
 

@@ -18,6 +18,7 @@
 
 #include "base/random.h"
 #include "quorate/testing.h"
+#include "testing/blocked_calls.h"
 #include "testing/host.h"
 #include "testing/sim/network.h"
 #include "testing/timeline.h"
@@ -46,6 +47,9 @@ public:
     struct Invariant {
         std::string description;
         Condition holds;
+        /// True from its failure until the outermost wait reports that. It is skipped meanwhile,
+        /// because blocked components need further steps to return.
+        bool has_failed = false;
     };
 
     /// With `trace`, the timeline is printed as it grows.
@@ -62,6 +66,7 @@ public:
     base::Random& random() { return random_; }
     Timeline& timeline() { return timeline_; }
     std::list<Invariant>& invariants() { return invariants_; }
+    BlockedCalls& blocked_calls() { return blocked_calls_; }
 
     // ---- hosts ----
     std::deque<Host>& hosts() { return hosts_; }
@@ -130,6 +135,7 @@ private:
     std::vector<std::unique_ptr<Process>> processes_;
     std::vector<Process*> unreleased_;  ///< ended processes that were still on the stack
     std::list<Invariant> invariants_;
+    BlockedCalls blocked_calls_;
 
     /// The first exception that was thrown inside a nested wait. The outermost wait throws it, so
     /// that the component that happened to be waiting cannot swallow it.

@@ -52,10 +52,11 @@ TEST_F(KitMisuse, FaultOnAnEndedProcessFails) {
     EXPECT_TRUE(contains(failure_of([&] { cluster_.elect(b_); }), "cannot elect host b"));
 }
 
-TEST_F(KitMisuse, PausedHostCannotWait) {
+TEST_F(KitMisuse, PausedHostCannotWaitOrDispatch) {
     cluster_.pause(b_);
     EXPECT_TRUE(contains(failure_of([&] { (void)at_b_.await(at_b_.sync()); }), "b is paused"));
     EXPECT_TRUE(contains(failure_of([&] { b_.dispatch(1s); }), "b is paused"));
+    EXPECT_TRUE(contains(failure_of([&] { b_.dispatch(); }), "b is paused"));
 }
 
 TEST_F(KitMisuse, BusyWaitFails) {

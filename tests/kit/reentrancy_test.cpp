@@ -1,4 +1,5 @@
 // Faults and failures that happen while a component's code is on the stack.
+#include "quorate/recipes/lock_within.h"
 #include "tests/kit/three_hosts.h"
 
 namespace quorate::testing {
@@ -96,6 +97,35 @@ TEST_F(KitReentrancy, WaitingComponentCannotSwallowTheExceptionOfAnother) {
     EXPECT_THROW(cluster_.run_for(10s), std::logic_error);
 }
 
+TEST_F(KitReentrancy, InvariantThatThrowsWhileATaskBlocksFailsOncePerRun) {
+    bool safe = true;
+    int failures = 0;
+    cluster_.every(b_, 1s, [&] {
+        safe = false;
+        cluster_.sleep(b_, 10ms);
+    });
+    cluster_.add_invariant("is safe", [&] {
+        if (safe) return true;
+        ++failures;
+        throw std::logic_error("unsafe");
+    });
+    EXPECT_THROW(cluster_.run_for(2s), std::logic_error);
+    EXPECT_TRUE(contains(cluster_.timeline(), "FAILED: a callback threw"));
+    EXPECT_THROW(cluster_.run_for(2s), std::logic_error);
+    EXPECT_EQ(failures, 2);
+}
+
+TEST_F(KitReentrancy, HostsThatBlockOnEachOtherFailWithBothNames) {
+    for (Coordinator* host : {&a_, &b_}) {
+        cluster_.every(*host, 1s, [host] {
+            (void)lock_within(*host, feeder(*host).registry(), "/crane", 30min);
+        });
+    }
+    const std::string failure = failure_of([&] { cluster_.run_for(2s); });
+    EXPECT_TRUE(contains(failure, "host a has been unable to continue for 300 s, because host b"));
+    EXPECT_TRUE(contains(cluster_.timeline(), "is delayed by a later blocking call of host b"));
+}
+
 TEST_F(KitReentrancy, PauseDuringABlockingTaskBeginsWhenTheTaskReturns) {
     int cycles = 0;
     cluster_.every(b_, 1s, [&] {
@@ -133,6 +163,22 @@ TEST(KitBlockingTasks, AreCrashedByRandomFaultsWhichLeaveNoClockOffset) {
     for (const Coordinator& host : cluster.hosts()) {
         EXPECT_EQ(host.get_group("feeder", "A")->action_time_error(), 0ns);
     }
+}
+
+TEST(KitBlockingTasks, DoNotShortenARandomFault) {
+    Cluster cluster{{.seed = 1}};
+    Duration crashed_at{};
+    std::vector<Duration> downtimes;
+    cluster.add({}, [&](Coordinator& host) {
+        if (crashed_at > 0s) downtimes.push_back(cluster.now() - crashed_at);
+        cluster.make<CallsWhenDestroyed>(host, [&] { crashed_at = cluster.now(); });
+        cluster.every(host, 1ms, [&] { cluster.sleep(host, 5s); });
+    });
+    cluster.run_with_faults(300s, [] { return true; }, {.at_once = 1});
+    cluster.power_off(cluster.hosts()[0]);
+    ASSERT_GT(downtimes.size(), 3u);
+    downtimes.pop_back();  // the end of the run may have shortened it
+    for (const Duration each : downtimes) EXPECT_GT(each, 0s);
 }
 
 }  // namespace
