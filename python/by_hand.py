@@ -435,7 +435,7 @@ class Group(_Object):
         try:
             if _green.is_active():
                 return self._wait_cooperatively(request, timeout)
-            return _native.wait(self, request, timeout)
+            return self._coordinator._dispatcher.wait(self, request, timeout)
         except Error as error:
             if getattr(request, "_departure", 0) and _failures.is_already_delivered(error):
                 return RequestDone(int(request))
@@ -515,6 +515,8 @@ class Group(_Object):
         """
         if inspect.iscoroutinefunction(actuator):
             raise TypeError("the actuator cannot be a coroutine function, because it is never awaited")
+        if callable(actuator):
+            actuator = self._coordinator._dispatcher.wrap_actuator(actuator)
         _native.Group_set_actuator(self, actuator)
 
     def pull_events(self) -> None:
@@ -982,7 +984,8 @@ class StateMachine(ABC):
         """Replaces the whole state with a result of snapshot(). Raises an exception to reject the snapshot."""
 
 
-def _call_machine(reference: weakref.ref[StateMachine], name: str, method: str, *arguments: object) -> bytes | str:
+def _call_machine(reference: weakref.ref[StateMachine], name: str, propagated: tuple[type[Exception], ...],
+                  method: str, *arguments: object) -> bytes | str:
     """Calls a state machine's method. Returns its result as bytes, or a description of its failure as str."""
     machine = reference()
     if machine is None:  # A Replicated that is collected during a dispatch runs until that dispatch ends.
@@ -995,6 +998,8 @@ def _call_machine(reference: weakref.ref[StateMachine], name: str, method: str, 
             return result.encode(errors="surrogateescape") if isinstance(result, str) else bytes(result)
         wanted = {"apply": "bytes, str or None", "snapshot": "bytes or str", "restore": "None"}[method]
         raise TypeError(f"{type(machine).__name__}.{method}() must return {wanted}, not {type(result).__name__}")
+    except propagated:
+        raise
     except Exception as error:
         import traceback  # imported lazily, to keep `import quorate` fast
 
@@ -1019,9 +1024,10 @@ class Replicated(_Closing):
         """
         if not isinstance(machine, StateMachine):
             raise TypeError(f"machine must be an instance of a StateMachine subclass, not {type(machine).__name__}")
+        _check_type(group, Group, "group")
         self._group, self._machine = group, machine
         # The garbage collector cannot see references from C++. With a weak one, a machine may own its Replicated.
-        call = partial(_call_machine, weakref.ref(machine), name)
+        call = partial(_call_machine, weakref.ref(machine), name, group._coordinator._dispatcher.test_failures)
         _native.replicate(self, group, name, call, _with(ReplicatedOptions, options, fields))
         self.on_error(None)  # installs the handler that logs
 

@@ -18,7 +18,7 @@ namespace cluster {
 
 using testing::Cluster;
 
-/// Carries an exception such as KeyboardInterrupt. It derives from Failure, because the kit holds
+/// Carries an Abort or a KeyboardInterrupt. It derives from Failure, because the kit holds
 /// back any other exception until all blocked components have returned.
 struct Interrupt : testing::Failure {
     explicit Interrupt(py::error_already_set error)
@@ -230,10 +230,12 @@ void on_host(py::handle self, py::handle host) {
     (cluster->kit.*Function)(cluster->at(host));
 }
 
+/// `name` is the name of the argument `value`, for an error message.
 template <auto Function, class Value>
-void on_host_with(py::handle self, py::handle host, py::handle value) {
+void on_host_with(py::handle self, py::handle host, py::handle name, py::handle value) {
     const auto cluster = of(self);
-    (cluster->kit.*Function)(cluster->at(host), read_as<Value>(value, "the second argument"));
+    const auto what = read_as<std::string>(name, "name");
+    (cluster->kit.*Function)(cluster->at(host), read_as<Value>(value, what.c_str()));
 }
 
 template <auto Function>

@@ -44,9 +44,12 @@ def _can_run_threads() -> bool:
 class Dispatcher:
     """The dispatching of one Coordinator. Any thread may call its methods."""
 
-    # The clock and the sleep for blocking calls. A test cluster replaces them with virtual ones.
+    # The clock and the waits of blocking calls. A test cluster replaces them with virtual ones.
     now: Callable[[], float] = staticmethod(time.monotonic)
     sleep: Callable[[float], None] = staticmethod(_green.sleep_anywhere)
+    wait: Callable[[quorate.Group, int, float], quorate.RequestDone] = staticmethod(_native.wait)
+    # The exceptions of a state machine that propagate to the caller instead of being logged.
+    test_failures: tuple[type[Exception], ...] = ()
 
     def __init__(self, coordinator: quorate.Coordinator) -> None:
         self.coordinator = coordinator
@@ -69,6 +72,10 @@ class Dispatcher:
 
     def has_ended(self) -> bool:
         return bool(_native.has_ended(self.coordinator))
+
+    def wrap_actuator(self, actuator: Callable[..., object]) -> Callable[..., object]:
+        """Returns the function to install for `actuator`. A test cluster adds its exception handling."""
+        return actuator
 
     def check_can_wait(self) -> None:
         """Raises Error if the Coordinator is closed, or if the caller is one of its handlers."""

@@ -26,7 +26,7 @@ import quorate
 from . import _exit, _native
 from ._dispatcher import LONGEST_SLEEP, Dispatcher
 
-__all__ = ["Cluster", "Disk", "Failure", "FaultOptions", "NetworkConditions"]
+__all__ = ["Abort", "Cluster", "Disk", "Failure", "FaultOptions", "NetworkConditions"]
 __tracebackhide__ = True  # pytest omits this module's frames from tracebacks
 
 _T = TypeVar("_T")
@@ -35,6 +35,21 @@ _kit = _native.cluster
 
 class Failure(AssertionError):
     """Raised if an invariant is violated, if a Cluster method cannot reach its goal, or if the cluster is misused."""
+
+
+class Abort(BaseException):
+    """Carries a failure of the test through a component's blocking call, where `except Exception` must not catch it.
+
+    The methods that run the Cluster, and the end of its `with` block, raise the original exception `error` instead.
+    """
+
+    def __init__(self, error: Exception) -> None:
+        super().__init__(error)
+        self.error = error
+
+
+class _ProcessEnded(BaseException):
+    """Unwinds a callback that blocks although its process has ended."""
 
 
 @dataclass(slots=True)
@@ -69,15 +84,19 @@ class Disk(StrEnum):
     erased = "erased"
 
 
-def _with(kind: Callable[..., _T], given: _T | None, fields: dict[str, Any]) -> _T:
+def _with(kind: type[_T], given: _T | None, fields: dict[str, Any]) -> _T:
+    if given is not None and not isinstance(given, kind):
+        raise TypeError(f"expected {kind.__name__}, not {given!r}: pass all other arguments by keyword")
     result: _T = getattr(quorate, "_with")(kind, given, fields)  # the package's stub omits private functions
     return result
 
 
 def _checked(function: _T, name: str) -> _T:
-    is_regular = callable(function) and not inspect.iscoroutinefunction(function)
+    """Returns `function`, or raises TypeError if a call would not run its body."""
+    lazy_kinds = inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction
+    is_regular = callable(function) and not any(is_kind(function) for is_kind in lazy_kinds)
     if not is_regular:
-        raise TypeError(f"{name} must be a regular function, not {function!r}")
+        raise TypeError(f"{name} must be a regular function, without `async` or `yield`, not {function!r}")
     return function
 
 
@@ -105,43 +124,37 @@ class _Coordinator(quorate.Coordinator):
 class _Process(Dispatcher):
     """One simulated process: the Dispatcher of its Coordinator, which waits on virtual time."""
 
+    test_failures = (AssertionError,)
+
     def __init__(self, cluster: Cluster, host: _Host, number: int) -> None:
         coordinator: Any = _Coordinator.__new__(_Coordinator)
         super().__init__(coordinator)
         self.cluster, self.host, self.number = cluster, host, number
         self.component: object = None  # the result of the host's program
         self.is_stopping = False
-        self._callbacks = 0  # the number of this process's callbacks on the stack
         coordinator._set_up(host.options)
         coordinator._dispatcher = self
-        serve = cluster._task(self._serve)
+        serve = cluster._callback(self._serve, self)
         _kit.adopt(cluster, number, coordinator, serve, self._on_end)
         self.now = coordinator.host_clock().now
         self.sleep = self._sleep
+        self.wait = partial(self._block, _native.wait)
         # Log lines and jobs are not events, so they rely on the periodic wake-up that a real dispatch() has too.
         _kit.every(cluster, number, LONGEST_SLEEP, serve)
 
     def is_running(self) -> bool:
         return not self.has_ended() and bool(self.cluster._call(_kit.is_running, self.number))
 
-    def run(self, callback: Callable[[], object]) -> object:
-        """Calls a program, a task or the handlers, and returns the result."""
-        if self.has_ended():
-            return None
-        self._callbacks += 1
-        try:
-            return callback()
-        except quorate.Error:
-            # A real process would be gone. Here its code runs on until a call fails, which is not the test's failure.
-            if self.is_running():
-                raise
-            return None
-        finally:
-            self._callbacks -= 1
+    def add_task(self, period: float, task: Callable[[], object]) -> None:
+        callback = self.cluster._callback(lambda: None if self.has_ended() else task(), self)
+        self.cluster._call(_kit.every, self.number, period, callback)
+
+    def wrap_actuator(self, actuator: Callable[..., object]) -> Callable[..., object]:
+        return self.cluster._callback(actuator, self)
 
     def run_program(self) -> None:
         assert self.host.program
-        component = self.run(partial(self.host.program, self.coordinator))
+        component = self.cluster._callback(self.host.program, self)(self.coordinator)
         if self.is_running():
             self.component = component
 
@@ -149,7 +162,7 @@ class _Process(Dispatcher):
         if self.has_ended():
             self.cluster._call(_kit.drop_events, self.number)
         else:
-            self.run(self.dispatch)
+            self.dispatch()
 
     def _on_end(self) -> None:
         self.component = None
@@ -157,21 +170,38 @@ class _Process(Dispatcher):
         if self.is_stopping:
             _native.close(self.coordinator)
 
-    def _check_running(self) -> None:
-        """Unwinds a callback whose process has ended. For the test's own calls, the kit raises Failure instead."""
-        if self._callbacks and not self.is_running():
-            raise quorate.Error(quorate.ErrorCode.left, f"the process of host {self.host.options.component} has ended")
+    def _block(self, wait: Callable[..., Any], *arguments: object) -> Any:
+        """Makes a blocking call, during which the rest of the cluster runs, and may fail or end this process."""
+        is_own_callback = self.cluster._current is self
+        if not self.is_running():
+            if is_own_callback:
+                raise _ProcessEnded
+            return wait(*arguments)  # raises the error that names the cause
+        try:
+            result = wait(*arguments)
+        except AssertionError as error:
+            raise Abort(error) from error
+        except quorate.Error:
+            if is_own_callback and self._has_crashed():
+                raise _ProcessEnded from None
+            raise
+        if is_own_callback and self._has_crashed():
+            raise _ProcessEnded
+        return result
+
+    def _has_crashed(self) -> bool:
+        """Returns whether a fault has ended the process. After close(), its code continues."""
+        return not self.has_ended() and not self.is_running()
 
     def _sleep(self, seconds: float) -> None:
-        self._check_running()
-        self.cluster._call(_kit.sleep, self.number, seconds)
+        self.cluster._check_open()
+        self._block(_kit.sleep, self.cluster, self.number, "time", seconds)
 
     def dispatch(self, timeout: float = 0.0, max_events: int | None = None, until_woken: bool = False) -> int:
-        self._check_running()
         # The remainder of a deadline may round to 0 ns, and time would then stand still.
         timeout = max(timeout, 1e-6) if timeout > 0 else timeout
         try:
-            handled: int = _native.dispatch(self.coordinator, timeout, max_events, LONGEST_SLEEP, False)
+            handled: int = self._block(_native.dispatch, self.coordinator, timeout, max_events, LONGEST_SLEEP, False)
             return handled
         finally:
             if (self.listeners or self.jobs) and self.is_running():
@@ -213,7 +243,8 @@ class Cluster:
 
     Everything runs on the thread that created the Cluster. Virtual time advances only while that thread waits: in a
     run_...() method, or in a blocking call such as Group.wait(). An exception from a handler, task or condition passes
-    through to the caller that waits. A host is named by any of its Coordinators, including those from before a restart.
+    through to the caller that waits; a blocking call wraps it in Abort. Faults accept any Coordinator of a host,
+    including those from before a restart.
 
     Use `with` or close(). Otherwise the cluster stays in memory until the interpreter exits.
     """
@@ -224,12 +255,14 @@ class Cluster:
 
         Without `seed`, the seed is random and is printed to standard error. QUORATE_TEST_SEED overrides it.
         """
+        if not isinstance(network, NetworkConditions | None):
+            raise TypeError(f"network must be NetworkConditions, not {type(network).__name__}")
         _kit.create(self, seed, network or NetworkConditions(), time_limit)
         _exit.arm()
         self._pid = os.getpid()
         self._processes: dict[int, _Process] = {}
         self._last_report = ""
-        self._runs = 0  # the number of calls on the stack that run the cluster for the test
+        self._current: _Process | None = None  # the process of the innermost callback, if it has one
 
     def close(self) -> None:
         """Ends all hosts at once, and closes their Coordinators. Runs no handler."""
@@ -249,9 +282,12 @@ class Cluster:
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         """Closes the cluster, and adds its report to a propagating exception."""
-        if error is not None and (report := self._report_for(error)):
-            error.add_note(report)
+        original = error.error if isinstance(error, Abort) else error
+        if original is not None and (report := self._report_for(original)):
+            original.add_note(report)
         self.close()
+        if isinstance(error, Abort):
+            raise error.error
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("cannot copy or pickle a Cluster")
@@ -308,16 +344,15 @@ class Cluster:
         """
         match given:
             case (host, period, task):
-                process = self._of(host)
-                self._call(_kit.every, process.number, period, self._task(partial(process.run, _checked(task, "task"))))
+                self._of(host).add_task(period, _checked(task, "task"))
             case (period, task):
-                self._call(_kit.every, None, period, self._task(_checked(task, "task")))
+                self._call(_kit.every, None, period, self._callback(_checked(task, "task")))
             case _:
                 raise TypeError("every() takes (host, period, task) or (period, task)")
 
     def after(self, delay: float, task: Callable[[], object]) -> None:
         """Calls `task` once after `delay`, for example to inject a fault while the test waits."""
-        self._call(_kit.after, delay, self._task(_checked(task, "task")))
+        self._call(_kit.after, delay, self._callback(_checked(task, "task")))
 
     def sleep(self, host: quorate.Coordinator, time: float) -> None:
         """Blocks the component's thread of `host` for `time` on its clock, while the rest of the cluster runs."""
@@ -327,18 +362,18 @@ class Cluster:
 
     def run_until(self, condition: Callable[[], object], limit: float = 30.0) -> bool:
         """Runs until `condition` is true, and returns False if `limit` passes first. The condition must not wait."""
-        return bool(self._run(_kit.run_until, _checked(condition, "condition"), limit))
+        return bool(self._call(_kit.run_until, _checked(condition, "condition"), limit))
 
     def run_for(self, time: float) -> None:
         """Runs for `time`. Like all run_...() methods, it must not be called from a handler, task or program."""
-        self._run(_kit.run_for, time)
+        self._call(_kit.run_for, time)
 
     def run_until_leader(self, group: str = "", limit: float = 30.0) -> quorate.Coordinator:
         """Runs until a member holds the lease and all members that it reaches have joined, and returns its host.
 
         Raises Failure after `limit`. `group` is TYPE.INSTANCE, and may be empty if the cluster has only one group.
         """
-        number = self._run(_kit.run_until_leader, group, limit)
+        number = self._call(_kit.run_until_leader, group, limit)
         return self._processes[number].coordinator
 
     def run_with_faults(self, time: float, invariant: Callable[[], object], faults: FaultOptions | None = None,
@@ -347,11 +382,11 @@ class Cluster:
 
         Keyword arguments set the fields of FaultOptions.
         """
-        self._run(_kit.run_with_faults, time, _checked(invariant, "invariant"), _with(FaultOptions, faults, fields))
+        self._call(_kit.run_with_faults, time, self._invariant(invariant), _with(FaultOptions, faults, fields))
 
     def add_invariant(self, description: str, invariant: Callable[[], object]) -> None:
         """From now on, checks `invariant` after every step, and raises Failure if it is false."""
-        self._call(_kit.add_invariant, description, _checked(invariant, "invariant"))
+        self._call(_kit.add_invariant, description, self._invariant(invariant))
 
     def now(self) -> float:
         """Returns the virtual time since the cluster was created."""
@@ -405,7 +440,7 @@ class Cluster:
         process = self._latest_of(host)
         process.is_stopping = True
         try:
-            self._run(_kit.stop, process.number)
+            self._call(_kit.stop, process.number)
         finally:
             process.is_stopping = False
 
@@ -417,15 +452,15 @@ class Cluster:
 
     def set_clock_drift(self, host: quorate.Coordinator, rate: float) -> None:
         """Makes all clocks of the host run fast by `rate`, from -0.5 to 0.5: 0.01 is 1% fast."""
-        self._call(_kit.set_clock_drift, self._of(host).number, rate)
+        self._call(_kit.set_clock_drift, self._of(host).number, "rate", rate)
 
     def step_clock(self, host: quorate.Coordinator, by: float) -> None:
         """Steps the host's wall clock, on which timed actions run by default."""
-        self._call(_kit.step_clock, self._of(host).number, by)
+        self._call(_kit.step_clock, self._of(host).number, "by", by)
 
     def elect(self, host: quorate.Coordinator, group: str = "") -> None:
         """Transfers the leadership of `group` to `host`, and runs until it holds the lease, or raises Failure."""
-        self._run(_kit.elect, self._of(host).number, group)
+        self._call(_kit.elect, self._of(host).number, "group", group)
 
     # ---- results ----
 
@@ -452,30 +487,46 @@ class Cluster:
 
     # ---- implementation ----
 
-    def _call(self, function: Callable[..., Any], *arguments: object) -> Any:
+    def _check_open(self) -> None:
         if _native.has_ended(self):
             raise Failure("the Cluster is closed" if self._pid == os.getpid() else
                           "cannot use a Cluster after fork(): create a new one in the child process")
-        return function(self, *arguments)
 
-    def _run(self, function: Callable[..., Any], *arguments: object) -> Any:
-        self._runs += 1
+    def _call(self, function: Callable[..., Any], *arguments: object) -> Any:
+        self._check_open()
         try:
-            return self._call(function, *arguments)
-        finally:
-            self._runs -= 1
+            return function(self, *arguments)
+        except Abort as abort:
+            error = abort.error
+        raise error  # outside the `except` block, so that it keeps its own context
 
-    def _task(self, task: Callable[[], object]) -> Callable[[], object]:
-        def guarded() -> object:
+    def _callback(self, function: Callable[..., object], process: _Process | None = None) -> Callable[..., object]:
+        """Wraps a function that the kit may call while components block. `process` is the process that it runs in."""
+
+        def guarded(*arguments: object) -> object:
+            outer, self._current = self._current, process
             try:
-                return task()
-            except quorate.Error as error:
-                if self._runs:
-                    raise
-                # A blocking call would receive this Error, and its caller would mistake it for that call's outcome.
-                raise Failure(f"a handler or task raised an Error during a blocking call: {error}") from error
+                return function(*arguments)
+            except _ProcessEnded:
+                return None
+            except Exception as error:
+                # A callback that crashes its own host runs on until a request fails, which is not the test's failure.
+                if isinstance(error, quorate.Error) and process and not process.is_running():
+                    return None
+                raise Abort(error) from error
+            finally:
+                self._current = outer
 
         return guarded
+
+    def _invariant(self, invariant: Callable[[], object]) -> Callable[..., object]:
+        def holds() -> object:
+            if (result := invariant()) is None:
+                raise TypeError(f"the invariant {invariant!r} returned None: return True if it holds")
+            return result
+
+        _checked(invariant, "invariant")
+        return self._callback(holds)
 
     def _process(self, number: int, host: _Host) -> _Process:
         if number not in self._processes:
@@ -497,10 +548,12 @@ class Cluster:
         return host._dispatcher
 
     def _numbers(self, hosts: Iterable[quorate.Coordinator]) -> list[int]:
+        if isinstance(hosts, quorate.Coordinator):
+            raise TypeError("each side of a partition must be a list of hosts, not a single Coordinator")
         return [self._of(each).number for each in hosts]
 
     def _report_for(self, error: BaseException | None) -> str:
         """Returns the report, even after close(), or an empty string if `error` already contains one."""
-        if isinstance(error, Failure) and "QUORATE_TEST_SEED=" in str(error):
+        if isinstance(error, (Failure, Abort)) and "QUORATE_TEST_SEED=" in str(error):
             return ""
         return self._last_report if _native.has_ended(self) else self.report()

@@ -1,6 +1,7 @@
 """quorate.testing and its pytest fixture."""
 
 import asyncio
+import contextlib
 import gc
 import os
 import random
@@ -17,7 +18,7 @@ from pathlib import Path
 import pytest
 
 import quorate
-from quorate.testing import Cluster, Failure
+from quorate.testing import Abort, Cluster, Failure
 
 GUIDE = (Path(__file__).parents[2] / "docs/how-to/testing.md").read_text()
 
@@ -333,13 +334,61 @@ def test_an_exception_reaches_the_test_with_its_traceback(cluster, source, error
     assert raised.value is error and traceback.extract_tb(raised.tb)[-1].name == "culprit"
 
 
-def test_client_does_not_swallow_the_error_of_another_host(cluster):
-    def task():
-        raise quorate.Error("no_leader", "from the task")
+@pytest.mark.parametrize("caller", ["test", "task"])
+@pytest.mark.parametrize("wait", ["client", "dispatch", "sleep"])
+@pytest.mark.parametrize("source", ["task", "actuator", "raising invariant", "false invariant"])
+def test_a_blocked_component_cannot_swallow_a_failure(cluster, source, wait, caller):
+    def culprit(*_):
+        raise quorate.Error("no_leader", "the culprit")
 
-    cluster.after(0, task)
-    with pytest.raises(Failure, match="from the task"):
-        quorate.Client(cluster.components()[1]).create("/x")
+    c, fails_at = cluster.hosts()[2], cluster.now() + 1.2
+    waits = {"client": lambda: quorate.Client(feeder(c)).exists("/x"), "dispatch": lambda: c.dispatch(1),
+             "sleep": lambda: cluster.sleep(c, 1)}
+
+    def component():
+        while cluster.now() < 3:
+            with contextlib.suppress(Exception):
+                waits[wait]()
+
+    {"task": lambda: cluster.after(1.2, culprit),
+     "actuator": lambda: request_action(cluster, culprit),
+     "raising invariant": lambda: cluster.add_invariant("x", lambda: cluster.now() < fails_at or culprit()),
+     "false invariant": lambda: cluster.add_invariant("the culprit", lambda: cluster.now() < fails_at)}[source]()
+    cluster.run_for(1.19)
+    if caller == "task":
+        cluster.every(c, 0.001, component)
+    with pytest.raises(Abort if caller == "test" else (Failure, quorate.Error), match="the culprit"):
+        component() if caller == "test" else cluster.run_for(1)
+    assert cluster.now() == pytest.approx(fails_at, abs=0.1)
+
+
+def test_the_with_block_raises_the_original_of_an_abort():
+    with pytest.raises(ZeroDivisionError) as raised, Cluster(seed=5) as cluster:
+        cluster.after(0, lambda: 1 / 0)
+        cluster.add().dispatch(1)
+    assert "QUORATE_TEST_SEED=5" in raised.value.__notes__[0]
+
+
+def test_only_an_assertion_in_a_state_machine_fails_the_test(cluster):
+    class Machine(quorate.StateMachine):
+        def apply(self, command, info):
+            assert int(command) > 0, "not positive"
+
+        def snapshot(self):
+            return ""
+
+        def restore(self, snapshot):
+            pass
+
+    raising, asserting = (quorate.Replicated(cluster.components()[0], name, Machine()) for name in "mn")
+    errors = []
+    raising.on_error(errors.append)
+    assert cluster.run_until(lambda: raising.is_current() and asserting.is_current())
+    raising.submit("no number")
+    assert cluster.run_until(lambda: errors) and errors[0].code == "machine_failed"
+    asserting.submit("0")
+    with pytest.raises(AssertionError, match="not positive"):
+        cluster.run_for(1)
 
 
 def test_an_exception_that_leaves_the_with_block_carries_the_report():
@@ -348,10 +397,10 @@ def test_an_exception_that_leaves_the_with_block_carries_the_report():
     assert "QUORATE_TEST_SEED=5" in raised.value.__notes__[0]
 
 
-def test_invariants_and_the_time_limit_raise_failure():
+def test_invariants_and_the_time_limit_fail_the_test():
     with Cluster(seed=1, time_limit=2) as cluster:
         host = cluster.add()
-        with pytest.raises(Failure, match="time limit"):
+        with pytest.raises(Abort, match="time limit"):
             with quorate.Lock(join(host).registry(), "/lock"):
                 pass
         cluster.add_invariant("is early", lambda: cluster.now() < 1)
@@ -396,17 +445,25 @@ def test_a_crash_ends_a_blocked_task_quietly(cluster, wait):
     a, group = cluster.leader(), cluster.components()[0]
     waits = {"dispatch": lambda: a.dispatch(1), "wait": lambda: group.wait(group.sync()),
              "sleep": lambda: cluster.sleep(a, 1)}
-    started = []
+    outputs = []
 
     def task():
-        started.append(True)
-        while True:
-            waits[wait]()
+        for _ in range(1000):
+            outputs.append("after the crash" if cluster.component(a) is None else "before the crash")
+            with contextlib.suppress(Exception):
+                waits[wait]()
 
     cluster.every(a, 0.01, task)
-    cluster.after(0.02, lambda: cluster.crash(a))
+    cluster.after(0.012, lambda: cluster.crash(a))
     cluster.run_for(1)
-    assert started == [True] and "FAILED" not in cluster.timeline()
+    assert set(outputs) == {"before the crash"} and len(outputs) < 1000 and "FAILED" not in cluster.timeline()
+
+
+def test_an_actuator_may_crash_its_own_host(cluster):
+    b, group = cluster.hosts()[1], cluster.components()[1]
+    request_action(cluster, lambda _: (cluster.crash(b), group.send_ordered("x")))
+    cluster.run_for(2)
+    assert cluster.component(b) is None
 
 
 def test_rejects_background_dispatch_asyncio_and_descriptors(cluster):
@@ -445,6 +502,23 @@ def test_rejects_invalid_arguments(cluster):
     cluster.after(0, lambda: cluster.run_for(1))
     with pytest.raises(Failure, match="cannot run the Cluster from a handler"):
         cluster.run_for(1)
+
+
+def test_type_errors_name_the_mistake(cluster):
+    def generator(*_):
+        yield
+
+    a, b, _ = cluster.hosts()
+    for call, message in [(lambda: cluster.add(program=generator), "yield"),
+                          (lambda: cluster.add_invariant("x", generator), "yield"),
+                          (lambda: cluster.run_with_faults(1, lambda: None), "returned None"),
+                          (lambda: cluster.add("d"), "by keyword"),
+                          (lambda: cluster.set_network(0.01), "by keyword"),
+                          (lambda: Cluster(1, network={}), "network must be"),
+                          (lambda: cluster.partition(a, [b]), "list of hosts"),
+                          (lambda: cluster.set_clock_drift(a, "1"), "rate")]:
+        with pytest.raises(TypeError, match=message):
+            call()
 
 
 def test_a_call_from_another_thread_fails_there_and_in_the_test(cluster):
@@ -509,7 +583,7 @@ def test_a_handler_may_close_the_cluster(cluster, waits_in):
     a, (at_a, at_b, _) = cluster.leader(), cluster.components()
     at_b.on_question(lambda _: cluster.close())
     request = at_a.ask(at_b.id(), "?")
-    with pytest.raises(Failure, match="the Cluster is closed"):
+    with pytest.raises(Failure if waits_in == "run_for" else Abort, match="the Cluster is closed"):
         {"run_for": lambda: cluster.run_for(1), "dispatch": lambda: a.dispatch(1),
          "wait": lambda: at_a.wait(request)}[waits_in]()
 
