@@ -60,6 +60,10 @@ public:
     /// increase in queue order, so the token is greater than that of every holder that queued
     /// earlier.
     std::uint64_t token() const;
+    /// Returns true if this component is queued behind contenders that keep it from holding the
+    /// lock, as of the last dispatch. After acquire(), both this and held() are false until the
+    /// group has responded. To try the lock once, call release() if this becomes true first.
+    bool is_blocked() const;
 
     /// Sets the handler that is called when the lock is granted, replacing any previous handler.
     /// Lock handlers run in dispatch() or next_event().

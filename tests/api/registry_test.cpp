@@ -36,6 +36,26 @@ TEST(Registry, says_where_it_is_not_held) {
     expect_told(leaderless, alone, ErrorCode::not_coordinated);
 }
 
+TEST(Lock, IsBlockedOnlyBehindAnotherContender) {
+    Room room(3);
+    Lock first(room[0].group.registry(), "/disk");
+    Lock second(room[0].group.registry(), "/disk");
+    first.acquire();
+    second.acquire();
+    EXPECT_FALSE(second.is_blocked()) << "the group has not responded yet";
+    ASSERT_TRUE(room.await([&] {
+        EXPECT_FALSE(first.is_blocked());
+        return first.held() && second.is_blocked();
+    }));
+    second.release();
+    EXPECT_FALSE(second.is_blocked());
+    second.acquire();
+    ASSERT_TRUE(room.await([&] { return second.is_blocked(); }));
+    first.release();
+    ASSERT_TRUE(room.await([&] { return second.held(); }));
+    EXPECT_FALSE(second.is_blocked());
+}
+
 TEST(Registry, is_not_held_by_witnesses) {
     Room room(3, [](CoordinatorOptions& options) {
         if (options.component == "member-2") options.role = Role::witness;

@@ -81,7 +81,7 @@ public:
         if (backend_->usable()) backend_->recheck(weak_from_this());
     }
     void release() {
-        wanted_ = false;
+        wanted_ = is_blocked_ = false;
         session_.store(0);
         reported_token_ = 0;
         node_->drop();
@@ -96,6 +96,7 @@ public:
         return session != 0 && backend_->usable() && is_confirmed(session);
     }
     std::uint64_t token() const { return held() ? token_ : 0; }
+    bool is_blocked() const { return is_blocked_; }
     /// Returns the path for a transaction to check: the holder's node, or a nonexistent path if the
     /// lock is not held.
     std::string guard() const { return held() ? node_->path() : queue_ + "/nobody"; }
@@ -135,6 +136,7 @@ private:
     const std::shared_ptr<const group::RegistryBackend> backend_;
     const std::shared_ptr<group::PersistentNode> node_;
     bool wanted_ = false;
+    bool is_blocked_ = false;
     std::string blocker_;  ///< the name of the nearest conflicting node ahead, as of the last check
     /// The path that watched() returns: the blocker's or the queue's; empty if not blocked
     std::string waits_for_;
@@ -171,8 +173,9 @@ bool Lock::Impl::is_first(const registry::Node& own) {
 std::size_t Lock::Impl::recheck() {
     const registry::Node* own = wanted_ ? node_->find() : nullptr;
     const bool first = own != nullptr && is_first(*own);
+    is_blocked_ = own != nullptr && !first;
     waits_for_.clear();
-    if (own != nullptr && !first) waits_for_ = has_one_blocker() ? queue_ + "/" + blocker_ : queue_;
+    if (is_blocked_) waits_for_ = has_one_blocker() ? queue_ + "/" + blocker_ : queue_;
     token_ = first ? own->created_at : 0;
     session_.store(first ? own->session : 0);
     const std::uint64_t now = token();
@@ -225,6 +228,9 @@ bool Lock::held() const {
 }
 std::uint64_t Lock::token() const {
     return impl_->token();
+}
+bool Lock::is_blocked() const {
+    return impl_->is_blocked();
 }
 void Lock::on_granted(std::function<void(std::uint64_t)> handler) {
     impl_->granted = std::move(handler);
