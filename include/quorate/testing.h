@@ -13,6 +13,9 @@
 // Everything runs on the thread that created the Cluster. Virtual time advances only while that
 // thread waits: in a run_...() function, in sleep(), in Group::await(), or in Coordinator::dispatch()
 // with a timeout. Component code takes no virtual time.
+//
+// The blocking calls of several hosts return in reverse order. If a later call delays an earlier one
+// for five minutes, the cluster reports a deadlock.
 #pragma once
 
 #include <chrono>

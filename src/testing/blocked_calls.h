@@ -11,15 +11,17 @@
 
 namespace quorate::kit {
 
+class Process;
+
 class BlockedCalls {
 public:
     /// Registers a blocking call for the duration of a scope. The arguments must outlive it.
     class Scope {
     public:
-        Scope(BlockedCalls& calls, const std::string& host, const std::function<bool()>& is_ready,
+        Scope(BlockedCalls& calls, const Process& process, const std::function<bool()>& is_ready,
               base::Nanos deadline)
             : calls_(calls) {
-            calls_.stack_.push_back({host, is_ready, deadline});
+            calls_.stack_.push_back({process, is_ready, deadline});
         }
         ~Scope() { calls_.stack_.pop_back(); }
         Scope(const Scope&) = delete;
@@ -35,7 +37,7 @@ public:
 
 private:
     struct Call {
-        const std::string& host;
+        const Process& process;
         const std::function<bool()>& is_ready;
         base::Nanos due;  ///< its deadline, or the earlier time at which it became ready
         bool is_in_timeline = false;

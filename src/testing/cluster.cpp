@@ -132,7 +132,8 @@ public:
     void check_time(const std::string& name, Duration time, Duration least = {}) {
         if (time >= least && time <= one_year) return;
         simulation_.fail("invalid " + name + " of " + kit::format_time(time) + ": expected " +
-                         (least > Duration() ? "more than 0" : "0") + " and at most one year");
+                         (least > Duration() ? "more than 0" : "at least 0") +
+                         " and at most one year");
     }
     template <class Function>
     void check_function(const std::string& name, const Function& function) {

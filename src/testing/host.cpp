@@ -220,7 +220,7 @@ group::Woken Process::block(const std::function<bool()>& is_ready, Nanos deadlin
     check_not_suspended();
     const Simulation::Condition ends = [&] { return has_ended() || is_ready(); };
     const Nanos end = std::max(host_.clock->when_monotonic(deadline), simulation_.now());
-    const BlockedCalls::Scope blocked(simulation_.blocked_calls(), host_.name(), ends, end);
+    const BlockedCalls::Scope blocked(simulation_.blocked_calls(), *this, ends, end);
     if (!simulation_.wait(ends, end)) return group::Woken::timeout;
     return has_ended() ? group::Woken::interrupted : group::Woken::ready;
 }

@@ -126,6 +126,15 @@ TEST_F(KitReentrancy, HostsThatBlockOnEachOtherFailWithBothNames) {
     EXPECT_TRUE(contains(cluster_.timeline(), "is delayed by a later blocking call of host b"));
 }
 
+TEST_F(KitReentrancy, CrashedHostIsNotReportedAsDelayed) {
+    cluster_.every(a_, 1s, [&] { cluster_.sleep(a_, 10s); });
+    cluster_.every(b_, 2s, [&] { cluster_.sleep(b_, 1s); });
+    cluster_.after(2500ms, [&] { cluster_.crash(a_); });
+    cluster_.run_for(3s);
+    EXPECT_TRUE(contains(cluster_.timeline(), "crashed"));
+    EXPECT_FALSE(contains(cluster_.timeline(), "is delayed"));
+}
+
 TEST_F(KitReentrancy, PauseDuringABlockingTaskBeginsWhenTheTaskReturns) {
     int cycles = 0;
     cluster_.every(b_, 1s, [&] {
