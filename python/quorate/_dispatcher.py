@@ -89,8 +89,8 @@ class Dispatcher:
     def dispatch(self, timeout: float = 0.0, max_events: int | None = None, until_woken: bool = False) -> int:
         """Implements Coordinator.dispatch(). With `until_woken`, any wake-up ends the wait, even without a handler."""
         until_woken = until_woken or bool(self.pulled)
-        if timeout and self.jobs:  # until() may have left them, and they would not end the wait
-            self.after_dispatch()
+        if timeout and self.jobs and self._finish_jobs():
+            timeout = 0.0
         if timeout and _green.is_active():
             return self._dispatch_cooperatively(timeout, max_events, until_woken)
         try:
@@ -100,6 +100,11 @@ class Dispatcher:
             self.is_attended = True
             if self.listeners or self.jobs:
                 self.after_dispatch()
+
+    def _finish_jobs(self) -> bool:
+        """Runs the jobs that until() has left, which would not end a wait. Returns whether all of them have run."""
+        self.after_dispatch()
+        return not self.jobs
 
     def _dispatch_cooperatively(self, timeout: float, max_events: int | None, until_woken: bool) -> int:
         deadline = time.monotonic() + timeout
@@ -223,11 +228,13 @@ class Dispatcher:
         """Surrounds the joining of a group."""
         _green.is_active()  # C++ must know of greenlets before any handler runs
         self._paused_until = math.inf
+        pause = 0.0  # after a failure, because a retry may depend on the thread's dispatch of Left
         try:
             yield
             self.descriptor = self.coordinator.descriptor()
+            pause = _PAUSE_AFTER_JOIN if self._wants_thread else 0.0
         finally:
-            self._paused_until = time.monotonic() + _PAUSE_AFTER_JOIN if self._wants_thread else 0.0
+            self._paused_until = time.monotonic() + pause
         if self._wants_thread:
             self.start_thread()
 
@@ -248,7 +255,10 @@ class Dispatcher:
             self._thread = None
 
     def _run_once(self) -> None:
-        _green.wait_readable([self.descriptor], self.longest_sleep)
+        try:
+            _green.wait_readable([self.descriptor], self.longest_sleep)
+        except OSError:  # a greenlet's wait needs a free descriptor, so poll until there is one
+            _green.sleep(SHORT_SLEEP)
         # The descriptor stays readable during the pause, and until the program pulls the events of a pulled group.
         if time.monotonic() < self._paused_until or (not self.dispatch() and self.pulled):
             _green.sleep(SHORT_SLEEP)

@@ -117,6 +117,17 @@ def test_the_watchdog_does_not_take_a_signal_that_the_program_waits_for():
     assert ran.stdout.split() == ["set()", "SIGTERM"]
 
 
+def test_a_failed_join_does_not_pause_the_thread(me, monkeypatch):
+    group, heard = me.join_group("site", "A", size=1), []
+    group.on_message(heard.append)
+    until(group.am_leader)
+    monkeypatch.setattr(quorate._dispatcher, "_PAUSE_AFTER_JOIN", 10 * PATIENCE)
+    with pytest.raises(quorate.Error, match="bad_argument"):
+        me.join_group("invalid name!", "A")
+    group.send_ordered("x")
+    until(lambda: heard)
+
+
 def test_looking_up_a_joined_group_does_not_pause_the_thread(me, monkeypatch):
     group, heard = me.join_group("site", "A", size=1), []
     group.on_message(heard.append)

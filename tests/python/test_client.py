@@ -5,6 +5,7 @@ import json
 import os
 import re
 import threading
+import time
 import weakref
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -257,6 +258,18 @@ def test_a_callback_does_not_run_inside_the_wait_for_a_lock(plant):
             order.append("caller")
         plant.until(lambda: len(order) == 2)
     assert order == ["caller", "callback"]
+
+
+def test_dispatch_returns_after_a_callback_that_a_wait_has_left_behind(plant):
+    (anna,) = plant.found(1)
+    zk, seen = quorate.Client(anna), []
+    zk.DataWatch("/a", lambda data, stat: seen.append(data))
+    zk.create("/a", "x")
+    quorate.add(zk.registry, "/count", 1).wait(PATIENCE)
+    assert seen == [None]
+    started = time.monotonic()
+    plant.coordinators[0].dispatch(PATIENCE)
+    assert seen == [None, b"x"] and time.monotonic() - started < PATIENCE
 
 
 @pytest.mark.parametrize("background", [False, True])
