@@ -32,6 +32,13 @@ def quorate_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     cluster.close()
 
 
+@pytest.hookimpl(tryfirst=True)  # type: ignore[misc]
+def pytest_runtest_teardown(item: pytest.Item) -> None:
+    # After a BaseException, pytest skips the remaining finalizers, and the next test would get this test's cluster.
+    if item in _clusters:
+        _clusters[item]._uses_abort = False
+
+
 @pytest.hookimpl(hookwrapper=True)  # type: ignore[misc]
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
     report = (yield).get_result()

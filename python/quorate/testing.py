@@ -30,6 +30,7 @@ __all__ = ["Abort", "Cluster", "Disk", "Failure", "FaultOptions", "NetworkCondit
 __tracebackhide__ = True  # pytest omits this module's frames from tracebacks
 
 _T = TypeVar("_T")
+_E = TypeVar("_E", bound=BaseException)
 _kit = _native.cluster
 
 
@@ -46,6 +47,9 @@ class Abort(BaseException):
     def __init__(self, error: Exception) -> None:
         super().__init__(error)
         self.error = error
+
+    def __str__(self) -> str:
+        return str(self.error).partition("\n")[0]  # a traceback also shows `error`, with its timeline
 
 
 class _ProcessEnded(BaseException):
@@ -82,6 +86,10 @@ class Disk(StrEnum):
 
     kept = "kept"
     erased = "erased"
+
+
+def _original(error: _E | Abort) -> _E | Exception:
+    return error.error if isinstance(error, Abort) else error
 
 
 def _with(kind: type[_T], given: _T | None, fields: dict[str, Any]) -> _T:
@@ -132,6 +140,7 @@ class _Process(Dispatcher):
         self.cluster, self.host, self.number = cluster, host, number
         self.component: object = None  # the result of the host's program
         self.is_stopping = False
+        self._has_closed_itself = False
         coordinator._set_up(host.options)
         coordinator._dispatcher = self
         serve = cluster._callback(self._serve, self)
@@ -172,26 +181,26 @@ class _Process(Dispatcher):
 
     def _block(self, wait: Callable[..., Any], *arguments: object) -> Any:
         """Makes a blocking call, during which the rest of the cluster runs, and may fail or end this process."""
-        is_own_callback = self.cluster._current is self
-        if not self.is_running():
-            if is_own_callback:
-                raise _ProcessEnded
+        self._unwind_if_crashed()
+        if not (self.is_running() or self.is_stopping):  # a component's finalizer may wait during stop()
             return wait(*arguments)  # raises the error that names the cause
         try:
             result = wait(*arguments)
-        except AssertionError as error:
-            raise Abort(error) from error
+        except (AssertionError, Abort) as error:
+            self.cluster._abort(_original(error))
         except quorate.Error:
-            if is_own_callback and self._has_crashed():
-                raise _ProcessEnded from None
+            self._unwind_if_crashed()
             raise
-        if is_own_callback and self._has_crashed():
-            raise _ProcessEnded
+        self._unwind_if_crashed()
         return result
 
-    def _has_crashed(self) -> bool:
-        """Returns whether a fault has ended the process. After close(), its code continues."""
-        return not self.has_ended() and not self.is_running()
+    def has_crashed(self) -> bool:
+        """Returns whether the Cluster has ended the process. After its own close(), its code continues as usual."""
+        return not self._has_closed_itself and not self.is_running()
+
+    def _unwind_if_crashed(self) -> None:
+        if self.cluster._current is self and self.has_crashed():
+            raise _ProcessEnded from None
 
     def _sleep(self, seconds: float) -> None:
         self.cluster._check_open()
@@ -200,6 +209,8 @@ class _Process(Dispatcher):
     def dispatch(self, timeout: float = 0.0, max_events: int | None = None, until_woken: bool = False) -> int:
         # The remainder of a deadline may round to 0 ns, and time would then stand still.
         timeout = max(timeout, 1e-6) if timeout > 0 else timeout
+        if timeout and self.jobs and self.is_running() and self._finish_jobs():
+            timeout = 0.0
         try:
             handled: int = self._block(_native.dispatch, self.coordinator, timeout, max_events, LONGEST_SLEEP, False)
             return handled
@@ -209,7 +220,10 @@ class _Process(Dispatcher):
 
     @contextlib.contextmanager
     def logging_exceptions(self) -> Iterator[None]:
-        yield  # the test receives them
+        try:
+            yield
+        except Exception as error:  # in production, the caller of dispatch() could not catch it either
+            self.cluster._abort(error)
 
     @contextlib.contextmanager
     def joining(self) -> Iterator[None]:
@@ -231,6 +245,7 @@ class _Process(Dispatcher):
             if is_running:
                 self.finish_writes()
         finally:
+            self._has_closed_itself = is_running
             self.component = None
             for group in list(getattr(self.coordinator, "_groups").values()):
                 with contextlib.suppress(quorate.Error):  # the member has left already
@@ -263,6 +278,10 @@ class Cluster:
         self._processes: dict[int, _Process] = {}
         self._last_report = ""
         self._current: _Process | None = None  # the process of the innermost callback, if it has one
+        # The failures during the innermost _call(), or None outside one. That call raises the first, even if Python has
+        # discarded its Abort in a finalizer or a `finally` block.
+        self._failures: list[Exception] | None = None
+        self._uses_abort = True
 
     def close(self) -> None:
         """Ends all hosts at once, and closes their Coordinators. Runs no handler."""
@@ -282,12 +301,15 @@ class Cluster:
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         """Closes the cluster, and adds its report to a propagating exception."""
-        original = error.error if isinstance(error, Abort) else error
-        if original is not None and (report := self._report_for(original)):
-            original.add_note(report)
+        if error is not None and (report := self._report_for(error)):
+            _original(error).add_note(report)
         self.close()
         if isinstance(error, Abort):
-            raise error.error
+            context = error.error.__context__
+            try:
+                raise error.error
+            finally:
+                error.error.__context__ = context  # `raise` has replaced it with the Abort
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("cannot copy or pickle a Cluster")
@@ -494,11 +516,25 @@ class Cluster:
 
     def _call(self, function: Callable[..., Any], *arguments: object) -> Any:
         self._check_open()
+        failures: list[Exception] = []
+        outer, self._failures = self._failures, failures
         try:
-            return function(self, *arguments)
+            result = function(self, *arguments)
         except Abort as abort:
-            error = abort.error
-        raise error  # outside the `except` block, so that it keeps its own context
+            failures.append(abort.error)
+        finally:
+            self._failures = outer
+        if failures:
+            raise failures[0]  # outside the `except` block, so that it keeps its own context
+        return result
+
+    def _abort(self, error: Exception) -> NoReturn:
+        """Raises the test's failure `error` in a component's code."""
+        if self._failures is not None:
+            self._failures.append(error)
+        if self._uses_abort:
+            raise Abort(error) from error
+        raise error
 
     def _callback(self, function: Callable[..., object], process: _Process | None = None) -> Callable[..., object]:
         """Wraps a function that the kit may call while components block. `process` is the process that it runs in."""
@@ -511,7 +547,7 @@ class Cluster:
                 return None
             except Exception as error:
                 # A callback that crashes its own host runs on until a request fails, which is not the test's failure.
-                if isinstance(error, quorate.Error) and process and not process.is_running():
+                if isinstance(error, quorate.Error) and error.code == "left" and process and process.has_crashed():
                     return None
                 raise Abort(error) from error
             finally:
@@ -554,6 +590,6 @@ class Cluster:
 
     def _report_for(self, error: BaseException | None) -> str:
         """Returns the report, even after close(), or an empty string if `error` already contains one."""
-        if isinstance(error, (Failure, Abort)) and "QUORATE_TEST_SEED=" in str(error):
+        if error and isinstance(original := _original(error), Failure) and "QUORATE_TEST_SEED=" in str(original):
             return ""
         return self._last_report if _native.has_ended(self) else self.report()

@@ -362,11 +362,82 @@ def test_a_blocked_component_cannot_swallow_a_failure(cluster, source, wait, cal
     assert cluster.now() == pytest.approx(fails_at, abs=0.1)
 
 
+def test_a_retry_loop_cannot_swallow_the_assertion_of_a_client_callback(cluster):
+    b, (at_a, at_b, _) = cluster.hosts()[1], cluster.components()
+
+    @quorate.Client(at_b).DataWatch("/x")
+    def changed(data, stat):
+        assert data is None, "the culprit"
+
+    def loop():
+        while cluster.now() < 2:
+            with contextlib.suppress(Exception):
+                b.dispatch(0.1)
+
+    cluster.every(b, 0.01, loop)
+    cluster.after(0.5, lambda: at_a.registry().create("/x"))
+    with pytest.raises(AssertionError, match="the culprit"):
+        cluster.run_for(3)
+
+
+def test_a_program_cannot_swallow_a_failure_with_a_bare_except(cluster):
+    def program(host):
+        with contextlib.suppress(BaseException):
+            cluster.sleep(host, 1)
+
+    cluster.after(0.1, lambda: 1 / 0)
+    with pytest.raises(ZeroDivisionError):
+        cluster.add(program=program)
+
+
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
+def test_a_failure_during_a_components_finalizer_reaches_the_test(cluster):
+    class Component:
+        def __init__(self, host):
+            self.group = join(host)
+
+        def __del__(self):
+            cluster.after(0, lambda: 1 / 0)
+            self.group.wait(self.group.send_ordered("last"))
+
+    cluster.stop(cluster.hosts()[2])
+    host = cluster.add(program=Component)
+    cluster.run_for(1)
+    with pytest.raises(ZeroDivisionError):
+        cluster.stop(host)
+
+
+@pytest.mark.parametrize("end, call, code", [("close", "get", "no_node"), ("crash", "get", "no_node"),
+                                             ("close", "send", "left"), ("close", "dispatch", "left")])
+def test_the_end_of_a_host_excuses_only_the_error_left_after_a_crash(cluster, end, call, code):
+    b, (at_a, at_b, _) = cluster.hosts()[1], cluster.components()
+
+    def task():
+        b.close() if end == "close" else cluster.crash(b)
+        {"get": lambda: quorate.Client(at_a).get("/absent"), "send": lambda: at_b.send("x"),
+         "dispatch": lambda: b.dispatch(0.1)}[call]()
+
+    cluster.every(b, 0.01, task)
+    with pytest.raises(quorate.Error, match=code):
+        cluster.run_for(1)
+
+
+def test_dispatch_returns_after_a_client_callback_that_a_wait_has_left_behind(cluster):
+    zk, seen = quorate.Client(cluster.components()[0]), []
+    zk.DataWatch("/a", lambda data, stat: seen.append(data))
+    zk.registry.create("/a", "x")
+    quorate.add(zk.registry, "/count", 1).wait()
+    assert seen == [None]
+    started = cluster.now()
+    cluster.leader().dispatch(5)
+    assert seen == [None, b"x"] and cluster.now() == started
+
+
 def test_the_with_block_raises_the_original_of_an_abort():
     with pytest.raises(ZeroDivisionError) as raised, Cluster(seed=5) as cluster:
         cluster.after(0, lambda: 1 / 0)
         cluster.add().dispatch(1)
-    assert "QUORATE_TEST_SEED=5" in raised.value.__notes__[0]
+    assert "QUORATE_TEST_SEED=5" in raised.value.__notes__[0] and raised.value.__context__ is None
 
 
 def test_only_an_assertion_in_a_state_machine_fails_the_test(cluster):
@@ -631,6 +702,23 @@ def test_fails(quorate_cluster):
     report, seed = re.findall(r"(?s)Quorate cluster -+\n(Timeline.*holds the lease.*QUORATE_TEST_SEED=(\d+))",
                               first.stdout)[0]
     assert report in run_pytest(tmp_path, source, QUORATE_TEST_SEED=seed).stdout
+
+
+def test_a_failure_in_a_fixtures_teardown_does_not_affect_the_next_test(tmp_path):
+    ran = run_pytest(tmp_path, """import pytest
+@pytest.fixture
+def host(quorate_cluster):
+    made = quorate_cluster.add()
+    yield made
+    made.dispatch(1)
+def test_fails(quorate_cluster, host):
+    quorate_cluster.add_invariant("never", lambda: False)
+    host.dispatch(1)
+def test_passes(quorate_cluster, host):
+    assert quorate_cluster.hosts() == [host]
+""")
+    assert "1 failed, 1 passed, 1 error" in ran.stdout, ran.stdout
+    assert len(re.findall(r"(?m)^E +Timeline of seed", ran.stdout)) == 2, ran.stdout
 
 
 def test_the_example_of_the_guide_passes_and_finds_the_bug(tmp_path):
